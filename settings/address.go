@@ -51,7 +51,7 @@ func ParseHostPort(s string) (string, error) {
 	}
 	_, port, err := net.SplitHostPort(s)
 	if err != nil {
-		return "", fmt.Errorf("%q is not host:port: write it like 127.0.0.1:8200 or [::]:8200", s)
+		return "", fmt.Errorf("%q is not host:port: use a value such as 127.0.0.1:8200 or [::]:8200", s)
 	}
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {
 		return "", fmt.Errorf("the port of %q must be a number from 0 to 65535", s)
@@ -74,7 +74,7 @@ func ParseBaseURL(s string) (string, error) {
 	s = bracketed.ReplaceAllString(s, "$1[$2]:$3")
 	u, err := url.Parse(s)
 	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return "", errors.New("a full address is needed here, such as https://vault-0.example.com:8200")
+		return "", errors.New("must be a full URL, such as https://vault-0.example.com:8200")
 	}
 	if port := u.Port(); port != "" {
 		if _, err := strconv.ParseUint(port, 10, 16); err != nil {

@@ -28,13 +28,13 @@ func (d *Decoder) CipherSuites(to *[]uint16) Setter {
 			case slices.ContainsFunc(tls.InsecureCipherSuites(), named):
 				weak = append(weak, name)
 			case name != "":
-				return f.Errorf("%q is not a cipher suite this server offers; remove it, or the whole line for the safe default", name)
+				return f.Errorf("%q is not a cipher suite this server offers; remove it, or remove the whole line to use the safe default", name)
 			}
 		}
 		switch {
 		case len(weak) == 0:
 		case len(*to) == 0: // an empty list would mean every default suite
-			return f.Errorf("all of these cipher suites are insecure: add one such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, or remove the line for the safe default")
+			return f.Errorf("all of these cipher suites are insecure: add one such as TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256, or remove the line to use the safe default")
 		default:
 			d.Warnf("%s at %s lists insecure cipher suites, which are not offered: remove %s", f.Name, f.At, strings.Join(weak, ", "))
 		}

@@ -85,7 +85,7 @@ func (d *Decoder) Nested(known Setters) Setter {
 	return func(f Field) error {
 		b, ok := f.Value.(*Block)
 		if !ok {
-			return f.Errorf("a block is needed here: %s { … }", f.Name)
+			return f.Errorf("expected a block: %s { … }", f.Name)
 		}
 		return d.Decode(b, known)
 	}
@@ -96,7 +96,7 @@ func Labelled(example string, take func(kind string, body *Block) error) Setter 
 	return func(f Field) error {
 		b, ok := f.Value.(*Block)
 		if !ok || len(b.Fields) == 0 {
-			return f.Errorf("a block with its type is needed here: %s %q { … }", f.Name, example)
+			return f.Errorf("expected a block with a type: %s %q { … }", f.Name, example)
 		}
 		for _, inner := range b.Fields {
 			body, ok := inner.Value.(*Block)
@@ -117,7 +117,7 @@ func Parsed[T any](to *T, parse func(string) (T, error)) Setter {
 	return func(f Field) error {
 		value, ok := f.Value.(string)
 		if !ok {
-			return f.Errorf("one value is needed here, not a list or block")
+			return f.Errorf("expected a single value, not a list or block")
 		}
 		v, err := parse(value)
 		if err != nil {
@@ -139,7 +139,7 @@ func Boolean(to *bool) Setter {
 		}
 		v, err := strconv.ParseBool(s)
 		if err != nil {
-			return false, errors.New("true or false is needed here (1, 0, \"true\" and \"false\" do too)")
+			return false, errors.New("must be true or false (1, 0, \"true\" and \"false\" are also accepted)")
 		}
 		return v, nil
 	})
@@ -160,10 +160,10 @@ func Count[T int | int64 | uint64](to *T, least, most int64) Setter {
 	return Parsed(to, func(s string) (T, error) {
 		n, err := strconv.ParseInt(s, 0, 64)
 		if err != nil {
-			return 0, errors.New("a whole number is needed here")
+			return 0, errors.New("must be a whole number")
 		}
 		if n < least || n > most {
-			return 0, fmt.Errorf("a number from %d to %d is needed here", least, most)
+			return 0, fmt.Errorf("must be a number from %d to %d", least, most)
 		}
 		return T(n), nil
 	})
@@ -193,7 +193,7 @@ func Texts(to *[]string) Setter {
 		case string:
 			*to = strings.FieldsFunc(value, func(r rune) bool { return r == ',' || unicode.IsSpace(r) })
 		default:
-			return f.Errorf("a list of strings is needed here")
+			return f.Errorf("expected a list of strings")
 		}
 		return nil
 	}
@@ -208,7 +208,7 @@ func Folders(to *[]string) Setter {
 		}
 		for _, path := range list {
 			if !filepath.IsAbs(path) || filepath.Clean(path) == "/" {
-				return f.Errorf("%q is not the absolute path of a folder", path)
+				return f.Errorf("%q is not an absolute directory path", path)
 			}
 		}
 		*to = append([]string{}, list...)
@@ -250,7 +250,7 @@ func (d *Decoder) TLSVersion(to *uint16) Setter {
 			return v, nil
 		})(f)
 		if err == nil && *to < tls.VersionTLS12 {
-			d.Warnf("%s at %s allows a TLS version that is broken: use tls12 or tls13", f.Name, f.At)
+			d.Warnf("%s at %s allows an insecure TLS version: use tls12 or tls13", f.Name, f.At)
 		}
 		return err
 	}

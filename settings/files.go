@@ -10,7 +10,7 @@ import (
 )
 
 // ErrEmpty is an error of Load if no file has anything in it.
-var ErrEmpty = errors.New("is empty (of a folder, *.hcl and *.json files are read)")
+var ErrEmpty = errors.New("is empty (in a directory, only *.hcl and *.json files are read)")
 
 // Load hands each file of paths to take, parsed and in order.
 func Load(paths []string, take func(*Block) error) error {

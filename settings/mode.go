@@ -19,7 +19,7 @@ func ParseMode(text string, number bool) (mode fs.FileMode, guessed bool, err er
 		n, err = strconv.ParseUint(strings.TrimPrefix(text, "0o"), 8, 32)
 	}
 	if err != nil || n > 0o777 {
-		return 0, false, errors.New("a mode such as 0640 is needed here")
+		return 0, false, errors.New("must be a file mode such as 0640")
 	}
 	return fs.FileMode(n), guessed, nil
 }
@@ -32,7 +32,7 @@ func (d *Decoder) Mode(to *fs.FileMode) Setter {
 			if guessed {
 				d.Warnf("%s at %s is a decimal number, but is read as octal: write \"0%s\"", f.Name, f.At, text)
 			} else if f.Number && mode&0o022 != 0 && text[0] != '0' {
-				d.Warnf("%s at %s is a decimal number that lets other users write: write \"%04o\" if you mean that", f.Name, f.At, uint32(mode))
+				d.Warnf("%s at %s is a decimal number that lets other users write: write \"%04o\" if that is intended", f.Name, f.At, uint32(mode))
 			}
 			return mode, err
 		})(f)

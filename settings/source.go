@@ -80,14 +80,14 @@ func (b *Block) add(name string, at Position, value any) error {
 		case *Block:
 			b.Fields = append(b.Fields, Field{Name: name, At: at, Value: element})
 		default:
-			return Field{Name: name, At: at}.Errorf("a list holds strings or blocks, nothing else")
+			return Field{Name: name, At: at}.Errorf("a list can contain only strings or blocks")
 		}
 	}
 	if len(texts) == 0 && len(list) > 0 {
 		return nil
 	}
 	if len(texts) != len(list) {
-		return Field{Name: name, At: at}.Errorf("a list holds strings or blocks, not both")
+		return Field{Name: name, At: at}.Errorf("a list cannot contain both strings and blocks")
 	}
 	b.Fields = append(b.Fields, Field{Name: name, At: at, Value: texts})
 	return nil
@@ -96,7 +96,7 @@ func (b *Block) add(name string, at Position, value any) error {
 // parseSource reads HCL, or JSON where the file's name ends in .json or its text begins with a brace.
 func Parse(file string, text []byte) (*Block, error) {
 	if len(text) > maxSource {
-		return nil, fmt.Errorf("%s: larger than %d bytes: it is not a configuration file", file, maxSource)
+		return nil, fmt.Errorf("%s: larger than %d bytes, which is too large for a configuration file", file, maxSource)
 	}
 	decoded, err := usertext.Decode(text)
 	if err != nil {
@@ -116,7 +116,7 @@ func Parse(file string, text []byte) (*Block, error) {
 	}
 	list, ok := tree.Node.(*ast.ObjectList)
 	if !ok {
-		return nil, fmt.Errorf("%s: not valid HCL: no settings in it", file)
+		return nil, fmt.Errorf("%s: not valid HCL: it contains no settings", file)
 	}
 	return hclBlock(file, Position{File: file}, list)
 }
@@ -125,9 +125,9 @@ func Parse(file string, text []byte) (*Block, error) {
 func withoutValues(err error) error {
 	switch text := err.Error(); {
 	case strings.HasPrefix(text, "Unknown token"):
-		return errors.New("a value is needed here: put strings in double quotes")
+		return errors.New("expected a value: put strings in double quotes")
 	case strings.HasPrefix(text, "key '"):
-		return errors.New("= or { is missing before this place")
+		return errors.New("expected = or { before this position")
 	}
 	return err
 }
@@ -215,7 +215,7 @@ func hclTree(file string, node ast.Node) (any, error) {
 		}
 		return m, nil
 	}
-	return nil, fmt.Errorf("%s: not a value", at)
+	return nil, fmt.Errorf("%s: invalid value", at)
 }
 
 // plant puts value into m below keys, a block's labels being keys of maps in between.
@@ -267,7 +267,7 @@ func hclValue(file string, node ast.Node) (any, error) {
 		}
 		return list, nil
 	}
-	return nil, fmt.Errorf("%s: not a value", at)
+	return nil, fmt.Errorf("%s: invalid value", at)
 }
 
 // hclText is the text of a literal. token.Value does the same but panics on what its scanner lets through.
@@ -276,7 +276,7 @@ func hclText(at Position, t token.Token) (string, error) {
 	case token.STRING:
 		text, err := hclquote.Unquote(t.Text)
 		if err != nil {
-			return "", fmt.Errorf("%s: the quotes or escapes of this string are wrong", at)
+			return "", fmt.Errorf("%s: this string has invalid quotes or escapes", at)
 		}
 		return text, nil
 	case token.HEREDOC:
@@ -284,7 +284,7 @@ func hclText(at Position, t token.Token) (string, error) {
 	case token.IDENT, token.BOOL, token.NUMBER, token.FLOAT:
 		return t.Text, nil
 	}
-	return "", fmt.Errorf("%s: not a value", at)
+	return "", fmt.Errorf("%s: invalid value", at)
 }
 
 // heredoc is the text between the marker's line and the closing marker; <<- takes the closing line's indentation off each line.

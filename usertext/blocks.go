@@ -95,7 +95,7 @@ func OneBlock(text string) (Block, error) {
 		return Block{}, err
 	}
 	if len(blocks) > 1 {
-		return Block{}, fmt.Errorf("there are %d PEM blocks: give only one", len(blocks))
+		return Block{}, fmt.Errorf("there are %d PEM blocks: provide only one", len(blocks))
 	}
 	return blocks[0], nil
 }

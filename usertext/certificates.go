@@ -54,7 +54,7 @@ func Certificates(text string, p Purpose) ([]*x509.Certificate, error) {
 		cert, err := x509.ParseCertificate(b.Bytes)
 		switch {
 		case b.Type != certificateLabel:
-			err = fmt.Errorf("the PEM has a %q block, and only certificates belong here", b.Type)
+			err = fmt.Errorf("the PEM has a %q block, but only certificates are allowed here", b.Type)
 		case err != nil:
 			err = fmt.Errorf("certificate %d is malformed", n+1)
 		case !b.TrustedFor(p):
@@ -133,7 +133,7 @@ func CRLs(text string) ([]*x509.RevocationList, error) {
 			continue
 		}
 		if b.Type != "X509 CRL" {
-			return nil, fmt.Errorf("the PEM has a %q block where an X509 CRL belongs", b.Type)
+			return nil, fmt.Errorf("the PEM has a %q block instead of an X509 CRL", b.Type)
 		}
 		list, err := parseCRL(b.Bytes)
 		if err != nil {
@@ -151,7 +151,7 @@ func CRLs(text string) ([]*x509.RevocationList, error) {
 func parseCRL(der []byte) (*x509.RevocationList, error) {
 	var signed struct{ Body, Algorithm, Signature asn1.RawValue }
 	if rest, err := asn1.Unmarshal(der, &signed); err != nil || len(rest) > 0 || len(signed.Body.Bytes) == 0 {
-		return nil, errors.New("not one signed structure")
+		return nil, errors.New("not a single signed structure")
 	}
 	if signed.Body.Bytes[0] == asn1.TagInteger {
 		return x509.ParseRevocationList(der)
@@ -179,7 +179,7 @@ func PublicKeyBlock(text string) (*pem.Block, error) {
 	case len(blocks) == 0 || errors.Is(err, ErrEncrypted):
 		return nil, err
 	case len(blocks) > 1:
-		return nil, fmt.Errorf("it has %d: give each key as an entry of its own", len(blocks))
+		return nil, fmt.Errorf("it contains %d PEM blocks: provide each key as a separate entry", len(blocks))
 	case !blocks[0].TrustedFor(AnyPurpose):
 		return nil, errors.New("its trust settings (TRUSTED CERTIFICATE) limit its use: to drop them, pass it through openssl x509")
 	}

@@ -30,7 +30,7 @@ func Object(text string) (map[string]any, error) {
 	end := int(decoder.InputOffset())
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
 		end += len(text[end:]) - len(strings.TrimLeft(text[end:], " \t\r\n"))
-		return nil, fmt.Errorf("line %d: more text follows the object: %s", line(text[:end]), cause(text, end, "remove it"))
+		return nil, fmt.Errorf("line %d: there is extra text after the object: %s", line(text[:end]), cause(text, end, "remove it"))
 	}
 	return object, nil
 }
@@ -46,7 +46,7 @@ func fault(text string, err error) error {
 	case errors.As(err, &kind):
 		return fmt.Errorf("it is a JSON %s, but must be an object such as {\"key\": \"value\"}", kind.Value)
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return errors.New("not JSON: it ends before its last bracket: the file is cut off")
+		return errors.New("not JSON: it ends before its closing bracket, so the file may be truncated")
 	}
 	return errors.New("not a JSON object")
 }
@@ -59,15 +59,15 @@ func cause(text string, at int, otherwise string) string {
 	before := strings.TrimRight(text[:at], " \t\r\n")
 	switch rest := text[at:]; {
 	case strings.HasPrefix(rest, "/"), strings.HasPrefix(rest, "#"):
-		return "JSON has no comments: remove it"
+		return "JSON does not allow comments: remove the comment"
 	case strings.HasPrefix(rest, "`"):
 		return "remove the ``` around the JSON"
 	case strings.HasPrefix(rest, "'"):
-		return "JSON has double quotes, not single ones"
+		return "JSON requires double quotes, not single quotes"
 	case strings.HasPrefix(rest, "“"), strings.HasPrefix(rest, "”"), strings.HasPrefix(rest, "„"):
-		return "it has typographic quotes: write straight ones"
+		return "it has typographic quotes: use straight quotes"
 	case strings.HasPrefix(rest, "N"), strings.HasPrefix(rest, "I"), strings.HasPrefix(rest, "-I"):
-		return "JSON has neither NaN nor Infinity: write null, or a text in quotes"
+		return "JSON does not allow NaN or Infinity: use null or a quoted string"
 	case strings.HasPrefix(rest, "T"), strings.HasPrefix(rest, "F"):
 		return "write true and false in lower case"
 	case strings.HasSuffix(before, ",") && strings.ContainsAny(rest[:1], "}]"):

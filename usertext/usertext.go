@@ -69,7 +69,7 @@ func notUTF8(content []byte) error {
 		at += size
 	}
 	if bytes.IndexByte(content, 0) >= 0 {
-		return errors.New("it is binary, and not text")
+		return errors.New("it is binary, not text")
 	}
 	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8 (it may be Windows-1252 or Latin-1)", line(string(content[:at])))
 }

@@ -92,7 +92,7 @@ func TestPEM(t *testing.T) {
 
 func TestExplain(t *testing.T) {
 	text := "a\rpath\u00a0\"x\" {\r\n“b”\n\x1b[1mc\n"
-	for line, want := range []string{"illegal", "illegal", "illegal: the line has a special space: write an ordinary one", "illegal: the line has a typographic quote: write \"", "illegal: the line has a control character: type the line again", "illegal", "illegal"} {
+	for line, want := range []string{"illegal", "illegal", "illegal: the line has a special space character: use an ordinary space", "illegal: the line has a typographic quote: write \"", "illegal: the line has a control character: type the line again", "illegal", "illegal"} {
 		if err := Explain(errors.New("illegal"), text, line); err.Error() != want {
 			t.Errorf("line %d: %v", line, err)
 		}
@@ -108,19 +108,19 @@ func TestObject(t *testing.T) {
 		"\n \n":                          "it is empty",
 		"null":                           "it is null",
 		"[1]":                            "it is a JSON array",
-		"{\"a\": 1":                      "it ends before its last bracket",
-		"{\n// about a\n\"a\": 1}":       "line 2: not JSON: JSON has no comments",
-		"{\"a\": 1, # why\n}":            "line 1: not JSON: JSON has no comments",
+		"{\"a\": 1":                      "it ends before its closing bracket",
+		"{\n// about a\n\"a\": 1}":       "line 2: not JSON: JSON does not allow comments",
+		"{\"a\": 1, # why\n}":            "line 1: not JSON: JSON does not allow comments",
 		"{\"a\": 1,\n}":                  "line 2: not JSON: remove the comma",
 		"{\"a\": [1,]}":                  "remove the comma",
-		"{\"a\": NaN}":                   "neither NaN nor Infinity",
+		"{\"a\": NaN}":                   "does not allow NaN or Infinity",
 		"{\"a\": -Infinity}":             "line 1: not JSON",
 		"{'a': 1}":                       "double quotes",
 		"{“a”: 1}":                       "typographic quotes",
 		"{\"a\": True}":                  "lower case",
 		"```json\n{\"a\": 1}\n```":       "line 1: not JSON: remove the ```",
-		"{\"a\": 1}\n```":                "line 2: more text follows the object: remove the ```",
-		"{\"a\": 1}\n\n{\"b\": 2}":       "line 3: more text follows the object",
+		"{\"a\": 1}\n```":                "line 2: there is extra text after the object: remove the ```",
+		"{\"a\": 1}\n\n{\"b\": 2}":       "line 3: there is extra text after the object",
 		"{\"password\": \"s3cret\" \"}":  "line 1: not JSON",
 		"{\"password\": \"s3cret\nand\"": "line 1: not JSON",
 	} {

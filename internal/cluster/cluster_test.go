@@ -246,7 +246,7 @@ func TestOnlyNodesOfThisClusterGetIn(t *testing.T) {
 	noCert.Certificates = nil
 	refused("no certificate", noCert)
 	refused("another cluster", insecure(other, protocolRaft))
-	refused("no protocol", insecure(good))
+	refused("any known protocol", insecure(good))
 	refused("a protocol of others", insecure(good, "h2"))
 	old := insecure(good, protocolRaft)
 	old.MinVersion, old.MaxVersion = tls.VersionTLS12, tls.VersionTLS12

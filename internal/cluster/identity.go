@@ -47,14 +47,14 @@ type CA struct {
 func NewCA() (*CA, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("cluster: make the CA's key: %w", err)
+		return nil, fmt.Errorf("cluster: generate the CA's key: %w", err)
 	}
 	template := template("Strongroom cluster CA")
 	template.IsCA, template.BasicConstraintsValid, template.MaxPathLenZero = true, true, true
 	template.KeyUsage = x509.KeyUsageCertSign
 	cert, err := create(template, template, &key.PublicKey, key)
 	if err != nil {
-		return nil, fmt.Errorf("cluster: make the CA: %w", err)
+		return nil, fmt.Errorf("cluster: create the CA: %w", err)
 	}
 	return &CA{key, cert}, nil
 }
@@ -66,7 +66,7 @@ func ParseCA(text secret.Bytes) (*CA, error) {
 		return nil, fmt.Errorf("cluster: read the CA: %w", err)
 	}
 	if key == nil || len(certs) != 1 || !certs[0].IsCA || !key.PublicKey.Equal(certs[0].PublicKey) {
-		return nil, errors.New("cluster: read the CA: the certificate and the key are no pair")
+		return nil, errors.New("cluster: read the CA: the certificate does not match the key")
 	}
 	return &CA{key, certs[0]}, nil
 }
@@ -147,11 +147,11 @@ func NewCSR(nodeID string) (*ecdsa.PrivateKey, []byte, error) {
 	}
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
-		return nil, nil, fmt.Errorf("cluster: make a node key: %w", err)
+		return nil, nil, fmt.Errorf("cluster: generate a node key: %w", err)
 	}
 	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{Subject: pkix.Name{CommonName: nodeID}}, key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("cluster: make a certificate request: %w", err)
+		return nil, nil, fmt.Errorf("cluster: create a certificate request: %w", err)
 	}
 	return key, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der}), nil
 }
@@ -225,7 +225,7 @@ func (id *Identity) With(t Trust) *Identity {
 func (id *Identity) Renew(key *ecdsa.PrivateKey, cert []byte) (*Identity, error) {
 	_, certs, err := parsePEM(cert)
 	if err != nil || len(certs) != 1 {
-		return nil, errors.New("cluster: the new certificate is not one PEM certificate")
+		return nil, errors.New("cluster: the new certificate is not a single PEM certificate")
 	}
 	next, err := newIdentity(key, certs[0], id.trust)
 	if err == nil && next.NodeID != id.NodeID {
@@ -252,7 +252,7 @@ func LoadIdentity(path string) (*Identity, error) {
 			return id, nil
 		}
 	}
-	return nil, fmt.Errorf("cluster: %s is damaged (%w); remove it together with the storage folder and let the node join again", path, err)
+	return nil, fmt.Errorf("cluster: %s is damaged (%w); remove it together with the storage directory and let the node join again", path, err)
 }
 
 // Save writes the identity to path, readable by the owner only, as a whole or
@@ -288,7 +288,7 @@ func (id *Identity) config(protocols ...string) *tls.Config {
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(s tls.ConnectionState) error {
 			if s.NegotiatedProtocol == "" {
-				return errors.New("cluster: the peer speaks no protocol of ours")
+				return errors.New("cluster: the peer does not support any known protocol")
 			}
 			return s.PeerCertificates[0].VerifyHostname(nodeName)
 		},
@@ -297,11 +297,11 @@ func (id *Identity) config(protocols ...string) *tls.Config {
 
 func checkNodeID(id string) error {
 	if id == "" || len(id) > maxNodeID {
-		return fmt.Errorf("cluster: a node id has 1 to %d characters", maxNodeID)
+		return fmt.Errorf("cluster: a node ID must have 1 to %d characters", maxNodeID)
 	}
 	for _, r := range id {
 		if r <= ' ' || r > '~' {
-			return errors.New("cluster: a node id is printable ASCII without spaces")
+			return errors.New("cluster: a node ID must be printable ASCII without spaces")
 		}
 	}
 	return nil

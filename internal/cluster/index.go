@@ -21,7 +21,7 @@ const protocolIndex = "strongroom-index/1"
 const indexTimeout = time.Second
 
 // ErrNotLeading: the node that was asked does not lead.
-var ErrNotLeading = errors.New("cluster: the node that was asked does not lead")
+var ErrNotLeading = errors.New("cluster: the queried node is not the leader")
 
 // serveIndex answers p's questions until either side ends.
 func (l *Listener) serveIndex(p *peer) {

@@ -136,7 +136,7 @@ func (c *Challenger) Issue() (*Challenge, error) {
 	nonce = c.sign(nonce)
 	box, err := secret.Seal(c.key, nonce, challengeAAD)
 	if err != nil {
-		return nil, fmt.Errorf("cluster: make a challenge: %w", err)
+		return nil, fmt.Errorf("cluster: create a challenge: %w", err)
 	}
 	return &Challenge{Box: box}, nil
 }
@@ -169,7 +169,7 @@ func (c *Challenger) Verify(a Answer, ca *CA, trust Trust) (*Welcome, error) {
 		return nil, ErrAnswer
 	}
 	if a.ClusterAddr == "" || len(a.ClusterAddr) > maxClusterAddr {
-		return nil, fmt.Errorf("cluster: the joining node's cluster address has 1 to %d characters: set its cluster_addr", maxClusterAddr)
+		return nil, fmt.Errorf("cluster: the joining node's cluster address must have 1 to %d characters: set its cluster_addr", maxClusterAddr)
 	}
 	cert, err := ca.SignFor(a.NodeID, a.CSR)
 	if err != nil {

@@ -150,7 +150,7 @@ func TestLessonJoinsWithoutTheKeyCostNothing(t *testing.T) {
 func TestInTheMiddle(t *testing.T) {
 	c, key := exchange(t)
 	for name, change := range map[string]func(*Answer){
-		"node id":     func(a *Answer) { a.NodeID = "evil" },
+		"node ID":     func(a *Answer) { a.NodeID = "evil" },
 		"address":     func(a *Answer) { a.ClusterAddr = "evil.example:1" },
 		"boundary":    func(a *Answer) { a.NodeID, a.ClusterAddr = a.NodeID+a.ClusterAddr[:1], a.ClusterAddr[1:] },
 		"request":     func(a *Answer) { _, a.CSR, _ = NewCSR("n2") },

@@ -146,7 +146,7 @@ func (l *Listener) accept() {
 			if l.ctx.Err() != nil {
 				return
 			}
-			l.cfg.Logger.Warn("cluster: accept", "error", err)
+			l.cfg.Logger.Warn("cluster: cannot accept a connection", "error", err)
 			select { // out of file descriptors, most likely
 			case <-time.After(50 * time.Millisecond):
 				continue
@@ -249,7 +249,7 @@ func (l *Listener) dial(ctx context.Context, addr, id, protocol string) (*peer, 
 	}
 	p, err := l.handshake(ctx, tls.Client(c, l.identity.Load().config(protocol)))
 	if err == nil && id != "" && p.id != id {
-		err = fmt.Errorf("node %q answers where %q belongs", p.id, id)
+		err = fmt.Errorf("reached node %q, but expected node %q", p.id, id)
 	}
 	if err == nil {
 		err = l.admit(p)

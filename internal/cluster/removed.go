@@ -49,7 +49,7 @@ func (l *Listener) Recheck() {
 	}
 	l.mu.Unlock()
 	for _, p := range gone {
-		l.cfg.Logger.Info("cluster: a removed node is shut out", "node_id", p.id, "serial", p.serial)
+		l.cfg.Logger.Info("cluster: rejected a removed node", "node_id", p.id, "serial", p.serial)
 		if p.protocol == protocolRaft {
 			p.Close()
 			continue

@@ -29,11 +29,11 @@ type Trust struct {
 func ParseTrust(bundle []byte, version uint64) (Trust, error) {
 	key, certs, err := parsePEM(bundle)
 	if err == nil && (key != nil || len(certs) == 0 || len(certs) > maxTrust) {
-		err = fmt.Errorf("it holds not 1 to %d certificates alone", maxTrust)
+		err = fmt.Errorf("it must contain 1 to %d certificates and nothing else", maxTrust)
 	}
 	for _, c := range certs {
 		if err == nil && !c.IsCA {
-			err = errors.New("a certificate in it is no CA's")
+			err = errors.New("it contains a certificate that is not a CA")
 		}
 	}
 	if err != nil {
@@ -131,7 +131,7 @@ func serial(c *x509.Certificate) string { return c.SerialNumber.Text(16) }
 func Serial(cert []byte) (string, error) {
 	_, certs, err := parsePEM(cert)
 	if err != nil || len(certs) != 1 {
-		return "", errors.New("cluster: not one PEM certificate")
+		return "", errors.New("cluster: expected exactly one PEM certificate")
 	}
 	return serial(certs[0]), nil
 }

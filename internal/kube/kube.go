@@ -34,10 +34,10 @@ const (
 
 // Errors of this package.
 var (
-	ErrNoCA         = errors.New("kube: the file or text that should hold the API server's CA holds no PEM certificate")
+	ErrNoCA         = errors.New("kube: the API server's CA file or value does not contain a PEM certificate")
 	ErrURL          = errors.New("kube: the API server's address is not a URL")
-	ErrNotKube      = errors.New("kube: the answer is not one of the Kubernetes API")
-	ErrNotInCluster = errors.New("kube: this server does not run in a pod (KUBERNETES_SERVICE_HOST is not set): run it in Kubernetes, or name a kubeconfig")
+	ErrNotKube      = errors.New("kube: the response is not a Kubernetes API response")
+	ErrNotInCluster = errors.New("kube: this server is not running in a pod (KUBERNETES_SERVICE_HOST is not set): run it in Kubernetes, or specify a kubeconfig")
 )
 
 // Pod is where Kubernetes puts what it gives to a pod.
@@ -114,7 +114,7 @@ func TokenFile(path string) func() (string, error) {
 		}
 		token := strings.TrimSpace(string(b))
 		if token == "" {
-			return "", fmt.Errorf("kube: %s is empty: it should hold a service account token", path)
+			return "", fmt.Errorf("kube: %s is empty: it should contain a service account token", path)
 		}
 		return token, nil
 	}
@@ -142,11 +142,11 @@ func (e *StatusError) Error() string {
 	case e.Status == http.StatusUnauthorized:
 		return fmt.Sprintf("kube: %s does not accept this server's credentials: the token may have expired or belong to another cluster", e.URL)
 	case e.Status == http.StatusForbidden:
-		return fmt.Sprintf("kube: %s does not let this server %s: %s", e.URL, e.What, e.Role)
+		return fmt.Sprintf("kube: %s does not allow this server to %s: %s", e.URL, e.What, e.Role)
 	case e.Status/100 == 3:
-		return fmt.Sprintf("kube: %s redirects (status %d), which is not followed: name the API server itself", e.URL, e.Status)
+		return fmt.Sprintf("kube: %s returned a redirect (status %d), which is not followed: use the API server's own address", e.URL, e.Status)
 	}
-	return fmt.Sprintf("kube: %s answered with status %d when asked to %s", e.URL, e.Status, e.What)
+	return fmt.Sprintf("kube: %s returned status %d when asked to %s", e.URL, e.Status, e.What)
 }
 
 // question is one request.

@@ -80,7 +80,7 @@ func TestInCluster(t *testing.T) {
 	if _, err := c.ReviewToken(t.Context(), "", "t", "a"); err == nil || !strings.Contains(err.Error(), "is empty") {
 		t.Errorf("without a token: %v", err)
 	}
-	write(t, pod.CAFile, "no PEM")
+	write(t, pod.CAFile, "does not contain a PEM")
 	if _, err := c.ReviewToken(t.Context(), "x", "t", "a"); !errors.Is(err, ErrNoCA) {
 		t.Errorf("without a CA: %v", err)
 	}
@@ -111,7 +111,7 @@ func TestErrorsSayWhatToMend(t *testing.T) {
 		{403, "", "list pods in the namespace vault: bind a Role with the verb list on pods"},
 		{401, "", "does not accept this server's credentials"},
 		{302, "", "is not followed"},
-		{500, "secret", "answered with status 500"},
+		{500, "secret", "returned status 500"},
 		{200, "<html>", ErrNotKube.Error()},
 		{200, `{"kind":"Status"}`, ErrNotKube.Error()},
 		{200, `{"kind":"PodList","x":"` + strings.Repeat("x", maxPage) + `"}`, ErrNotKube.Error()},
@@ -191,10 +191,10 @@ users: [{name: u, user: ` + user + `}]
 		t.Errorf("with a CA file of Windows: %v", err)
 	}
 	for text, want := range map[string]string{
-		"token: [hidden":                     "is not one",
-		"current-context: nowhere":           "names no context",
-		"contexts: [{name: \"\"}]":           "no cluster with a server",
-		config("{exec: {command: aws}}"):     "which is not run",
+		"token: [hidden":                     "is invalid",
+		"current-context: nowhere":           "does not refer to a context",
+		"contexts: [{name: \"\"}]":           "does not refer to a cluster with a server",
+		config("{exec: {command: aws}}"):     "(exec) are not supported",
 		config("{client-certificate: gone}"): "no such file",
 		config("{client-certificate-data: " + base64.StdEncoding.EncodeToString([]byte("hidden")) + "}"): "client certificate",
 	} {

@@ -57,7 +57,7 @@ func Kubeconfig(path string) (*Client, error) {
 	}
 	var k kubeconfig
 	if err := yaml.Unmarshal(text, &k); err != nil {
-		return nil, fmt.Errorf("kube: kubeconfig %s is not one: see that it is YAML with clusters, contexts and users", path) // the error may quote a key
+		return nil, fmt.Errorf("kube: kubeconfig %s is invalid: check that it is YAML with clusters, contexts and users", path) // the error may quote a key
 	}
 	config, err := k.config(filepath.Dir(path))
 	if err != nil {
@@ -83,7 +83,7 @@ func (k *kubeconfig) config(dir string) (Config, error) {
 		}
 	}
 	if !found {
-		return config, errors.New("current-context names no context: run \"kubectl config use-context\"")
+		return config, errors.New("current-context does not refer to a context: run \"kubectl config use-context\"")
 	}
 	for _, c := range k.Clusters {
 		if c.Name != cluster {
@@ -97,7 +97,7 @@ func (k *kubeconfig) config(dir string) (Config, error) {
 		}
 	}
 	if config.URL == "" {
-		return config, errors.New("the current context names no cluster with a server")
+		return config, errors.New("the current context does not refer to a cluster with a server address")
 	}
 	for _, u := range k.Users {
 		if u.Name == user {
@@ -134,7 +134,7 @@ func (u *kubeconfigUser) credentials(config *Config, file func(string) string) e
 	case token != "":
 		config.Token = func() (string, error) { return token, nil }
 	case config.Cert == nil && u.User.Exec != nil:
-		return errors.New("the user's credentials come from a plugin (exec), which is not run: give it a token, a tokenFile or a client certificate")
+		return errors.New("credential plugins (exec) are not supported: give the user a token, a tokenFile or a client certificate")
 	}
 	return nil
 }

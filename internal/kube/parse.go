@@ -17,7 +17,7 @@ import (
 // access. Scalars keep their spelling: "1.10" and "no" are strings, not a number and a boolean. fields describes out in the error.
 func decodeStrict(text string, limit int, out any, fields string) error {
 	if len(text) > limit {
-		return fmt.Errorf("it is over %d bytes", limit)
+		return fmt.Errorf("it is larger than %d bytes", limit)
 	}
 	if json.Valid([]byte(text)) { // some encoders escape slashes, which the YAML parser refuses; no label or resource has a backslash
 		text = strings.ReplaceAll(text, `\/`, "/")
@@ -36,7 +36,7 @@ func ParseSelector(text, listParam string) (labels.Selector, error) {
 		Labels      map[string]string                  `yaml:"matchLabels"`
 		Expressions []*metav1.LabelSelectorRequirement `yaml:"matchExpressions"`
 	}
-	if err := decodeStrict(text, 16<<10, &in, "no fields but matchLabels and matchExpressions"); err != nil {
+	if err := decodeStrict(text, 16<<10, &in, "only the fields matchLabels and matchExpressions"); err != nil {
 		return nil, err
 	}
 	if len(in.Labels)+len(in.Expressions) == 0 {
@@ -70,7 +70,7 @@ func ParseRules(text string) ([]*Rule, error) {
 		Kind       string    `yaml:"kind"`
 		Metadata   yaml.Node `yaml:"metadata"`
 	}
-	if err := decodeStrict(text, 256<<10, &in, "a list of rules that have no fields but apiGroups, resources, resourceNames, nonResourceURLs and verbs"); err != nil {
+	if err := decodeStrict(text, 256<<10, &in, "a list of rules with only the fields apiGroups, resources, resourceNames, nonResourceURLs and verbs"); err != nil {
 		return nil, err
 	}
 	for i, r := range in.Rules {

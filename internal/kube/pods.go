@@ -49,7 +49,7 @@ func (c *Client) Pods(ctx context.Context, namespace, labelSelector, fieldSelect
 	if namespace != "" {
 		q.path = "/api/v1/namespaces/" + url.PathEscape(namespace) + "/pods"
 		q.what = "list pods in the namespace " + namespace
-		q.role = "bind a Role with the verb list on pods to its service account there"
+		q.role = "bind a Role with the verb list on pods to its service account in that namespace"
 	}
 	q.query = url.Values{"limit": {fmt.Sprint(podsAPage)}}
 	for name, value := range map[string]string{"labelSelector": labelSelector, "fieldSelector": fieldSelector} {
@@ -76,7 +76,7 @@ func (c *Client) Pods(ctx context.Context, namespace, labelSelector, fieldSelect
 		}
 		q.query.Set("continue", list.Metadata.Continue)
 	}
-	return nil, errors.New("kube: the list of pods has no end: narrow the label selector to the servers' pods")
+	return nil, errors.New("kube: the list of pods is too long: narrow the label selector to the servers' pods")
 }
 
 // maxObject bounds one object, in bytes: the API server keeps none larger than etcd takes.
@@ -99,7 +99,7 @@ func (c *Client) RelabelPod(ctx context.Context, namespace, name, label, from, t
 	path := "/metadata/labels/" + label
 	q := question{method: http.MethodPatch, path: "/api/v1/namespaces/" + url.PathEscape(namespace) + "/pods/" + url.PathEscape(name), kind: jsonPatch,
 		body: []operation{{"test", path, from}, {"replace", path, to}}, limit: maxObject, what: "label the pod " + namespace + "/" + name,
-		role: "bind a Role with the verbs get, update and patch on pods to its service account there"}
+		role: "bind a Role with the verbs get, update and patch on pods to its service account in that namespace"}
 	err := c.ask(ctx, q, &struct{}{})
 	if refused, ok := errors.AsType[*StatusError](err); ok && (refused.Status == http.StatusUnprocessableEntity || refused.Status == http.StatusNotFound) {
 		return nil
@@ -118,14 +118,14 @@ func (c *Client) LabelPod(ctx context.Context, namespace, name string, labels ma
 	}
 	q := question{method: http.MethodPatch, path: "/api/v1/namespaces/" + url.PathEscape(namespace) + "/pods/" + url.PathEscape(name), kind: mergePatch,
 		body: pod{metadata{labels}}, limit: maxObject, what: "label the pod " + namespace + "/" + name,
-		role: "bind a Role with the verbs get, update and patch on pods to its service account there"}
+		role: "bind a Role with the verbs get, update and patch on pods to its service account in that namespace"}
 	var got pod
 	if err := c.ask(ctx, q, &got); err != nil {
 		return err
 	}
 	for key, want := range labels {
 		if got.Metadata.Labels[key] != want {
-			return fmt.Errorf("%w: the label %s is not as it was set", ErrNotKube, key)
+			return fmt.Errorf("%w: the label %s does not have the value that was set", ErrNotKube, key)
 		}
 	}
 	return nil

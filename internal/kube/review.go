@@ -74,7 +74,7 @@ func (c *Client) ServiceAccountKeys(ctx context.Context, bearer string, out any)
 type Account struct{ Namespace, Name string }
 
 // ErrNotServiceAccount: a user is somebody else.
-var ErrNotServiceAccount = errors.New("not the token of a service account")
+var ErrNotServiceAccount = errors.New("not a service account token")
 
 // ParseUsername takes "system:serviceaccount:NAMESPACE:NAME" apart.
 func ParseUsername(user string) (Account, error) {

@@ -12,8 +12,8 @@ import (
 
 // What a StatusError is, besides a text.
 var (
-	ErrNotFound = errors.New("kube: there is no such object")
-	ErrConflict = errors.New("kube: somebody else has made or changed the object")
+	ErrNotFound = errors.New("kube: the object does not exist")
+	ErrConflict = errors.New("kube: another client has created or changed the object")
 )
 
 // Is implements errors.Is for ErrNotFound and ErrConflict.
@@ -73,7 +73,7 @@ func (c *Client) PutSecret(ctx context.Context, s *Secret) error {
 
 func secretQuestion(method, namespace, name string) question {
 	q := question{method: method, path: "/api/v1/namespaces/" + url.PathEscape(namespace) + "/secrets", limit: maxObject,
-		role: "bind a Role with the verbs get, create and update on secrets to its service account there"}
+		role: "bind a Role with the verbs get, create and update on secrets to its service account in that namespace"}
 	verb := map[string]string{http.MethodGet: "read", http.MethodPut: "update"}[method]
 	q.what = fmt.Sprintf("%s the Secret %s/%s", verb, namespace, name)
 	if name != "" {

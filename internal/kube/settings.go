@@ -18,15 +18,15 @@ func CheckSettings(host, ca, token, tokenParam string) error {
 		return errors.New(`kubernetes_host must be the URL of the API server, such as "https://kubernetes.default.svc" or "https://10.0.0.1:6443"`)
 	}
 	if u.User != nil {
-		return fmt.Errorf("kubernetes_host must not hold a user or password; the API server is asked with %s", tokenParam)
+		return fmt.Errorf("kubernetes_host must not contain a user name or password; requests to the API server authenticate with %s", tokenParam)
 	}
 	if ca != "" {
 		if _, err := usertext.Certificates(ca, usertext.Servers); err != nil {
-			return fmt.Errorf("kubernetes_ca_cert: %w; give the whole PEM file, such as kubernetes_ca_cert=@ca.crt", err)
+			return fmt.Errorf("kubernetes_ca_cert: %w; provide the whole PEM file, such as kubernetes_ca_cert=@ca.crt", err)
 		}
 	}
 	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return fmt.Errorf("%s holds spaces or control characters; give the token alone, on one line", tokenParam)
+		return fmt.Errorf("%s contains spaces or control characters; provide only the token, on one line", tokenParam)
 	}
 	return nil
 }
@@ -48,7 +48,7 @@ func Unreachable(host string, err error) string {
 	}
 	cause := err.Error()
 	if errors.Is(err, context.DeadlineExceeded) {
-		cause = "no answer in time"
+		cause = "the request timed out"
 	}
-	return fmt.Sprintf("the Kubernetes API server at %s cannot be asked: %s; %s", host, cause, hint)
+	return fmt.Sprintf("cannot query the Kubernetes API server at %s: %s; %s", host, cause, hint)
 }

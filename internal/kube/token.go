@@ -64,7 +64,7 @@ func (c *Client) requestToken(ctx context.Context, of Account, spec tokenSpec) (
 	err := c.ask(ctx, question{
 		method: http.MethodPost, body: tokenRequest{APIVersion: "authentication.k8s.io/v1", Kind: "TokenRequest", Spec: spec}, limit: maxReview,
 		path: "/api/v1/namespaces/" + url.PathEscape(of.Namespace) + "/serviceaccounts/" + url.PathEscape(of.Name) + "/token",
-		what: "create a token of the service account " + of.Namespace + "/" + of.Name,
+		what: "create a token for the service account " + of.Namespace + "/" + of.Name,
 		role: "bind a ClusterRole with the verb create on serviceaccounts/token to its service account",
 	}, &out)
 	if err == nil && out.Status.Token == "" {

@@ -51,7 +51,7 @@ func (c *Client) SetWebhookCA(ctx context.Context, name string, bundle []byte) (
 // Version is that of the API server: 1 and 33, for example.
 func (c *Client) Version(ctx context.Context) (major, minor int, err error) {
 	var v struct{ Major, Minor string }
-	if err := c.ask(ctx, question{method: http.MethodGet, path: "/version", limit: maxObject, what: "tell its version", role: "let its service account read /version"}, &v); err != nil {
+	if err := c.ask(ctx, question{method: http.MethodGet, path: "/version", limit: maxObject, what: "read its version", role: "allow its service account to read /version"}, &v); err != nil {
 		return 0, 0, err
 	}
 	major, err = strconv.Atoi(v.Major)

@@ -94,7 +94,7 @@ func (i *Instance) attach(ctx context.Context) (*Attachment, error) {
 			return nil, pending.err
 		}
 	}
-	return nil, errors.New("it keeps exiting after its start")
+	return nil, errors.New("it keeps exiting right after it starts")
 }
 
 // next returns the running attachment, the error of a recent start, or an attempt to wait for.

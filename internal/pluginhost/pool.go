@@ -161,7 +161,7 @@ func (p *Pool) run(w *worker, c Command, protocol Protocol) {
 		killed := w.ctx.Err() != nil
 		w.kill()
 		if w.process.Kill(); !killed { // Kill waits for its last output
-			c.Log.Warn("the plugin has exited, and starts again when it is needed", "status", w.process.child.cmd.ProcessState.String(), "output", w.process.Stderr())
+			c.Log.Warn("the plugin exited; it will be restarted when it is needed", "status", w.process.child.cmd.ProcessState.String(), "output", w.process.Stderr())
 		}
 	}
 }
@@ -188,7 +188,7 @@ func (p *Pool) ping(w *worker, c Command) {
 		err := w.process.Conn.Invoke(ctx, "/grpc.health.v1.Health/Check", &pluginwire.Text{Value: "plugin"}, &pluginwire.Empty{})
 		cancel()
 		if err != nil && w.ctx.Err() == nil {
-			c.Log.Warn("the plugin does not respond, so it is killed, and starts again when it is needed", "error", err)
+			c.Log.Warn("the plugin is not responding; killing it, and restarting it when it is needed", "error", err)
 			w.kill()
 		}
 	}

@@ -34,7 +34,7 @@ func (w *stderr) Write(b []byte) (int, error) {
 // text keeps the first line that is not a log entry, or the first line of a Go crash.
 func (w *stderr) text(line string) {
 	if w.log != nil {
-		w.log.Debug("output of the plugin", "line", line)
+		w.log.Debug("plugin output", "line", line)
 	}
 	isCrash := func(line string) bool {
 		return strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ")

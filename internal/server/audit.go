@@ -52,7 +52,7 @@ func (d *decoder) auditDevice(c *Config, kind, path string, body *settings.Block
 	option := func(f settings.Field) error {
 		value, ok := f.Value.(string)
 		if !ok {
-			return f.Errorf("the options of an audit device are single values")
+			return f.Errorf("each option of an audit device must be a single value")
 		}
 		if _, twice := s.Options[f.Name]; twice {
 			return f.Errorf("set twice: keep one of them")
@@ -70,7 +70,7 @@ func (d *decoder) auditDevice(c *Config, kind, path string, body *settings.Block
 		case "options":
 			b, ok := f.Value.(*settings.Block)
 			if !ok {
-				errs = append(errs, f.Errorf("a block is needed here: options { … }"))
+				errs = append(errs, f.Errorf("expected a block: options { … }"))
 				continue
 			}
 			for _, o := range b.Fields {

@@ -47,10 +47,10 @@ func TestAuditStanzas(t *testing.T) {
 		})
 	}
 	for text, want := range map[string]string{
-		"audit \"file\" \"x\" {\n  file_path = [\"a\"]\n}":                                        "single values",
+		"audit \"file\" \"x\" {\n  file_path = [\"a\"]\n}":                                        "must be a single value",
 		"audit \"file\" \"x\" {\n  file_path = \"a\"\n  options {\n    file_path = \"b\"\n  }\n}": "set twice",
-		"audit \"file\" \"x\" {\n  options = \"a\"\n}":                                            "a block is needed",
-		"audit = \"file\"": "a block with its type is needed",
+		"audit \"file\" \"x\" {\n  options = \"a\"\n}":                                            "expected a block",
+		"audit = \"file\"": "expected a block with a type",
 	} {
 		write(t, map[string]string{"a.hcl": text + rest})
 		if _, _, err := LoadConfig("a.hcl"); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "a.hcl:1") {
@@ -62,7 +62,7 @@ func TestAuditStanzas(t *testing.T) {
 	if err != nil || !c.Audit.AllowAPI || !c.Audit.AllowPrefix {
 		t.Fatalf("%+v, %v", c, err)
 	}
-	for path, want := range map[string]string{"plugins/x.log": "folder of programs", "a.hcl": "folder of programs", "missing/x": "folder of file_path"} {
+	for path, want := range map[string]string{"plugins/x.log": "directory for binaries", "a.hcl": "directory for binaries", "missing/x": "directory of file_path"} {
 		c.Audit.Devices[0].Options["file_path"] = path
 		if _, err := openAudit(c, Options{ConfigPaths: []string{"a.hcl"}}, "n", hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "audit device x/") {
 			t.Errorf("a device at %s: %v", path, err)

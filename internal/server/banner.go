@@ -41,7 +41,7 @@ func Banner(w io.Writer, c *Config, dev bool) {
 	}
 	fmt.Fprint(w, "==> Strongroom server configuration:\n\n")
 	if dev {
-		fmt.Fprint(w, "Development mode: nothing here outlives this process.\n\n")
+		fmt.Fprint(w, "Development mode: all data is lost when this process exits.\n\n")
 	}
 	for _, line := range lines {
 		fmt.Fprintf(w, "%*s: %s\n", width, line[0], line[1])

@@ -141,7 +141,7 @@ func TestSwitchesOfTheEnvironment(t *testing.T) {
 		t.Errorf("%+v, %q, %v", c, warnings, err)
 	}
 	t.Setenv("VAULT_UI", "perhaps")
-	if _, _, err := LoadConfig("v.hcl"); err == nil || !strings.HasPrefix(err.Error(), "environment: VAULT_UI: true or false is needed here") {
+	if _, _, err := LoadConfig("v.hcl"); err == nil || !strings.HasPrefix(err.Error(), "environment: VAULT_UI: must be true or false") {
 		t.Errorf("%v", err)
 	}
 }

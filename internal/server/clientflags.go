@@ -6,7 +6,7 @@ import "flag"
 func (o *Options) acceptClientFlags(flags *flag.FlagSet) {
 	ignore := func(name string) func(string) error {
 		return func(string) error {
-			o.ignored = append(o.ignored, "-"+name+" has no effect: it is for commands that send requests to a server")
+			o.ignored = append(o.ignored, "-"+name+" has no effect: it applies only to commands that send requests to a server")
 			return nil
 		}
 	}

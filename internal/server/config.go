@@ -153,7 +153,7 @@ func LoadConfig(paths ...string) (*Config, []string, error) {
 	c := &Config{Telemetry: metrics.Options{Retention: telemetry.DefaultRetention}}
 	d := new(decoder)
 	if len(paths) == 0 {
-		return nil, nil, errors.New("no configuration: name a file or directory with -config=PATH, or try -dev")
+		return nil, nil, errors.New("no configuration: specify a file or directory with -config=PATH, or try -dev")
 	}
 	if err := settings.Load(paths, func(b *settings.Block) error { return d.Decode(b, d.root(c)) }); err != nil {
 		return nil, d.Warnings, err
@@ -234,14 +234,14 @@ func (d *decoder) finish(c *Config) error {
 	c.MaxLeaseTTL = orDefault(c.MaxLeaseTTL, defaultLeaseTTL)
 	c.DefaultLeaseTTL = orDefault(c.DefaultLeaseTTL, min(defaultLeaseTTL, c.MaxLeaseTTL))
 	if c.DefaultLeaseTTL > c.MaxLeaseTTL {
-		errs = append(errs, fmt.Errorf("default_lease_ttl (%s) is longer than max_lease_ttl (%s): raise the second or lower the first", c.DefaultLeaseTTL, c.MaxLeaseTTL))
+		errs = append(errs, fmt.Errorf("default_lease_ttl (%s) is longer than max_lease_ttl (%s): raise max_lease_ttl or lower default_lease_ttl", c.DefaultLeaseTTL, c.MaxLeaseTTL))
 	}
 	c.Log = c.Log.Or(logs.Options{Level: "info", Format: "standard"})
 	if err := errors.Join(errs...); err != nil {
 		return err
 	}
 	if !c.DisableMlock {
-		d.Warnf("memory is not locked in this release, so keep it off the disk: turn swap off or encrypt it, and say so with disable_mlock = true")
+		d.Warnf("this release does not lock memory, so keys can be swapped to disk: disable or encrypt swap, then set disable_mlock = true to confirm")
 	}
 	d.warnOfRestore(c)
 	return d.advertise(c)
@@ -272,13 +272,13 @@ func (l *Listener) check() error {
 	case t.Disable:
 		return nil
 	case t.CertFile == "" || t.KeyFile == "":
-		return fmt.Errorf("%s: listener: tls_cert_file and tls_key_file are needed; for plain HTTP, behind something that speaks TLS, say tls_disable = true", l.at)
+		return fmt.Errorf("%s: listener: tls_cert_file and tls_key_file are required; for plain HTTP behind a proxy that terminates TLS, set tls_disable = true", l.at)
 	case t.MaxVersion != 0 && t.MaxVersion < t.MinVersion:
-		return fmt.Errorf("%s: listener: tls_max_version is below tls_min_version: no client could connect", l.at)
+		return fmt.Errorf("%s: listener: tls_max_version is below tls_min_version: no client would be able to connect", l.at)
 	case t.RequireClientCert && t.DisableClientCertPrompt:
 		return fmt.Errorf("%s: listener: tls_require_and_verify_client_cert needs client certificates, which tls_disable_client_certs turns off: keep one", l.at)
 	case t.RequireClientCert && t.ClientCAFile == "":
-		return fmt.Errorf("%s: listener: tls_require_and_verify_client_cert needs tls_client_ca_file, the CA that client certificates are checked with", l.at)
+		return fmt.Errorf("%s: listener: tls_require_and_verify_client_cert needs tls_client_ca_file, the CA that verifies client certificates", l.at)
 	}
 	return nil
 }
@@ -288,9 +288,9 @@ func (s *Storage) check() error {
 	case s.Type == "":
 		return errors.New("no storage is configured: add storage \"raft\" { path = \"/var/lib/strongroom\" }")
 	case s.Type != "inmem" && s.Path == "":
-		return fmt.Errorf("%s: storage %q: path is needed, the directory that holds the data", s.at, s.Type)
+		return fmt.Errorf("%s: storage %q: path is required: set it to the data directory", s.at, s.Type)
 	case s.Type != "raft" && len(s.RetryJoin) > 0:
-		return fmt.Errorf("%s: storage %q: retry_join is for storage \"raft\": this kind is one node", s.at, s.Type)
+		return fmt.Errorf("%s: storage %q: retry_join requires storage \"raft\"; this storage type supports only one node", s.at, s.Type)
 	}
 	return nil
 }
@@ -306,7 +306,7 @@ func nextPort(addr string) (string, error) {
 		return "", fmt.Errorf("the port of %q must be a number from 0 to 65535", addr)
 	}
 	if port == math.MaxUint16 {
-		return "", fmt.Errorf("no port follows that of %q: set cluster_address and cluster_addr", addr)
+		return "", fmt.Errorf("cannot use the next port after %q as the cluster port: set cluster_address and cluster_addr", addr)
 	}
 	if port != 0 {
 		port++
@@ -330,7 +330,7 @@ func (d *decoder) advertise(c *Config) error {
 			if host, err = guessHost(c, l); err != nil {
 				return err
 			}
-			d.Warnf("api_addr is not set; this node tells clients to come to %s: set api_addr or VAULT_API_ADDR if that is wrong", host)
+			d.Warnf("api_addr is not set; this node advertises %s to clients: set api_addr or VAULT_API_ADDR if that is wrong", host)
 		}
 		scheme := "https"
 		if l.TLS.Disable {
@@ -346,7 +346,7 @@ func (d *decoder) advertise(c *Config) error {
 		port := orDefault(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])
 		host, err := nextPort(net.JoinHostPort(u.Hostname(), port))
 		if err != nil {
-			return fmt.Errorf("cluster_addr is not set and api_addr has no port above it: %w", err)
+			return fmt.Errorf("cluster_addr is not set and cannot be derived from the port of api_addr: %w", err)
 		}
 		c.ClusterAddr = "https://" + host
 		return nil
@@ -370,8 +370,8 @@ func guessHost(c *Config, l Listener) (string, error) {
 		return u.Hostname(), nil
 	}
 	if c.Storage.Type == "raft" {
-		return "", fmt.Errorf("%s: listener: its address is every interface, so it does not say where other nodes reach this one: "+
-			"set api_addr = \"https://THIS-HOST:8200\" (and cluster_addr, if its port is not one up), or VAULT_API_ADDR", l.at)
+		return "", fmt.Errorf("%s: listener: it listens on all interfaces, so the address at which other nodes reach this node is unknown: "+
+			"set api_addr = \"https://THIS-HOST:8200\" or VAULT_API_ADDR. Also set cluster_addr if the cluster port is not the API port plus one", l.at)
 	}
 	return "127.0.0.1", nil
 }

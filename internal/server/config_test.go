@@ -131,7 +131,7 @@ func TestLoadConfig(t *testing.T) {
 			t.Fatalf("%s: warnings %q, error %v", file, warnings, err)
 		}
 		for i, warning := range warnings {
-			if !strings.HasPrefix(warning, inert[i]+" at "+file) || !strings.HasSuffix(warning, " has no effect: this release does not do it") {
+			if !strings.HasPrefix(warning, inert[i]+" at "+file) || !strings.HasSuffix(warning, " has no effect: this release does not support it") {
 				t.Errorf("%s: warning %s", file, warning)
 			}
 		}
@@ -175,7 +175,7 @@ func TestDirectoriesMerge(t *testing.T) {
 	write(t, map[string]string{
 		"conf/10.hcl":     "ui = true\nlog_level = \"debug\"\nstorage \"file\" { path = \"old\" }\nlistener \"tcp\" { tls_disable = true }",
 		"conf/20.json":    `{"log_level": "error", "storage": {"raft": {"path": "new"}}, "listener": {"tcp": {"address": "127.0.0.1:9000", "tls_disable": true}}}`,
-		"conf/README.txt": "not a configuration",
+		"conf/README.txt": "too large for a configuration",
 		"last.hcl":        "cluster_name = \"x\"",
 	})
 	c, _, err := LoadConfig("conf", "last.hcl")
@@ -208,7 +208,7 @@ func TestEnvironmentOverridesFiles(t *testing.T) {
 		t.Errorf("got %v, %v", c, err)
 	}
 	t.Setenv("VAULT_API_ADDR", "vault-0:8200")
-	if _, _, err := LoadConfig("v.hcl"); err == nil || !strings.HasPrefix(err.Error(), "environment: VAULT_API_ADDR: a full address is needed here") {
+	if _, _, err := LoadConfig("v.hcl"); err == nil || !strings.HasPrefix(err.Error(), "environment: VAULT_API_ADDR: must be a full URL") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -235,12 +235,12 @@ api_adr = "x"
 	}
 	want := []string{
 		"unknown or unsupported field tls_disabel found in configuration at vault.hcl:3:3",
-		"tls_min_version at vault.hcl:5:3 allows a TLS version that is broken: use tls12 or tls13",
+		"tls_min_version at vault.hcl:5:3 allows an insecure TLS version: use tls12 or tls13",
 		"unknown or unsupported field nonsense found in configuration at vault.hcl:6:15",
-		"lease_metrics_epsilon at vault.hcl:11:3 has no effect: this release does not do it",
-		"cache_size at vault.hcl:13:1 has no effect: there is nothing of the kind in this server",
+		"lease_metrics_epsilon at vault.hcl:11:3 has no effect: this release does not support it",
+		"cache_size at vault.hcl:13:1 has no effect: this server has no such feature",
 		"unknown or unsupported field api_adr found in configuration at vault.hcl:14:1",
-		"memory is not locked in this release, so keep it off the disk: turn swap off or encrypt it, and say so with disable_mlock = true",
+		"this release does not lock memory, so keys can be swapped to disk: disable or encrypt swap, then set disable_mlock = true to confirm",
 	}
 	if !reflect.DeepEqual(warnings, want) {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(warnings, "\n"), strings.Join(want, "\n"))
@@ -270,7 +270,7 @@ func TestAllErrorsOfABlock(t *testing.T) {
 
 func TestMissingFiles(t *testing.T) {
 	write(t, map[string]string{"empty/x.txt": "", "empty.hcl": "\n"})
-	for want, paths := range map[string][]string{"name a file": nil, "absent.hcl: no such file": {"absent.hcl"}, "empty is empty": {"empty"}, "empty.hcl is empty": {"empty.hcl"}} {
+	for want, paths := range map[string][]string{"specify a file": nil, "absent.hcl: no such file": {"absent.hcl"}, "empty is empty": {"empty"}, "empty.hcl is empty": {"empty.hcl"}} {
 		if _, _, err := LoadConfig(paths...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("LoadConfig(%q): %v, want %q", paths, err, want)
 		}

@@ -15,7 +15,7 @@ func (d *decoder) initialize(c *Config, stanza string, body *settings.Block) err
 	var errs []error
 	for _, f := range body.Fields {
 		if f.Name != "request" {
-			errs = append(errs, f.Errorf("an initialize stanza holds request \"NAME\" { … } blocks only"))
+			errs = append(errs, f.Errorf("an initialize stanza can contain only request \"NAME\" { … } blocks"))
 			continue
 		}
 		errs = append(errs, settings.Labelled("name", func(name string, body *settings.Block) error {
@@ -45,12 +45,12 @@ func (d *decoder) declared(c *Config, stanza, name string, body *settings.Block)
 						}
 						m[inner.Name] = list
 					default:
-						return inner.Errorf("a single value or a list is needed here")
+						return inner.Errorf("expected a single value or a list")
 					}
 				}
 				*to = m
 			default:
-				return f.Errorf("one value is needed here, or { eval_source = … }")
+				return f.Errorf("expected a single value or { eval_source = … }")
 			}
 			return nil
 		}
@@ -59,14 +59,14 @@ func (d *decoder) declared(c *Config, stanza, name string, body *settings.Block)
 		"data": func(f settings.Field) error {
 			t, ok := f.Value.(settings.Tree)
 			if !ok {
-				return f.Errorf("a map is needed here: data = { … }")
+				return f.Errorf("expected a map: data = { … }")
 			}
 			r.Data = t.Value
 			return nil
 		}}
 	for _, f := range body.Fields {
 		if _, ok := known[f.Name]; !ok {
-			return f.Errorf("a request has operation, path, token, data and allow_failure only")
+			return f.Errorf("a request supports only operation, path, token, data and allow_failure")
 		}
 	}
 	if err := d.Decode(body, known); err != nil {

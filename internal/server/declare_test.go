@@ -61,20 +61,20 @@ func TestDeclareRefused(t *testing.T) {
 	}
 	const plain = "operation = \"update\"\n path = \"sys/mounts/x\"\n"
 	for text, want := range map[string]string{
-		request(`path = "x"`):                                                                                          "c.hcl:6:3: initialize \"a\", request \"b\": operation and path are needed",
+		request(`path = "x"`):                                                                                          "c.hcl:6:3: initialize \"a\", request \"b\": operation and path are required",
 		request("operation = \"do\"\n path = \"x\""):                                                                   "operation must be",
-		request("operation = \"read\"\n path = \"a/../b\""):                                                            "without empty parts",
-		request(plain + `data = "hunter2"`):                                                                            "data is a map",
-		request(plain + `headers = "hunter2"`):                                                                         "operation, path, token, data and allow_failure only",
+		request("operation = \"read\"\n path = \"a/../b\""):                                                            "without empty, ",
+		request(plain + `data = "hunter2"`):                                                                            "data must be a map",
+		request(plain + `headers = "hunter2"`):                                                                         "supports only operation, path, token, data and allow_failure",
 		request(plain) + request(plain):                                                                                "two requests have this name",
 		request(plain + "data = {\n a = \"hunter2\"\n a = 2\n}"):                                                       "a: set twice",
 		request(plain + `data = { a = { eval_source = "vault", eval_type = "any" } }`):                                 "eval_source must be",
 		request(plain + `data = { a = { eval_source = "env", eval_type = "any" } }`):                                   "needs env_var",
 		request(plain + `data = { a = { eval_source = "env", eval_type = "uint", env_var = "A" } }`):                   "eval_type must be",
 		request(plain + `data = { a = { eval_source = "env", eval_type = "any", env_var = "A", other = "hunter2" } }`): "has no parameter \"other\"",
-		request(plain + `data = { a = { eval_source = "response", eval_type = "any", initialize_name = "a", request_name = "b", field_selector = "data" } }`): "no such request stands before this one",
+		request(plain + `data = { a = { eval_source = "response", eval_type = "any", initialize_name = "a", request_name = "b", field_selector = "data" } }`): "no earlier request has that name",
 		"initialize \"a\" {\n  rquest \"b\" {}\n}":                     "request \"NAME\"",
-		"initialize \"a b\" {\n  request \"c\" {\n" + plain + "  }\n}": "a name is made of",
+		"initialize \"a b\" {\n  request \"c\" {\n" + plain + "  }\n}": "a name must contain only",
 	} {
 		_, err := loadText(t, "c.hcl", declareListener+text)
 		if err == nil || !strings.Contains(err.Error(), want) {

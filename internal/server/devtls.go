@@ -89,7 +89,7 @@ func devPKI(names []string) (ca, cert, key []byte, err error) {
 	}
 	caDER, err := x509.CreateCertificate(rand.Reader, authority, authority, caKey.Public(), caKey)
 	if err != nil {
-		return nil, nil, nil, fmt.Errorf("certificate authority: %w", err)
+		return nil, nil, nil, fmt.Errorf("create the CA: %w", err)
 	}
 	leafDER, err := x509.CreateCertificate(rand.Reader, leaf, authority, leafKey.Public(), caKey)
 	if err != nil {

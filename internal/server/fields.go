@@ -16,8 +16,8 @@ import (
 // The keys of every block, as Vault documents them. A key that is missing here is warned of as unknown.
 
 const (
-	notYet  = "this release does not do it"
-	nothing = "there is nothing of the kind in this server"
+	notYet  = "this release does not support it"
+	nothing = "this server has no such feature"
 )
 
 func (d *decoder) root(c *Config) settings.Setters {
@@ -26,7 +26,7 @@ func (d *decoder) root(c *Config) settings.Setters {
 		"listener":                        settings.Labelled("tcp", func(kind string, body *settings.Block) error { return d.listener(c, kind, body) }),
 		"storage":                         storage,
 		"backend":                         storage,
-		"ha_storage":                      settings.Refused("not supported: storage \"raft\" replicates by itself; remove this block"),
+		"ha_storage":                      settings.Refused("not supported: storage \"raft\" has built-in replication; remove this block"),
 		"seal":                            settings.Labelled(seal.Shamir, func(kind string, body *settings.Block) error { return d.seal(c, kind, body) }),
 		"enable_multiseal":                settings.Boolean(&d.multiseal),
 		"api_addr":                        settings.BaseURL(&c.APIAddr),
@@ -64,7 +64,7 @@ func (d *decoder) root(c *Config) settings.Setters {
 func (d *decoder) storage(c *Config, kind string, body *settings.Block) error {
 	// A later file's storage replaces an earlier one's; two in one file would lose one.
 	if c.Storage.Type != "" && c.Storage.at.File == body.At.File {
-		return fmt.Errorf("%s: a second storage block, the first is at %s: keep one", body.At, c.Storage.at)
+		return fmt.Errorf("%s: duplicate storage block (the first is at %s): keep one", body.At, c.Storage.at)
 	}
 	s := Storage{Type: kind, MaxEntrySize: defaultMaxEntry, at: body.At}
 	known := settings.Setters{
@@ -81,7 +81,7 @@ func (d *decoder) storage(c *Config, kind string, body *settings.Block) error {
 	d.Ignore(known, nothing, "max_mount_and_namespace_table_entry_size", "raft_wal", "raft_log_verifier_enabled",
 		"raft_log_verification_interval", "autopilot_upgrade_version", "autopilot_redundancy_zone")
 	d.Ignore(known, notYet, "autopilot_reconcile_interval", "autopilot_update_interval")
-	d.Ignore(known, "the cluster keeps it: use \"vault operator raft autopilot set-config\"", "autopilot")
+	d.Ignore(known, "autopilot settings are stored in the cluster: use \"vault operator raft autopilot set-config\"", "autopilot")
 	switch kind {
 	case "raft", "file", "inmem":
 	default:
@@ -113,11 +113,11 @@ func (d *decoder) retryJoin(s *Storage) settings.Setter {
 		}
 		switch {
 		case j.LeaderAPIAddr == "" && j.AutoJoin == "":
-			return f.Errorf("leader_api_addr is missing, the address of a node to join, such as https://vault-0.example.com:8200; or auto_join = \"provider=k8s …\"")
+			return f.Errorf("leader_api_addr is missing: set it to the address of a node to join, such as https://vault-0.example.com:8200, or set auto_join = \"provider=k8s …\"")
 		case j.AutoJoin == "" && (j.AutoJoinScheme != "" || j.AutoJoinPort != 0):
-			return f.Errorf("auto_join_scheme and auto_join_port say how to reach what auto_join finds, which is missing")
+			return f.Errorf("auto_join_scheme and auto_join_port require auto_join")
 		case j.LeaderCACert != "" && j.LeaderCACertFile != "":
-			return f.Errorf("leader_ca_cert and leader_ca_cert_file are two answers to one question: keep one")
+			return f.Errorf("leader_ca_cert and leader_ca_cert_file cannot both be set: keep one")
 		case (j.LeaderClientCertFile == "") != (j.LeaderClientKeyFile == "") || (j.LeaderClientCert == "") != (j.LeaderClientKey == ""):
 			return f.Errorf("a client certificate needs both its certificate and its key")
 		}
@@ -172,7 +172,7 @@ func (d *decoder) listener(c *Config, kind string, body *settings.Block) error {
 	d.forwardedFor(known, &l.XForwardedFor)
 	d.proxyProtocol(known, &l.Proxy)
 	// Protection that is asked for and not given is worse than a server that does not start.
-	known["chroot_namespace"] = settings.Refused("not in this release, and it guards the listener, so it is not passed over: remove it")
+	known["chroot_namespace"] = settings.Refused("not supported in this release, and ignoring it would leave the listener less protected: remove it")
 	d.Ignore(known, notYet, "custom_response_headers", "cors", "redact_addresses", "redact_cluster_name",
 		"redact_version", "disable_replication_status_endpoints", "disable_request_limiter", "agent_api")
 	d.Ignore(known, nothing, "tls_prefer_server_cipher_suites")

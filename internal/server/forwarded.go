@@ -32,7 +32,7 @@ func (x XForwardedFor) Handler(next http.Handler) http.Handler {
 func (x XForwardedFor) client(r *http.Request) (string, error) {
 	peer, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
-		return "", fmt.Errorf("the connection's own address is not one")
+		return "", fmt.Errorf("the connection's remote address is not a valid IP address")
 	}
 	hops := []string{}
 	for _, header := range r.Header.Values("X-Forwarded-For") {
@@ -44,7 +44,7 @@ func (x XForwardedFor) client(r *http.Request) (string, error) {
 	}
 	if len(hops) == 0 {
 		if x.RejectNotPresent {
-			return "", fmt.Errorf("missing X-Forwarded-For header: this listener serves proxies that send it (x_forwarded_for_reject_not_present)")
+			return "", fmt.Errorf("missing X-Forwarded-For header: this listener requires it (x_forwarded_for_reject_not_present)")
 		}
 		return r.RemoteAddr, nil
 	}
@@ -57,11 +57,11 @@ func (x XForwardedFor) client(r *http.Request) (string, error) {
 	// The rear of the list is what the nearest proxies wrote; its front is whatever the client claimed.
 	i := len(hops) - 1 - x.HopSkips
 	if i < 0 {
-		return "", fmt.Errorf("X-Forwarded-For has fewer hops than x_forwarded_for_hop_skips skips")
+		return "", fmt.Errorf("X-Forwarded-For has too few hops for x_forwarded_for_hop_skips")
 	}
 	hop, err := netip.ParseAddr(strings.Trim(hops[i], "[]"))
 	if err != nil {
-		return "", fmt.Errorf("X-Forwarded-For holds something that is no IP address")
+		return "", fmt.Errorf("X-Forwarded-For contains a value that is not an IP address")
 	}
 	return net.JoinHostPort(hop.String(), fmt.Sprint(peer.Port())), nil
 }

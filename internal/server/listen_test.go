@@ -298,7 +298,7 @@ func TestSIGHUPWhileStarting(t *testing.T) {
 	go func() {
 		done <- run(ctx, []string{"-dev", "-dev-tls", "-dev-tls-cert-dir", t.TempDir(), "-dev-listen-address=127.0.0.1:0", "-dev-no-store-token"}, &hangup{t: t}, &log)
 	}()
-	eventually(t, "SIGHUP was not heeded", func() bool { return strings.Contains(log.String(), "the certificate of a listener was read again") })
+	eventually(t, "SIGHUP was not heeded", func() bool { return strings.Contains(log.String(), "reloaded the certificate of a listener") })
 	end()
 	if err := <-done; err != nil {
 		t.Error(err)

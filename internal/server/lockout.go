@@ -12,7 +12,7 @@ import (
 // userLockout decodes user_lockout "NAME" { … } (developer.hashicorp.com/vault/docs/configuration/user-lockout).
 func (d *decoder) userLockout(c *Config, kind string, body *settings.Block) error {
 	if !slices.Contains([]string{"all", "userpass", "ldap", "approle"}, kind) {
-		return fmt.Errorf("%s: user_lockout %q: the name is all, userpass, ldap or approle: no other method counts failed logins", body.At, kind)
+		return fmt.Errorf("%s: user_lockout %q: the name must be all, userpass, ldap or approle, because no other auth method counts failed logins", body.At, kind)
 	}
 	var l lockout.Config
 	err := d.Decode(body, settings.Setters{

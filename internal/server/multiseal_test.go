@@ -98,11 +98,11 @@ func TestMultisealErrors(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"seal \"static\" {}\nseal \"static\" {}":                                  `two seals are named "static"`,
-		"seal \"static\" { name = \"a-b\" }\nseal \"transit\" { name = \"A_B\" }": "give each its own name",
-		"seal \"static\" { name = \"../x\" }":                                     "a name has up to 64 letters",
+		"seal \"static\" { name = \"a-b\" }\nseal \"transit\" { name = \"A_B\" }": "give each a unique name",
+		"seal \"static\" { name = \"../x\" }":                                     "a name must have at most 64 letters",
 		"seal \"static\" { priority = \"first\" }":                                "priority",
 		"seal \"shamir\" {}\nseal \"shamir\" { name = \"more\" }":                 "one set of key shares",
-		"seal \"static\" {}\nseal \"shamir\" {}\n" + declare:                      "gives nobody its key shares",
+		"seal \"static\" {}\nseal \"shamir\" {}\n" + declare:                      "returns no key shares",
 		many: "more than 8 seals",
 	} {
 		if _, err := loadSeals(t, multiBase+text); err == nil || !strings.Contains(err.Error(), want) {

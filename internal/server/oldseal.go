@@ -29,7 +29,7 @@ func UnwrapOldSeal(ctx context.Context, configPath string, root foreign.Wrapped)
 		key, err := root.DecryptSealed(ctx, auto)
 		if err == nil && !root.Accepts(key) {
 			key.Zero()
-			return nil, errors.New("what the seal returned does not open this data: check that the stanza names the old cluster's key")
+			return nil, errors.New("the key that the seal returned does not decrypt this data: check that the stanza names the old cluster's key")
 		}
 		return key, err
 	})
@@ -121,7 +121,7 @@ func oldSealVariable(name string) string {
 func unwrapWithStanza(s SealStanza, unwrap func(seal.Auto) ([]byte, error)) ([]byte, error) {
 	if s.Type == "transit" {
 		if s.Params["token"] == "" {
-			return nil, fmt.Errorf("the stanza has no token: set %s to a token that may decrypt with the seal's key", oldSealToken)
+			return nil, fmt.Errorf("the stanza has no token: set %s to a token that can decrypt with the seal's key", oldSealToken)
 		}
 		for _, name := range []string{"address", "mount_path", "key_name"} {
 			if s.Params[name] == "" {

@@ -37,11 +37,11 @@ type Options struct {
 
 const serverUsage = `Usage: strongroom server [options]
 
-  Starts a server with a configuration, which then waits to be initialized and unsealed:
+  Starts a server from a configuration. The server then waits to be initialized and unsealed:
 
       $ strongroom server -config=/etc/strongroom/
 
-  Or one for development, in memory, unsealed, with its root token printed:
+  With -dev, it starts an unsealed in-memory server for development, and prints its root token:
 
       $ strongroom server -dev -dev-root-token-id=root
 
@@ -75,11 +75,11 @@ func ParseOptions(args []string, stderr io.Writer) (Options, error) {
 		return Options{}, err
 	}
 	if flags.NArg() > 0 {
-		return Options{}, fmt.Errorf("unexpected argument %q: a configuration is named with -config=PATH", flags.Arg(0))
+		return Options{}, fmt.Errorf("unexpected argument %q: specify the configuration with -config=PATH", flags.Arg(0))
 	}
 	o.Dev = o.Dev || o.DevTLS
 	if !o.Dev && len(o.ConfigPaths) == 0 {
-		return Options{}, errors.New("no configuration: name a file or directory with -config=PATH, or start a development server with -dev")
+		return Options{}, errors.New("no configuration: specify a file or directory with -config=PATH, or start a development server with -dev")
 	}
 	if o.Dev {
 		var err error
@@ -99,7 +99,7 @@ func (o *Options) flags() *flag.FlagSet {
 	}
 	flags.Func("config", "`path` of a configuration file, or of a directory of *.hcl and *.json files; may be repeated", repeated(&o.ConfigPaths))
 	o.Log.Flags(flags)
-	flags.BoolVar(&o.CombineLogs, "combine-logs", false, "write the log to standard output, where the start-up information goes")
+	flags.BoolVar(&o.CombineLogs, "combine-logs", false, "write the log to standard output, together with the startup information")
 	flags.BoolVar(&o.Dev, "dev", false, "run in memory, unsealed, for development only")
 	flags.StringVar(&o.DevRootTokenID, "dev-root-token-id", o.DevRootTokenID, "root `token` of the development server (VAULT_DEV_ROOT_TOKEN_ID)")
 	flags.StringVar(&o.DevListenAddress, "dev-listen-address", o.DevListenAddress, "`host:port` of the development server (VAULT_DEV_LISTEN_ADDRESS)")
@@ -107,13 +107,13 @@ func (o *Options) flags() *flag.FlagSet {
 	flags.BoolVar(&o.DevNoKV, "dev-no-kv", false, "do not enable a KV engine at secret/")
 	flags.BoolVar(&o.DevKV1, "dev-kv-v1", false, "enable version 1 of the KV engine at secret/, not version 2")
 	flags.StringVar(&o.DevPluginDir, "dev-plugin-dir", "", "with -dev, the plugin `directory`; every executable file in it is registered under its name")
-	flags.BoolVar(&o.DevTLS, "dev-tls", false, "as -dev, with TLS from a certificate authority made at the start")
-	flags.StringVar(&o.DevTLSCertDir, "dev-tls-cert-dir", "", "`directory` for the certificates of -dev-tls; a temporary one by default")
-	flags.Func("dev-tls-san", "further `name` or IP address the certificate of -dev-tls is for; may be repeated", repeated(&o.DevTLSSANs))
+	flags.BoolVar(&o.DevTLS, "dev-tls", false, "like -dev, but with TLS from a CA that is generated at startup")
+	flags.StringVar(&o.DevTLSCertDir, "dev-tls-cert-dir", "", "`directory` for the certificates of -dev-tls; defaults to a temporary directory")
+	flags.Func("dev-tls-san", "additional DNS `name` or IP address for the -dev-tls certificate; may be repeated", repeated(&o.DevTLSSANs))
 	flags.StringVar(&o.DevClusterJSON, "dev-cluster-json", "", "write the address, CA file and root token of the development server to this `file`")
 	flags.StringVar(&o.PprofDumpDir, "pprof-dump-dir", "", "write Go's memory and goroutine profiles to this `directory` once the server has started")
 	flags.Bool("exit-on-core-shutdown", false, "accepted for compatibility: the process always exits when its server stops")
-	flags.Func("experiment", "accepted for compatibility: no `name` of an experiment has an effect", func(name string) error {
+	flags.Func("experiment", "`name` of an experiment; accepted for compatibility and ignored", func(name string) error {
 		o.ignored = append(o.ignored, fmt.Sprintf("-experiment=%s has no effect: this server has no experiments", name))
 		return nil
 	})
@@ -126,7 +126,7 @@ func (o *Options) flags() *flag.FlagSet {
 // refusedFlags are flags of Vault's with the reason why this server does not take them.
 func refusedFlags() map[string]string {
 	return map[string]string{
-		"recovery": "recovery mode is not in this release",
+		"recovery": "recovery mode is not supported in this release",
 	}
 }
 

@@ -26,12 +26,12 @@ func openPeer(p map[string]string) (*unseal.Peers, error) {
 	if text := p["node_id_is_pod_name"]; text != "" {
 		var err error
 		if byID, err = strconv.ParseBool(text); err != nil {
-			return nil, fmt.Errorf("node_id_is_pod_name: true or false is needed here")
+			return nil, fmt.Errorf("node_id_is_pod_name: must be true or false")
 		}
 	}
 	client, err := kube.InCluster(pod) // asks with the pod's usual token, whatever it shows to its peers
 	if errors.Is(err, kube.ErrNotInCluster) {
-		return nil, fmt.Errorf("peers are told apart by their pods, so this works in Kubernetes only: %w", err)
+		return nil, fmt.Errorf("peers are identified by their pods, so this seal works only in Kubernetes: %w", err)
 	}
 	if err != nil {
 		return nil, err

@@ -61,7 +61,7 @@ func TestPeerSeal(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
-	if _, _, err = load(`seal "peer" {}`); err == nil || !strings.Contains(err.Error(), "in Kubernetes only") {
+	if _, _, err = load(`seal "peer" {}`); err == nil || !strings.Contains(err.Error(), "only in Kubernetes") {
 		t.Errorf("outside a cluster: %v", err)
 	}
 }

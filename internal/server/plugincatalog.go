@@ -81,7 +81,7 @@ func (s *running) registerDevPlugins(ctx context.Context, directory, rootToken s
 			continue
 		}
 		if err := s.registerFile(ctx, path, rootToken); err != nil {
-			s.logger.Warn("a file of -dev-plugin-dir is not registered", "file", file.Name(), "error", err)
+			s.logger.Warn("cannot register a file in -dev-plugin-dir", "file", file.Name(), "error", err)
 		}
 	}
 }

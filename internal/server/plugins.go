@@ -66,7 +66,7 @@ func (p *pluginSettings) use(kind, name string) (body *settings.Block, err error
 			continue
 		}
 		if body != nil {
-			return nil, fmt.Errorf("%s: a second block for plugin %q %q, the first is at %s: keep one", b.body.At, kind, name, body.At)
+			return nil, fmt.Errorf("%s: duplicate block for plugin %q %q (the first is at %s): keep one", b.body.At, kind, name, body.At)
 		}
 		body, b.used = b.body, true
 	}
@@ -80,7 +80,7 @@ func (p *pluginSettings) warnOfUnused(d *settings.Decoder) {
 		case b.kind == "kms":
 			d.Warnf("plugin %q %q at %s has no effect: there is no seal %q", b.kind, b.name, b.body.At, b.name)
 		default:
-			d.Warnf("plugin %q %q at %s has no effect: the types of plugins are auth, database, kms and secret", b.kind, b.name, b.body.At)
+			d.Warnf("plugin %q %q at %s has no effect: the plugin types are auth, database, kms and secret", b.kind, b.name, b.body.At)
 		}
 	}
 }
@@ -96,7 +96,7 @@ func (p *pluginSettings) command(d *settings.Decoder, body *settings.Block) (plu
 		"version":   settings.Text(&c.Version),
 		"image":     settings.Refused("plugins are not downloaded from images: put the binary into plugin_directory, and name it with command"),
 	}
-	d.Ignore(known, "it is for images", "binary_name")
+	d.Ignore(known, "it applies only to plugin images", "binary_name")
 	for _, f := range body.Fields {
 		// A misspelled sha256sum must not pass as a warning.
 		if known[strings.ToLower(f.Name)] == nil {
@@ -107,7 +107,7 @@ func (p *pluginSettings) command(d *settings.Decoder, body *settings.Block) (plu
 		return c, err
 	}
 	if slices.ContainsFunc(c.Env, func(entry string) bool { return entry == "" || entry[0] == '=' }) {
-		return c, fmt.Errorf("%s: env: each entry must be NAME=VALUE, or the NAME of a variable of the server", body.At)
+		return c, fmt.Errorf("%s: env: each entry must be NAME=VALUE, or the NAME of one of the server's environment variables", body.At)
 	}
 	return c, nil
 }
@@ -136,7 +136,7 @@ func stringList(to *[]string) settings.Setter {
 	return func(f settings.Field) error {
 		list, ok := f.Value.([]string)
 		if !ok {
-			return f.Errorf("a list of strings is needed here")
+			return f.Errorf("expected a list of strings")
 		}
 		*to = list
 		return nil

@@ -39,7 +39,7 @@ func (d *decoder) proxyProtocol(known settings.Setters, p *ProxyProtocol) {
 func (d *decoder) checkProxyProtocol(p ProxyProtocol, at settings.Position) error {
 	switch listed := len(p.Authorized) > 0; {
 	case p.Behavior == "" && listed:
-		d.Warnf("the listener at %s accepts no PROXY header: proxy_protocol_authorized_addrs needs proxy_protocol_behavior", at)
+		d.Warnf("the listener at %s does not accept PROXY headers: proxy_protocol_authorized_addrs needs proxy_protocol_behavior", at)
 	case p.Behavior == useAlways && listed:
 		d.Warnf("the listener at %s uses PROXY headers from proxy_protocol_authorized_addrs only: remove the list to trust every peer, or write %q", at, allowAuthorized)
 	case p.Behavior == useAlways:

@@ -25,7 +25,7 @@ type ServiceRegistration struct {
 
 func (d *decoder) serviceRegistration(c *Config, kind string, body *settings.Block) error {
 	if kind != "kubernetes" {
-		return fmt.Errorf("%s: service_registration %q is not supported: use \"kubernetes\", or leave the block out", body.At, kind)
+		return fmt.Errorf("%s: service_registration %q is not supported: use \"kubernetes\", or remove the block", body.At, kind)
 	}
 	s := &ServiceRegistration{at: body.At}
 	err := d.Decode(body, settings.Setters{"namespace": settings.Text(&s.Namespace), "pod_name": settings.Text(&s.PodName)})
@@ -75,7 +75,7 @@ func (s *ServiceRegistration) open(in kube.Pod) (*ownPod, error) {
 	}
 	client, err := kube.InCluster(in)
 	if err != nil {
-		return nil, fmt.Errorf("%s: service_registration \"kubernetes\": %w; outside Kubernetes leave the block out", s.at, err)
+		return nil, fmt.Errorf("%s: service_registration \"kubernetes\": %w; outside Kubernetes, remove the block", s.at, err)
 	}
 	host, _ := os.Hostname()
 	p := &ownPod{client: client, namespace: cmp.Or(s.Namespace, client.Namespace()), name: cmp.Or(s.PodName, host)}

@@ -83,7 +83,7 @@ func TestAScaledAwayServerLeaves(t *testing.T) {
 	for name, test := range map[string]struct {
 		replicas    int
 		told, leave bool
-	}{"scaled away": {1, true, true}, "restarted": {2, true, false}, "all stopped": {0, true, false}, "failed": {1, false, false}} {
+	}{"scale-down": {1, true, true}, "restarted": {2, true, false}, "all stopped": {0, true, false}, "failed": {1, false, false}} {
 		t.Run(name, func(t *testing.T) {
 			k8s := httptest.NewServer(&podAPI{objects: owned("vault-1", test.replicas)})
 			defer k8s.Close()
@@ -97,7 +97,7 @@ func TestAScaledAwayServerLeaves(t *testing.T) {
 				t.Fatal(err)
 			}
 			goes, _, dir := raftNode(t, k8s.URL, "vault-1", url)
-			eventually(t, "no invitation", func() bool { return goes.node.State().Initialized })
+			eventually(t, "cannot get a join challenge", func() bool { return goes.node.State().Initialized })
 			if err := goes.node.Unsealer.Unseal(t.Context(), res.Shares[0], "", false); err != nil {
 				t.Fatal(err)
 			}
@@ -211,7 +211,7 @@ func TestServiceRegistrationNeedsAPod(t *testing.T) {
 		t.Errorf("no namespace: %v", err)
 	}
 	clear(getenv)
-	if _, err := s.open(pod); err == nil || !strings.Contains(err.Error(), "outside Kubernetes leave the block out") {
+	if _, err := s.open(pod); err == nil || !strings.Contains(err.Error(), "outside Kubernetes, remove the block") {
 		t.Errorf("outside: %v", err)
 	}
 	write(t, map[string]string{"v.hcl": `service_registration "consul" {}`})

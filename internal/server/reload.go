@@ -15,7 +15,7 @@ import (
 func (s *running) reconfigure() {
 	next, warnings, err := s.opts.Config()
 	if err != nil {
-		s.logger.Error("the configuration was read again and cannot be used; the old one stays", "error", err)
+		s.logger.Error("cannot use the reloaded configuration; keeping the old configuration", "error", err)
 		return
 	}
 	for _, w := range warnings {
@@ -23,14 +23,14 @@ func (s *running) reconfigure() {
 	}
 	switch changed, err := s.audit.Redeclare(next.Audit.Devices); {
 	case err != nil:
-		s.logger.Error("the audit devices of the new configuration cannot be used; the old ones stay", "error", err)
+		s.logger.Error("cannot use the audit devices in the new configuration; keeping the old devices", "error", err)
 		next.Audit.Devices = s.config.Audit.Devices
 	case changed:
-		s.logger.Info("the audit devices are those of the new configuration", "devices", len(next.Audit.Devices))
+		s.logger.Info("reloaded the audit devices", "devices", len(next.Audit.Devices))
 	}
 	if next.Log.Level != s.config.Log.Level {
 		s.logs.Configure(hclog.LevelFromString(next.Log.Level))
-		s.logger.Info("the log has another level", "level", next.Log.Level)
+		s.logger.Info("changed the log level", "level", next.Log.Level)
 	}
 	s.reloadSeals(next.Seals)
 	if other := s.config.differs(next); len(other) > 0 {
@@ -50,7 +50,7 @@ func (s *running) reloadSeals(next []SealStanza) {
 	keepRejectedPINs(s.config.Seals, seals)
 	var o unseal.Options
 	if err := OpenSeals(&o, seals); err != nil {
-		s.logger.Error("the seals of the new configuration cannot be used; the old ones stay", "error", err)
+		s.logger.Error("cannot use the seals in the new configuration; keeping the old seals", "error", err)
 		return
 	}
 	s.node.Unsealer.Reconfigure(o)
@@ -58,7 +58,7 @@ func (s *running) reloadSeals(next []SealStanza) {
 		seals = append(seals, s.config.Seals[i])
 	}
 	if !sameSeals(s.config.Seals, seals) {
-		s.logger.Info(`reloaded the seals; "vault operator seals status" shows whether the change needs consent`)
+		s.logger.Info(`reloaded the seals; "vault operator seals status" shows whether the change needs approval`)
 	}
 	s.config.Seals = seals
 }

@@ -18,7 +18,7 @@ func (d *decoder) restore(c *Config, kind string, body *settings.Block) error {
 		return fmt.Errorf("%s: restore %q is not supported: use restore \"aws-s3\"", body.At, kind)
 	}
 	if c.Restore != nil {
-		return fmt.Errorf("%s: a second restore block: keep one", body.At)
+		return fmt.Errorf("%s: duplicate restore block: keep one", body.At)
 	}
 	s := new(restore.Source)
 	known := settings.Setters{
@@ -33,7 +33,7 @@ func (d *decoder) restore(c *Config, kind string, body *settings.Block) error {
 	}
 	for _, f := range body.Fields {
 		if _, ok := known[strings.ToLower(f.Name)]; !ok {
-			return f.Errorf("a restore block has only url, endpoint, region, force_path_style, ca_cert_file, at, cluster_id and nodes. " +
+			return f.Errorf("a restore block supports only url, endpoint, region, force_path_style, ca_cert_file, at, cluster_id and nodes. " +
 				"Credentials come from the AWS_* variables or the pod's identity")
 		}
 	}
@@ -41,7 +41,7 @@ func (d *decoder) restore(c *Config, kind string, body *settings.Block) error {
 		return err
 	}
 	if s.URL == "" {
-		return fmt.Errorf("%s: restore: url is missing, such as s3://BUCKET/PREFIX", body.At)
+		return fmt.Errorf("%s: restore: url is missing: use a value such as s3://BUCKET/PREFIX", body.At)
 	}
 	c.Restore = s
 	return nil
@@ -58,7 +58,7 @@ func parseRestoreTime(text string) (time.Time, error) {
 	}
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil || at.IsZero() {
-		return at, errors.New("must be a time in RFC 3339, such as 2026-03-01T12:00:00Z")
+		return at, errors.New("must be an RFC 3339 time, such as 2026-03-01T12:00:00Z")
 	}
 	return at, nil
 }
@@ -66,15 +66,15 @@ func parseRestoreTime(text string) (time.Time, error) {
 // warnOfRestore reports at every start what would block a restore, or select an old snapshot, on the day that it is needed.
 func (d *decoder) warnOfRestore(c *Config) {
 	if s := c.Restore; s != nil && (!s.At.IsZero() || strings.HasSuffix(strings.TrimRight(s.URL, "/"), ".snap")) {
-		d.Warnf("the restore block ignores newer snapshots, because it sets at or its url names one snapshot. After the restore, remove at and set url to the prefix")
+		d.Warnf("the restore block ignores newer snapshots, because \"at\" is set or \"url\" names a single snapshot. After the restore, remove \"at\" and set \"url\" to the prefix")
 	}
 	joins := c.Storage.RetryJoin
 	discovers := slices.ContainsFunc(joins, func(j RetryJoin) bool { return j.AutoJoin != "" })
 	switch {
 	case c.Restore == nil:
 	case discovers && c.Restore.Nodes == 0:
-		d.Warnf("the restore block cannot restore: auto_join does not tell how many nodes the cluster has. Set nodes in the block")
+		d.Warnf("the restore block cannot restore: with auto_join, the number of nodes in the cluster is unknown. Set nodes in the block")
 	case !discovers && c.Restore.Nodes > max(len(joins), 1):
-		d.Warnf("the restore block cannot restore: it must ask %d nodes whether they have data, and retry_join names %d. Add a retry_join block for each node", c.Restore.Nodes, len(joins))
+		d.Warnf("the restore block cannot restore: it must ask %d nodes whether they have data, but retry_join lists %d. Add a retry_join block for each node", c.Restore.Nodes, len(joins))
 	}
 }

@@ -86,7 +86,7 @@ func (d *decoder) nameSeals(c *Config) error {
 			}
 		}
 		if !sealName.MatchString(s.Name) {
-			return fmt.Errorf("%s: %s: a name has up to 64 letters, digits, - and _, and starts with a letter or digit", s.at, *s)
+			return fmt.Errorf("%s: %s: a name must have at most 64 letters, digits, - and _, and start with a letter or digit", s.at, *s)
 		}
 		s.Priority = lastPriority
 		if s.priority != nil {
@@ -105,7 +105,7 @@ const lastPriority = 1000
 func sealEnvironment(c *Config, getenv func(string) string) error {
 	if kind := getenv("VAULT_SEAL_TYPE"); kind != "" {
 		if _, ok := sealKinds[kind]; !ok {
-			return fmt.Errorf("VAULT_SEAL_TYPE: seal %q is not supported: this release has %s", kind, sealTypes())
+			return fmt.Errorf("VAULT_SEAL_TYPE: seal %q is not supported: this release supports %s", kind, sealTypes())
 		}
 		if !slices.ContainsFunc(c.Seals, func(s SealStanza) bool { return s.Type == kind && !s.Disabled }) && kind != seal.Shamir {
 			c.Seals = append(c.Seals, SealStanza{Type: kind, Name: kind, Priority: lastPriority, Multi: multiseal(c.Seals), Params: map[string]string{}, at: settings.Position{File: "environment"}})

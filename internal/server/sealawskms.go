@@ -64,7 +64,7 @@ func awsVariables(p map[string]string, restores bool, getenv func(string) string
 func openAWSKMS(p map[string]string) (seal.Auto, error) {
 	ignoreVariables, err := strconv.ParseBool(cmp.Or(p["disallow_env_vars"], "false"))
 	if err != nil {
-		return nil, errors.New("disallow_env_vars: true or false is needed here")
+		return nil, errors.New("disallow_env_vars: must be true or false")
 	}
 	auto, err := awskms.New(awskms.Config{
 		KeyID: p["kms_key_id"], Region: p["region"], Endpoint: p["endpoint"],

@@ -17,7 +17,7 @@ func checkSeals(seals []SealStanza) error {
 	taken := map[string]SealStanza{}
 	for _, s := range seals {
 		if s.Disabled && s.Type == seal.Shamir && !s.Multi {
-			return fmt.Errorf("%s: seal \"shamir\" cannot be disabled: leave the block out; a migration from it needs only the new seal's block", s.at)
+			return fmt.Errorf("%s: seal \"shamir\" cannot be disabled: remove the block; a migration from shamir needs only the new seal's block", s.at)
 		}
 		slot, problem := s.slot()
 		if first, ok := taken[slot]; ok {
@@ -36,9 +36,9 @@ func (s SealStanza) slot() (slot, problem string) {
 	case s.Type == peerSeal:
 		return "peer:", "keep one"
 	case s.Multi:
-		return strings.ToLower(strings.ReplaceAll(s.Name, "-", "_")), fmt.Sprintf("two seals are named %q; give each its own name", s.Name)
+		return strings.ToLower(strings.ReplaceAll(s.Name, "-", "_")), fmt.Sprintf("two seals are named %q; give each a unique name", s.Name)
 	}
-	return fmt.Sprint(s.Disabled), "a second seal needs enable_multiseal = true. For a migration, say disabled = \"true\" in the one to leave"
+	return fmt.Sprint(s.Disabled), "a second seal needs enable_multiseal = true. For a migration, set disabled = \"true\" in the old seal's block"
 }
 
 // checkSingletons refuses a second Shamir seal: a cluster has one set of key shares.
@@ -55,7 +55,7 @@ func checkPerNode(seals []SealStanza) error {
 	i := slices.IndexFunc(seals, func(s SealStanza) bool { return sealKinds[s.Type].perNode && (!s.Disabled || !s.Multi) })
 	portable := slices.ContainsFunc(seals, func(s SealStanza) bool { return !s.Disabled && s.Type != peerSeal && !sealKinds[s.Type].perNode })
 	if i >= 0 && (!seals[i].Multi || !portable) {
-		return fmt.Errorf("%s: %s needs a second seal, because volumes move and boards die: set enable_multiseal = true, and add seal \"shamir\" {} or another seal", seals[i].at, seals[i])
+		return fmt.Errorf("%s: %s needs a second seal, because volumes can move and hardware can fail: set enable_multiseal = true, and add seal \"shamir\" {} or another seal", seals[i].at, seals[i])
 	}
 	return nil
 }
@@ -67,5 +67,5 @@ func (c *Config) checkSelfInitialization() error {
 	if c.Declared == nil || i < 0 || len(enabled) < 2 {
 		return nil
 	}
-	return fmt.Errorf("%s: seal \"shamir\" beside other seals cannot be used with initialize stanzas, because a cluster that initializes itself gives nobody its key shares: use another second seal, or remove the initialize stanzas", enabled[i].at)
+	return fmt.Errorf("%s: seal \"shamir\" cannot be combined with both other seals and initialize stanzas, because a cluster that initializes itself returns no key shares: replace it with another seal, or remove the initialize stanzas", enabled[i].at)
 }

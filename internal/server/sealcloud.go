@@ -12,7 +12,7 @@ import (
 func sealFlag(p map[string]string, name string) (bool, error) {
 	value, err := strconv.ParseBool(cmp.Or(p[name], "false"))
 	if err != nil {
-		return false, fmt.Errorf("%s: true or false is needed here", name)
+		return false, fmt.Errorf("%s: must be true or false", name)
 	}
 	return value, nil
 }

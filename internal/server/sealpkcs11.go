@@ -92,5 +92,5 @@ func findPKCS11Binary(pluginDirectory string) (string, error) {
 			return filepath.Abs(path)
 		}
 	}
-	return "", fmt.Errorf("%s is not in %s: install it beside the server, or in plugin_directory", pkcs11Binary, strings.Join(directories, " or "))
+	return "", fmt.Errorf("%s is not in %s: install it next to the server binary, or in plugin_directory", pkcs11Binary, strings.Join(directories, " or "))
 }

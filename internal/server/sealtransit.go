@@ -35,7 +35,7 @@ func openTransit(p map[string]string) (seal.Auto, error) {
 	for name, to := range map[string]*bool{"disable_renewal": &c.DisableRenewal, "tls_skip_verify": &c.TLS.InsecureSkipVerify} {
 		var err error
 		if *to, err = strconv.ParseBool(cmp.Or(p[name], "false")); err != nil {
-			return nil, fmt.Errorf("%s: true or false is needed here", name)
+			return nil, fmt.Errorf("%s: must be true or false", name)
 		}
 	}
 	if path := p["tls_ca_cert"]; path != "" {

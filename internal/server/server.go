@@ -220,9 +220,9 @@ func (s *running) wait(ctx context.Context, hup <-chan os.Signal) error {
 func (s *running) reloaded(changed bool, err error) {
 	switch {
 	case err != nil:
-		s.logger.Error("the new certificate of a listener cannot be used; the old one stays", "error", err)
+		s.logger.Error("cannot use the new certificate of a listener; keeping the old certificate", "error", err)
 	case changed:
-		s.logger.Info("the certificate of a listener was read again")
+		s.logger.Info("reloaded the certificate of a listener")
 	}
 }
 
@@ -249,7 +249,7 @@ func (s *running) close() {
 			ctx, cancel := context.WithTimeout(context.Background(), farewellLimit)
 			defer cancel()
 			if err := s.registration.Stop(ctx); err != nil {
-				s.logger.Warn("the labels of this server's pod could not be set for its end", "error", err)
+				s.logger.Warn("cannot update the labels of this server's pod at shutdown", "error", err)
 			}
 		})
 	}
@@ -268,10 +268,10 @@ func (s *running) close() {
 		s.leave()
 	}
 	if err := s.node.Close(); err != nil {
-		s.logger.Error("stopping the node", "error", err)
+		s.logger.Error("cannot stop the node cleanly", "error", err)
 	}
 	if err := s.audit.Close(); err != nil {
-		s.logger.Error("closing the audit devices", "error", err)
+		s.logger.Error("cannot close the audit devices", "error", err)
 	}
 }
 
@@ -284,7 +284,7 @@ func (s *running) leaving() bool {
 	defer cancel()
 	away, err := s.pod.scaledAway(ctx)
 	if err != nil {
-		s.logger.Warn("cannot find out whether this pod was scaled away, so this node stays a member of its cluster; if it was, remove it: vault operator raft remove-peer", "error", err)
+		s.logger.Warn("cannot determine whether a scale-down removed this pod, so this node remains a cluster member; after a scale-down, remove it with: vault operator raft remove-peer", "error", err)
 	}
 	return away
 }
@@ -293,7 +293,7 @@ func (s *running) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), leaveLimit)
 	defer cancel()
 	if err := s.node.Membership.Departure.Leave(ctx); err != nil {
-		s.logger.Warn("this pod was scaled away, but its node may still be a member of the cluster: see operator raft list-peers, and remove-peer", "error", err)
+		s.logger.Warn("a scale-down removed this pod, but its node may still be a cluster member: check with operator raft list-peers, and remove it with remove-peer", "error", err)
 	}
 }
 

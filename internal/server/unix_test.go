@@ -90,7 +90,7 @@ storage "raft" { path = %[1]q %[4]s }`, name, freeAddress(t), cluster, join, os.
 	active := start("active", "")
 	share, root := initAndUnseal(t, active)
 	standby := start("standby", fmt.Sprintf("retry_join { leader_api_addr = %q }", active.config.APIAddr))
-	eventually(t, "no invitation", func() bool { return standby.node.State().Initialized })
+	eventually(t, "cannot get a join challenge", func() bool { return standby.node.State().Initialized })
 	if err := standby.node.Unsealer.Unseal(t.Context(), share, "", false); err != nil {
 		t.Fatal(err)
 	}

@@ -29,7 +29,7 @@ func New(o Options, name string, out io.Writer) (_ hclog.Logger, close func() er
 	if o.File != "" {
 		f, err := open(o.File, name, o.Rotation)
 		if err != nil {
-			return nil, nil, fmt.Errorf("log_file: %w: it names a file that this program may append to", err)
+			return nil, nil, fmt.Errorf("log_file: %w: set it to a file that this process can append to", err)
 		}
 		out, close = tee{out, f}, f.Close
 	}
@@ -67,21 +67,21 @@ func (o *Options) Settings() settings.Setters {
 
 // Flags binds o to the flags that are about the log.
 func (o *Options) Flags(flags *flag.FlagSet) {
-	flags.Func("log-level", "`level` of the log: trace, debug, info, warn or error (VAULT_LOG_LEVEL)", func(s string) (err error) {
+	flags.Func("log-level", "log `level`: trace, debug, info, warn or error (VAULT_LOG_LEVEL)", func(s string) (err error) {
 		o.Level, err = parseLevel(s)
 		return err
 	})
-	flags.Func("log-format", "`format` of the log: standard or json (VAULT_LOG_FORMAT)", func(s string) (err error) {
+	flags.Func("log-format", "log `format`: standard or json (VAULT_LOG_FORMAT)", func(s string) (err error) {
 		o.Format, err = settings.Word(s, formats()...)
 		return err
 	})
-	flags.StringVar(&o.File, "log-file", "", "`path` of a file to append the log to as well")
+	flags.StringVar(&o.File, "log-file", "", "also append the log to the file at this `path`")
 	flags.Func("log-rotate-duration", "start a new log file after this `time`, such as 24h", func(s string) (err error) {
 		o.Every, err = engine.ParseDuration(s)
 		return err
 	})
-	flags.Int64Var(&o.Bytes, "log-rotate-bytes", 0, "start a new log file before this one has more than so many `bytes`")
-	flags.IntVar(&o.Files, "log-rotate-max-files", 0, "`number` of renamed log files to keep; 0: all, -1: none")
+	flags.Int64Var(&o.Bytes, "log-rotate-bytes", 0, "start a new log file before the current file exceeds this many `bytes`")
+	flags.IntVar(&o.Files, "log-rotate-max-files", 0, "`number` of rotated log files to keep; 0 keeps all, and -1 keeps none")
 }
 
 // parseLevel knows the levels of Vault's documentation, with its older spellings.

@@ -51,7 +51,7 @@ func numericID(kind, text string) (int, error) {
 	}
 	id, err := strconv.ParseUint(text, 10, 31)
 	if err != nil {
-		return 0, fmt.Errorf("unknown %s %q: create it, or give its numeric ID", kind, text)
+		return 0, fmt.Errorf("unknown %s %q: create it, or use its numeric ID", kind, text)
 	}
 	return int(id), nil
 }
@@ -60,9 +60,9 @@ func numericID(kind, text string) (int, error) {
 func CheckPath(path string) error {
 	switch limit := len(syscall.RawSockaddrUnix{}.Path) - 1; {
 	case path == "":
-		return errors.New("address is missing: give the path of the socket, such as /run/strongroom/api.sock")
+		return errors.New("address is missing: set it to the path of the socket, such as /run/strongroom/api.sock")
 	case strings.HasPrefix(path, "@") || strings.HasPrefix(path, "\x00"):
-		return errors.New("an abstract socket has no permissions, so every local user could connect: give the path of a file")
+		return errors.New("an abstract socket has no permissions, so every local user could connect: use the path of a file")
 	case len(path) > limit:
 		return fmt.Errorf("the path of the socket has %d bytes, and the system allows %d: choose a shorter one", len(path), limit)
 	}
@@ -81,7 +81,7 @@ func Stale(path string) (bool, error) {
 	case err != nil:
 		return false, err
 	case info.Mode().Type() != fs.ModeSocket:
-		return false, errors.New("a file that is not a socket has this path: move it, or choose another address")
+		return false, errors.New("this path exists and is not a socket: move the file, or choose another address")
 	}
 	conn, err := net.DialTimeout("unix", path, time.Second)
 	switch {

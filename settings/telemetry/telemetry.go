@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	notYet  = "this release does not do it"
-	nothing = "there is nothing of the kind in this server"
+	notYet  = "this release does not support it"
+	nothing = "this server has no such feature"
 )
 
 // Settings are the keys of the telemetry block
@@ -57,7 +57,7 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 			err := settings.Texts(&o.Filter)(f)
 			for _, rule := range o.Filter {
 				if !strings.HasPrefix(rule, "+") && !strings.HasPrefix(rule, "-") {
-					return f.Errorf("%q must begin with + or -: \"+vault.token\" to have what begins with vault.token, \"-vault.expire\" not to", rule)
+					return f.Errorf("%q must begin with + or -: \"+vault.token\" allows metrics that start with vault.token, and \"-vault.expire\" blocks those that start with vault.expire", rule)
 				}
 			}
 			return err

@@ -25,7 +25,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 	})
 	s.done.Go(func() {
 		workers := gateway.NewWorkers(s.Gateway, c.Logger)
-		lease.Run(ctx, c.Logger.Named("work"), nil, map[string]lease.Job{"do what engines have to do elsewhere": workers.Sweep})
+		lease.Run(ctx, c.Logger.Named("work"), nil, map[string]lease.Job{"run the background work of engines": workers.Sweep})
 		workers.Wait()
 	})
 	s.done.Go(func() { s.schedules.Run(ctx) })
@@ -36,16 +36,16 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 // storageJobs are the jobs that only change what is stored.
 func (s *Session) storageJobs(c Config, root call.Realm, consumers *consumer.Registry) map[string]lease.Job {
 	return map[string]lease.Job{
-		"end what is due": func(ctx context.Context) (int, error) {
+		"expire tokens and other due items": func(ctx context.Context) (int, error) {
 			return lease.Sweep(ctx, c.Store, map[string]lease.Expirer{token.LeaseKind: root.Tokens.Expire, gateway.DueKind: s.Expire})
 		},
-		"end what ended tokens made":           func(ctx context.Context) (int, error) { return root.Tokens.SweepBroken(ctx, c.Store) },
-		"tidy what deleted groups left":        func(ctx context.Context) (int, error) { return root.Identities.Sweep(ctx, c.Store) },
-		"empty the cubbyholes of ended tokens": s.SweepPersonal,
+		"revoke the children of expired and revoked tokens":           func(ctx context.Context) (int, error) { return root.Tokens.SweepBroken(ctx, c.Store) },
+		"clean up after deleted groups":        func(ctx context.Context) (int, error) { return root.Identities.Sweep(ctx, c.Store) },
+		"delete the cubbyholes of expired and revoked tokens": s.SweepPersonal,
 		"count leases for quotas":              s.Recount,
 		"count encryptions and rotate the key": c.Node.TendKey,
-		"forget what operators do not renew":   consumers.Sweep,
-		"tidy the tokens":                      func(ctx context.Context) (int, error) { return root.Tokens.Tidy(ctx, c.Store) },
+		"delete consumers that operators have not renewed":   consumers.Sweep,
+		"tidy tokens":                      func(ctx context.Context) (int, error) { return root.Tokens.Tidy(ctx, c.Store) },
 	}
 }
 
@@ -54,10 +54,10 @@ func (s *Session) storageJobs(c Config, root call.Realm, consumers *consumer.Reg
 func leaseJobs(c Config, root call.Realm, leases *gateway.LeaseRevoker) map[string]lease.Job {
 	namespaces := gateway.NewNamespaceDeleter(c.Store, root.Tokens, leases, c.Logger)
 	return map[string]lease.Job{
-		"take back what was lent":      leases.Sweep,
-		"end leases by their prefix":   leases.SweepLater,
-		"revoke moved mounts' leases":  leases.SweepMoved,
+		"revoke expired leases":      leases.Sweep,
+		"revoke leases by prefix":   leases.SweepLater,
+		"revoke the leases of moved mounts":  leases.SweepMoved,
 		"delete namespaces":            namespaces.Sweep,
-		"delete disabled mounts' data": func(ctx context.Context) (int, error) { return mount.Sweep(ctx, c.Store, leases.Settle) },
+		"delete the data of disabled mounts": func(ctx context.Context) (int, error) { return mount.Sweep(ctx, c.Store, leases.Settle) },
 	}
 }

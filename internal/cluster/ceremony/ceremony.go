@@ -142,11 +142,11 @@ func (l *leadership) checkNonce(what, given, nonce, again string) error {
 	case nonce != "" && given == nonce:
 		return nil
 	case ours && term < l.term:
-		return engine.Invalidf("the %s with nonce %q ended when another node became active: its progress is kept in the active node's memory only, and nothing was changed. Start again: %s", what, given, again)
+		return engine.Invalidf("the %s with nonce %q was cancelled because another node became active, and progress is kept only in the active node's memory. Nothing was changed. Start again: %s", what, given, again)
 	case nonce == "":
-		return engine.Invalidf("no %s in progress: it was completed, cancelled or never begun. Begin one: %s", what, again)
+		return engine.Invalidf("no %s in progress: it was completed, cancelled or never started. To start it, run %s", what, again)
 	case given == "":
-		return engine.Invalidf("the nonce is missing: give the one that the %s began with", what)
+		return engine.Invalidf("the nonce is missing: provide the nonce that was returned when the %s started", what)
 	}
 	return engine.Invalidf("incorrect nonce supplied; the nonce for this %s is %q", what, nonce)
 }
@@ -176,7 +176,7 @@ func prove(ctx context.Context, m *member.Member, key seal.Key) (c seal.Config, 
 		err = stored.checkUnsealKey(ctx, key)
 	}
 	if errors.Is(err, secret.ErrOpen) {
-		err = &engine.Error{Kind: engine.Invalid, Err: errWrongShares, Text: fmt.Sprintf("the key shares do not open this cluster's seal: at least one of them is wrong, and which one cannot be told; all %d were discarded: enter them again", c.Threshold)}
+		err = &engine.Error{Kind: engine.Invalid, Err: errWrongShares, Text: fmt.Sprintf("the key shares do not open this cluster's seal: at least one is wrong, but the server cannot tell which. All %d were discarded; enter them again", c.Threshold)}
 	}
 	return c, version, err
 }

@@ -31,7 +31,7 @@ func (k Keyring) Rotate(ctx context.Context) error {
 	term, err := k.Member().Barrier.Rotate(ctx)
 	switch {
 	case errors.Is(err, storage.ErrConflict):
-		return engine.Errorf(engine.Unavailable, "the key was rotated, or the cluster rekeyed, at the same moment: see \"operator key-status\", and rotate again if you still want to")
+		return engine.Errorf(engine.Unavailable, "another key rotation or rekey ran at the same time: check \"operator key-status\", and rotate again if needed")
 	case err != nil:
 		return err
 	}
@@ -54,7 +54,7 @@ func (k Keyring) TendKey(ctx context.Context) (int, error) {
 	n, err := k.Member().Barrier.Tend(ctx)
 	if n > 0 {
 		term, _ := k.Member().Barrier.KeyTerm()
-		k.Logger.Info("rotated the encryption key by itself, as sys/rotate/config says", "term", term)
+		k.Logger.Info("rotated the encryption key automatically, as configured in sys/rotate/config", "term", term)
 	}
 	if errors.Is(err, storage.ErrConflict) { // the next second
 		err = nil

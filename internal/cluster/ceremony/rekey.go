@@ -86,9 +86,9 @@ func (k *Rekey) hold(recovery bool) (*member.Member, seal.Config, func(), error)
 	case err != nil:
 		return nil, c, nil, err
 	case recovery && !c.Auto():
-		err = engine.Invalidf("recovery rekeying not supported: this cluster has unseal keys and no recovery keys; rekey those, with -target=barrier")
+		err = engine.Invalidf("recovery rekeying not supported: this cluster has unseal keys and no recovery keys; rekey the unseal keys with -target=barrier")
 	case !recovery && !c.SharesUnseal():
-		err = engine.Invalidf("this cluster unseals itself (%s) and has no unseal keys to share: rekey its recovery keys, with -target=recovery", c.Type)
+		err = engine.Invalidf("this cluster uses auto-unseal (%s) and has no unseal keys: rekey its recovery keys with -target=recovery", c.Type)
 	}
 	if err != nil {
 		release()
@@ -122,14 +122,14 @@ func (k *Rekey) Init(ctx context.Context, recovery bool, req RekeyRequest) (sys.
 		return sys.RekeyStatus{}, err
 	}
 	k.now = r
-	k.logger.Info("rekey begun", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
+	k.logger.Info("rekey started", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
 	return r.status(c.Threshold), nil
 }
 
 // prepare validates req and returns its rekey. The caller holds the lock.
 func (k *Rekey) prepare(recovery bool, req RekeyRequest) (r *rekey, err error) {
 	if k.now != nil {
-		return nil, engine.Invalidf("rekey already in progress: go on with it (\"operator rekey -status\" shows its nonce), or cancel it first (\"operator rekey -cancel\")")
+		return nil, engine.Invalidf("rekey already in progress: continue it (\"operator rekey -status\" shows its nonce), or cancel it first (\"operator rekey -cancel\")")
 	}
 	r = &rekey{nonce: newNonce(k.leadership.term), recovery: recovery, to: seal.Config{Shares: req.SecretShares, Threshold: req.SecretThreshold}, backup: req.Backup, verify: req.RequireVerification}
 	if err := r.to.Validate(); err != nil {
@@ -139,7 +139,7 @@ func (k *Rekey) prepare(recovery bool, req RekeyRequest) (r *rekey, err error) {
 		return nil, engine.Invalidf("%v", err)
 	}
 	if r.backup && len(r.pgp) == 0 {
-		return nil, engine.Invalidf("a backup stores only encrypted key shares: give pgp_keys, one for each share, or leave out backup")
+		return nil, engine.Invalidf("a backup stores only encrypted key shares: set pgp_keys with one key per share, or omit backup")
 	}
 	for _, k := range r.pgp {
 		r.fingerprints = append(r.fingerprints, k.Fingerprint())
@@ -181,7 +181,7 @@ func (k *Rekey) Update(ctx context.Context, recovery bool, nonce string, share [
 		return sys.RekeyStatus{}, nil, err
 	}
 	if r.key != nil {
-		return sys.RekeyStatus{}, nil, engine.Invalidf("the present key shares have all been given: enter the new ones now, with \"operator rekey -verify -nonce=%s\"", r.verifyNonce)
+		return sys.RekeyStatus{}, nil, engine.Invalidf("enough current key shares have been entered: now enter the new shares with \"operator rekey -verify -nonce=%s\"", r.verifyNonce)
 	}
 	held, err := take(&r.given, share, c.Threshold)
 	if err != nil || held == nil {
@@ -239,16 +239,16 @@ func (k *Rekey) finish(ctx context.Context, m *member.Member, r *rekey) error {
 	k.now = nil
 	switch {
 	case errors.Is(err, storage.ErrConflict):
-		return engine.Errorf(engine.Unavailable, "leadership, the seal or the keyring changed at the same moment, and nothing was rekeyed: the present key shares are still in force. Start again with %s", rekeyAgain)
+		return engine.Errorf(engine.Unavailable, "nothing was rekeyed, because the leader, the seal or the keyring changed at the same time. The current key shares are still valid. Start again with %s", rekeyAgain)
 	case errors.Is(err, storage.ErrUnknownOutcome):
-		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node was lost while the new keys were stored, and the outcome could not be learned: seal and restart no node before you know that the present key shares " +
-			"are still in force (\"vault operator generate-root\" takes them; cancel it then). With \"rekey -init -verify\" this cannot happen"}
+		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node was lost while storing the new keys, so the outcome is unknown. Do not seal or restart any node until you have confirmed that the current key shares " +
+			"are still valid. To check, enter them in \"vault operator generate-root\", then cancel it. Using \"rekey -init -verify\" avoids this risk"}
 	case err != nil:
 		return err
 	}
 	if err := m.Barrier.Refresh(ctx); err != nil {
-		k.logger.Error("cannot follow the new keyring", "error", err)
+		k.logger.Error("cannot load the new keyring", "error", err)
 	}
-	k.logger.Info("rekeyed: new key shares are in force", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
+	k.logger.Info("rekey complete; the new key shares are now valid", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
 	return nil
 }

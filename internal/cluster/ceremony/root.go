@@ -79,9 +79,9 @@ func (t *RootToken) Init(otp, pgpKey string) (sys.RootStatus, error) {
 	made := ""
 	switch {
 	case t.now != nil:
-		return sys.RootStatus{}, engine.Invalidf("root generation already in progress: go on with it (\"operator generate-root -status\" shows its nonce), or cancel it first (\"operator generate-root -cancel\")")
+		return sys.RootStatus{}, engine.Invalidf("root generation already in progress: continue it (\"operator generate-root -status\" shows its nonce), or cancel it first (\"operator generate-root -cancel\")")
 	case otp != "" && pgpKey != "":
-		return sys.RootStatus{}, engine.Invalidf("give otp or pgp_key, not both")
+		return sys.RootStatus{}, engine.Invalidf("set either otp or pgp_key, not both")
 	case pgpKey != "":
 		key, err := seal.ParsePGPKey(pgpKey)
 		if err != nil {
@@ -92,12 +92,12 @@ func (t *RootToken) Init(otp, pgpKey string) (sys.RootStatus, error) {
 		made = token.OTP()
 		g.otp = secret.Bytes(made)
 	case len(otp) != token.Length:
-		return sys.RootStatus{}, engine.Invalidf("OTP string is %d characters long, but this server's tokens are %d: make one with \"operator generate-root -generate-otp\"", len(otp), token.Length)
+		return sys.RootStatus{}, engine.Invalidf("OTP string is %d characters long, but this server requires %d: generate one with \"operator generate-root -generate-otp\"", len(otp), token.Length)
 	default:
 		g.otp = secret.Bytes(otp)
 	}
 	t.now = g
-	t.logger.Info("generation of a root token begun", "nonce", g.nonce)
+	t.logger.Info("root token generation started", "nonce", g.nonce)
 	st := g.status(c.Threshold)
 	st.OTP = made
 	return st, nil
@@ -113,7 +113,7 @@ func (t *RootToken) Cancel() error {
 	if g := t.now; g != nil {
 		g.zero()
 		t.now = nil
-		t.logger.Info("generation of a root token cancelled", "nonce", g.nonce)
+		t.logger.Info("root token generation cancelled", "nonce", g.nonce)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	changeName = "change of seals"
+	changeName = "seal change"
 	applyAgain = "\"vault operator seals apply\""
 
 	// copiesTimeout is how long the last response waits for the members' per-node copies.
@@ -28,8 +28,8 @@ const (
 
 // Why a change was discarded before it was committed.
 const (
-	reasonReloaded = "the active node's seals were reconfigured after the plan was made"
-	reasonRewrite  = "a rekey, a migration or a new version of a seal's key changed the stored seals after the plan was made"
+	reasonReloaded = "the active node's seals were reconfigured after the plan was created"
+	reasonRewrite  = "the stored seals changed after the plan was created, because of a rekey, a migration or a new version of a seal's key"
 )
 
 // change is a change of seals in progress. Holders approve exactly this.
@@ -86,12 +86,12 @@ func (s *SealChange) discard(reason string) error {
 	nonce := s.now.nonce
 	s.drop()
 	s.discarded.nonce, s.discarded.reason = nonce, reason
-	s.logger.Warn("change of seals discarded", "nonce", nonce, "reason", reason)
+	s.logger.Warn("seal change discarded", "nonce", nonce, "reason", reason)
 	return s.discardedError()
 }
 
 func (s *SealChange) discardedError() error {
-	return engine.Invalidf("the change of seals was discarded with its key shares, and nothing was changed: %s. Start again: %s", s.discarded.reason, applyAgain)
+	return engine.Invalidf("the seal change and the key shares entered for it were discarded, and nothing was changed: %s. Start again: %s", s.discarded.reason, applyAgain)
 }
 
 // hold locks the ceremonies. It discards a change whose plan no longer describes what would happen.
@@ -134,7 +134,7 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 	}
 	defer release()
 	if s.now != nil {
-		return sys.SealChange{}, engine.Invalidf("a change of seals is already in progress: approve it with %s, or cancel it with -cancel", applyAgain)
+		return sys.SealChange{}, engine.Invalidf("a seal change is already in progress: approve it with %s, or cancel it with -cancel", applyAgain)
 	}
 	s.drop()
 	stored, err := readSeals(ctx, m, storage.Begin(m.Store))
@@ -159,11 +159,11 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 	}
 	c.warnings = slices.Concat(c.plan.warnings(stored.config), c.plan.hostWarnings(configured), warnings)
 	if !c.plan.has(sys.SealKeep) && !stored.opensWith(ctx, configured) {
-		c.warnings = append(c.warnings, "None of the configured seals opens the cluster until this plan is approved. Do not restart a node before then. "+
+		c.warnings = append(c.warnings, "None of the configured seals can unseal the cluster until this plan is approved. Do not restart a node before then. "+
 			"If the old seal still works, put its block back, with disabled = \"true\".")
 	}
 	s.now = c
-	s.logger.Info("change of seals started", "nonce", c.nonce, "plan", c.plan.String())
+	s.logger.Info("seal change started", "nonce", c.nonce, "plan", c.plan.String())
 	return c.status(stored.config.Threshold), nil
 }
 
@@ -187,7 +187,7 @@ func (s *SealChange) Cancel(nonce string) error {
 		if nonce != "" && nonce != c.nonce {
 			return s.leadership.checkNonce(changeName, nonce, c.nonce, applyAgain)
 		}
-		s.logger.Info("change of seals cancelled", "nonce", c.nonce)
+		s.logger.Info("seal change cancelled", "nonce", c.nonce)
 	}
 	s.drop()
 	return nil
@@ -225,7 +225,7 @@ func (s *SealChange) takeShare(ctx context.Context, nonce string, share []byte) 
 	case last && err == nil:
 		st.Complete, st.Progress = true, config.Threshold
 	case last && st.Progress > 0 && engine.KindOf(err) == engine.Invalid:
-		err = engine.Invalidf("%s. The earlier key shares are kept: enter this one again afterwards", strings.TrimSuffix(err.Error(), "."))
+		err = engine.Invalidf("%s. The key shares entered so far are kept: fix the problem, then enter this share again", strings.TrimSuffix(err.Error(), "."))
 	case !last && err != nil:
 		err = engine.Invalidf("%v", err)
 	case !last && st.Progress == before.Progress:
@@ -254,19 +254,19 @@ func (s *SealChange) finish(ctx context.Context, m *member.Member, c *change, he
 	}
 	switch {
 	case errors.Is(err, storage.ErrConflict):
-		return s.discard("leadership, the stored seals or the keyring changed at the same moment")
+		return s.discard("the leader, the stored seals or the keyring changed at the same time")
 	case errors.Is(err, storage.ErrUnknownOutcome):
 		s.drop()
-		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node lost its role while it stored the seals, and the outcome is unknown: either the old seals are enrolled, or the new ones. " +
-			"Keep the blocks of both in the configuration until \"vault operator seals status\" shows which"}
+		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node lost leadership while storing the seals, so the outcome is unknown: either the old or the new seals are enrolled. " +
+			"Keep both sets of seal blocks in the configuration until \"vault operator seals status\" shows which set is enrolled"}
 	case err != nil:
 		return err
 	}
 	s.drop()
 	if err := m.Barrier.Refresh(s.ctx); err != nil {
-		s.logger.Error("cannot follow the new keyring", "error", err)
+		s.logger.Error("cannot load the new keyring", "error", err)
 	}
-	s.logger.Info("change of seals is complete", "nonce", c.nonce, "plan", c.plan.String())
+	s.logger.Info("seal change complete", "nonce", c.nonce, "plan", c.plan.String())
 	return nil
 }
 

@@ -31,7 +31,7 @@ const (
 	probeTimeout   = 25 * time.Second // a per-node seal makes two calls of up to 10 s
 )
 
-var errOldRelease = errors.New("it runs an older release, which does not support several seals")
+var errOldRelease = errors.New("it runs an older release, which does not support multiple seals")
 
 // probe is a new set of seals, for a member to try. Its unseal key wraps a random value in place of the root key.
 // An empty probe asks only for the member's report.
@@ -82,19 +82,19 @@ func (p probe) tryCopy(ctx context.Context, c seal.Copy, configured []seal.Named
 	}
 	i := slices.IndexFunc(configured, func(n seal.Named) bool { return n.Name == c.Name && n.Type == c.Type && n.Auto != nil })
 	if i < 0 {
-		return errors.New("it is not configured there")
+		return errors.New("it is not configured on that node")
 	}
 	n := configured[i]
 	switch {
 	case n.PerNode && n.Key != c.Key:
-		return fmt.Errorf("it is configured with %q there, not %q", n.Key, c.Key)
+		return fmt.Errorf("it is configured with %q on that node, not %q", n.Key, c.Key)
 	case n.PerNode:
 		_, err := seal.WrapChecked(ctx, n.Auto, secret.NewKey())
 		return err
 	}
 	err := checkProbe(ctx, n, c.Sealed, p.Wrapped)
 	if errors.Is(err, secret.ErrOpen) {
-		return fmt.Errorf("it has a different key there: %w", err)
+		return fmt.Errorf("it has a different key on that node: %w", err)
 	}
 	if err != nil {
 		return err
@@ -108,7 +108,7 @@ func (s *SealChange) Serve(mux *http.ServeMux) {
 		// A stolen disk has a member's certificate. It must not make this node call its seals, or read their errors.
 		id, _ := cluster.PeerID(r.Context())
 		if leader, ok := s.node.Member().Leader(); !ok || leader.NodeID != id {
-			http.Error(w, "this node does not follow the asking node", http.StatusForbidden)
+			http.Error(w, "the requesting node is not this node's leader", http.StatusForbidden)
 			return
 		}
 		var p probe
@@ -198,7 +198,7 @@ func checkPeers(ctx context.Context, m *member.Member, p probe, plan sealPlan) (
 func (r peerResponse) judge(p probe, plan sealPlan) (warnings []string, refusal string) {
 	switch {
 	case errors.Is(r.err, errOldRelease):
-		return nil, fmt.Sprintf("Node %q runs an older release (%s), which does not support several seals: upgrade it first.", r.NodeID, r.Version)
+		return nil, fmt.Sprintf("Node %q runs an older release (%s), which does not support multiple seals: upgrade it first.", r.NodeID, r.Version)
 	case r.err != nil:
 		return nil, fmt.Sprintf("Node %[1]q cannot be checked (%[2]v): start it, or remove it with \"vault operator raft remove-peer %[1]s\". It may stay sealed.", r.NodeID, r.err)
 	}
@@ -214,7 +214,7 @@ func (r peerResponse) judge(p probe, plan sealPlan) (warnings []string, refusal 
 		opens = opens || !c.PerNode || plan.keeps(c.Name) && hasCopy(r.NodeSeals, c.Name)
 	}
 	if !opens {
-		return nil, fmt.Sprintf("Node %q could not unseal afterwards (%s): give it the same seal blocks and keys as the active node, and reload it.", r.NodeID, strings.Join(failures, "; "))
+		return nil, fmt.Sprintf("Node %q would be unable to unseal after the change (%s): give it the same seal blocks and keys as the active node, and reload it.", r.NodeID, strings.Join(failures, "; "))
 	}
 	return warnings, ""
 }

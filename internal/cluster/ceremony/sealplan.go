@@ -199,7 +199,7 @@ func (p sealPlan) warnings(before seal.Config) (out []string) {
 	shares := slices.ContainsFunc(p, func(s sys.SealStep) bool { return s.Type == seal.Shamir && s.Action != sys.SealRemove })
 	switch {
 	case shares && !before.SharesUnseal():
-		out = append(out, fmt.Sprintf("The recovery keys become unseal keys. Any %d of them can then decrypt a stolen disk and every new snapshot, without another seal.", before.Threshold))
+		out = append(out, fmt.Sprintf("The recovery keys become unseal keys. Any %d of them are then enough to decrypt a stolen disk and every new snapshot.", before.Threshold))
 	case !shares && before.SharesUnseal():
 		out = append(out, "The key shares become recovery keys, and no longer decrypt anything. If the other seals are lost, the data and every new snapshot are lost too.")
 	}
@@ -208,7 +208,7 @@ func (p sealPlan) warnings(before seal.Config) (out []string) {
 		case s.Action == sys.SealRekey:
 			out = append(out, fmt.Sprintf("Seal %q gets a different key. Anyone with that key can decrypt the data.", s.Name))
 		case s.Action == sys.SealAdd && s.Type != seal.Shamir:
-			out = append(out, fmt.Sprintf("Whoever can use seal %q and has a node's disk can decrypt the data.", s.Name))
+			out = append(out, fmt.Sprintf("Anyone with access to seal %q and a node's disk can decrypt the data.", s.Name))
 		}
 	}
 	return out

@@ -44,14 +44,14 @@ var blockName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)
 func (p *Plan) Add(r Request) error {
 	for _, name := range []string{r.Stanza, r.Name} {
 		if !blockName.MatchString(name) {
-			return r.errorf("a name is made of letters, digits, _ and -, and begins with a letter or _")
+			return r.errorf("a name must contain only letters, digits, _ and -, and start with a letter or _")
 		}
 	}
 	if p.find(r.Stanza, r.Name) != nil {
 		return r.errorf("two requests have this name: rename one")
 	}
 	if r.Operation == nil || r.Path == nil {
-		return r.errorf("operation and path are needed, such as operation = \"update\" and path = \"sys/mounts/secret\"")
+		return r.errorf("operation and path are required, such as operation = \"update\" and path = \"sys/mounts/secret\"")
 	}
 	if text, ok := r.Operation.(string); ok {
 		if _, err := operation(text); err != nil {
@@ -64,7 +64,7 @@ func (p *Plan) Add(r Request) error {
 		}
 	}
 	if _, ok := r.Data.(map[string]any); r.Data != nil && !ok {
-		return r.errorf("data is a map of parameters: data = { … }")
+		return r.errorf("data must be a map of parameters: data = { … }")
 	}
 	for _, value := range []any{r.Operation, r.Path, r.Token, r.Data, r.AllowFailure} {
 		if err := p.check(value); err != nil {
@@ -111,7 +111,7 @@ func (p *Plan) check(value any) error {
 		}
 		earlier := p.find(s.stanza, s.request)
 		if earlier == nil {
-			return fmt.Errorf("eval_source = %q asks for initialize %q, request %q: no such request stands before this one", s.kind, s.stanza, s.request)
+			return fmt.Errorf("eval_source = %q refers to initialize %q, request %q, but no earlier request has that name", s.kind, s.stanza, s.request)
 		}
 		earlier.keep = true
 	}
@@ -155,7 +155,7 @@ func cleanPath(path string) (string, error) {
 	path = strings.TrimPrefix(strings.TrimPrefix(path, "/"), "v1/")
 	for _, segment := range strings.Split(strings.TrimSuffix(path, "/"), "/") {
 		if segment == "" || segment == "." || segment == ".." {
-			return "", errors.New("path must be that of an API request, such as sys/mounts/secret, without empty parts, \".\" and \"..\"")
+			return "", errors.New("path must be an API path such as sys/mounts/secret, without empty, \".\" or \"..\" segments")
 		}
 	}
 	return path, nil

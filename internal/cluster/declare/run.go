@@ -70,10 +70,10 @@ func (p *Plan) Run(ctx context.Context, store storage.Store, server Server, logg
 	case s.Complete && p.Empty():
 		return nil
 	case s.Complete && !known:
-		logger.Warn("this cluster is older than its first initialize stanza, which is for new clusters: nothing of it was applied; make its requests yourself")
+		logger.Warn("the initialize stanzas were not applied, because they were added after this cluster was created; send their requests through the API instead")
 		return nil
 	case s.Complete && s.Plan != p.hash():
-		logger.Warn("the initialize stanzas differ from those this cluster was made with: nothing was applied, as they are for a new cluster; make the changes by the API")
+		logger.Warn("the initialize stanzas have changed since this cluster was created; they apply only to a new cluster, so make the changes through the API")
 		return nil
 	case s.Complete:
 		return nil
@@ -140,10 +140,10 @@ func (r *Request) apply(ctx context.Context, store storage.Store, server Server,
 		return err // whoever leads tries again
 	}
 	if allowed {
-		logger.Warn("a request of an initialize stanza failed, as its allow_failure permits", "at", r.At, "initialize", r.Stanza, "request", r.Name, "error", err)
+		logger.Warn("a request in an initialize stanza failed; continuing because allow_failure is set", "at", r.At, "initialize", r.Stanza, "request", r.Name, "error", err)
 		return update(ctx, store, func(s *state) { s.note(r.key(), "failed") })
 	}
-	return &Failure{r.errorf("%w; nothing after it was applied: correct it on every node and restart the active one, which goes on with this request", err)}
+	return &Failure{r.errorf("%w; later requests were not applied: correct this request on every node, then restart the active node to resume from it", err)}
 }
 
 // undecided says whether err is not about the request, but about the server as it
@@ -165,7 +165,7 @@ func (f *Failure) Error() string { return f.Err.Error() }
 func (f *Failure) Unwrap() error { return f.Err }
 
 // errValue marks what is wrong with a request before it is made.
-var errValue = errors.New("it cannot be made")
+var errValue = errors.New("invalid request")
 
 // build is r as the gateway takes it.
 func (r *Request) build(ctx context.Context, s *state) (*gateway.Request, bool, error) {

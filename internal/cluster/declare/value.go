@@ -37,7 +37,7 @@ func parseSource(m map[string]any) (source, error) {
 		known = append(known, key)
 		value, ok := m[key].(string)
 		if !ok || value == "" {
-			return fmt.Errorf("a value with eval_source needs %s, a string", key)
+			return fmt.Errorf("a value with eval_source requires the string parameter %s", key)
 		}
 		*to = value
 		return nil
@@ -68,7 +68,7 @@ func parseSource(m map[string]any) (source, error) {
 			}
 		}
 		if len(s.selector) == 0 {
-			err = errors.Join(err, errors.New("field_selector is needed, such as [\"data\", \"role_id\"]"))
+			err = errors.Join(err, errors.New("field_selector is required, such as [\"data\", \"role_id\"]"))
 		}
 	default:
 		err = errors.New("eval_source must be env, file, request or response")
@@ -91,7 +91,7 @@ func (s *source) otherName(m map[string]any, known *[]string) error {
 		}
 	}
 	if s.request == "" {
-		return errors.New("request_name is needed, the request whose outcome is asked for")
+		return errors.New("request_name is required: set it to the name of an earlier request")
 	}
 	return nil
 }
@@ -207,7 +207,7 @@ func selected(at any, src source) (any, error) {
 
 // convert makes found what eval_type says.
 func (s source) convert(found any) (any, error) {
-	wrong := fmt.Errorf("what eval_source = %q found is not of eval_type %q", s.kind, s.becomes)
+	wrong := fmt.Errorf("the value from eval_source = %q is not of eval_type %q", s.kind, s.becomes)
 	text, isText := found.(string)
 	if n, ok := found.(json.Number); ok {
 		text, isText = n.String(), true

@@ -35,7 +35,7 @@ func TLS(serverName, ca, cert, key string) (*tls.Config, error) {
 	}
 	pair, err := usertext.ParseKeyPair(cert, key)
 	if err != nil {
-		return nil, fmt.Errorf("leader_client_cert and leader_client_key are no pair in PEM: %w", err)
+		return nil, fmt.Errorf("leader_client_cert and leader_client_key are not a matching PEM certificate and key: %w", err)
 	}
 	t.Certificates = []tls.Certificate{pair}
 	return t, nil

@@ -43,7 +43,7 @@ func Discover(spec, scheme string, port int, t *tls.Config) (Target, error) {
 		port = autoJoinPort
 	}
 	if scheme != "http" && scheme != "https" || port < 1 || port > 65535 {
-		return Target{}, errors.New("auto_join_scheme is http or https, and auto_join_port a number from 1 to 65535")
+		return Target{}, errors.New("auto_join_scheme must be http or https, and auto_join_port must be a number from 1 to 65535")
 	}
 	var client *kube.Client
 	if p.kubeconfig != "" {
@@ -112,7 +112,7 @@ func parsePods(spec string) (pods, error) {
 	switch provider {
 	case "k8s":
 	case "":
-		return p, errors.New(`auto_join: provider is missing: write it like "provider=k8s namespace=vault label_selector=\"app.kubernetes.io/name=vault\""`)
+		return p, errors.New(`auto_join: provider is missing: use a value such as "provider=k8s namespace=vault label_selector=\"app.kubernetes.io/name=vault\""`)
 	default:
 		return p, fmt.Errorf("auto_join: the provider %q is not supported: use provider=k8s, or a retry_join block with leader_api_addr for each node", provider)
 	}
@@ -128,10 +128,10 @@ func parsePods(spec string) (pods, error) {
 			p.kubeconfig = value
 		case "host_network":
 			if p.hostNetwork, err = strconv.ParseBool(value); err != nil {
-				return p, fmt.Errorf("auto_join: host_network is true or false, not %q", value)
+				return p, fmt.Errorf("auto_join: host_network must be true or false, not %q", value)
 			}
 		default:
-			return p, fmt.Errorf("auto_join: the provider k8s has no parameter %q: it has namespace, label_selector, field_selector, host_network and kubeconfig", key)
+			return p, fmt.Errorf("auto_join: the provider k8s has no parameter %q: use namespace, label_selector, field_selector, host_network or kubeconfig", key)
 		}
 	}
 	return p, nil
@@ -152,14 +152,14 @@ func parseDiscover(spec string) (map[string]string, error) {
 		}
 		after, ok := strings.CutPrefix(after, "=")
 		if key == "" || !ok {
-			return nil, fmt.Errorf("key=value is needed at character %d", at(rest))
+			return nil, fmt.Errorf("expected key=value at character %d", at(rest))
 		}
 		value, after, err := discoverWord(after, space)
 		if err != nil {
 			return nil, err
 		}
 		if after != "" && !strings.ContainsRune(space, rune(after[0])) {
-			return nil, fmt.Errorf("a space is needed at character %d", at(after))
+			return nil, fmt.Errorf("expected a space at character %d", at(after))
 		}
 		if _, twice := values[key]; twice {
 			return nil, fmt.Errorf("%q is set twice: keep one", key)
@@ -177,7 +177,7 @@ func discoverWord(text, end string) (word, rest string, err error) {
 			i = len(text)
 		}
 		if strings.ContainsAny(text[:i], `"\`) {
-			return "", "", errors.New("quotes and backslashes are within double quotes only, as in key=\"va\\\"lue\"")
+			return "", "", errors.New("quotes and backslashes are allowed only inside double quotes, as in key=\"va\\\"lue\"")
 		}
 		return text[:i], text[i:], nil
 	}

@@ -26,8 +26,8 @@ func TestParseAutoJoin(t *testing.T) {
 		{spec: `provider=k8s namespace=a namespace=b`, err: "set twice"},
 		{spec: `provider=k8s namespace="a`, err: "not closed"},
 		{spec: `provider=k8s namespace="a\`, err: "not closed"},
-		{spec: `provider=k8s namespace="a"b`, err: "a space is needed"},
-		{spec: `provider=k8s namespace=a"b"`, err: "double quotes only"},
+		{spec: `provider=k8s namespace="a"b`, err: "expected a space"},
+		{spec: `provider=k8s namespace=a"b"`, err: "only inside double quotes"},
 		{spec: `provider=k8s namespace`, err: "key=value"},
 		{spec: `provider=k8s =x`, err: "key=value"},
 	}

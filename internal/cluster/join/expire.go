@@ -29,7 +29,7 @@ func (j *Joiner) ExpireInvitations(ctx context.Context) {
 		} else if misses++; misses == renewalMisses {
 			misses = 0
 			j.pending.Store(nil)
-			j.config.Logger.Warn("the cluster to join no longer responds; looking for it again")
+			j.config.Logger.Warn("the cluster to join no longer responds; searching for it again")
 			j.node.Go(j.Seek)
 		}
 		release()

@@ -127,14 +127,14 @@ func (j *Joiner) Join(ctx context.Context, order Order) (found bool, err error) 
 	}
 	defer end()
 	if j.node.Member() != nil {
-		return false, engine.Invalidf("this node belongs to a cluster already: to join another, %s", member.RejoinSteps)
+		return false, engine.Invalidf("this node already belongs to a cluster: to join another, %s", member.RejoinSteps)
 	}
 	if j.config.ClusterAddr == "" {
 		return false, membership.ErrAlone
 	}
 	inv, err := j.askAny(ctx, order.Target)
 	if err != nil && !order.Retry {
-		return false, engine.Errorf(engine.Invalid, "failed to join raft cluster: no node there invites this one: %v", err)
+		return false, engine.Errorf(engine.Invalid, "failed to join raft cluster: no node accepted the join request: %v", err)
 	}
 	again := j.order.Swap(&order) != nil || len(j.config.Targets) > 0
 	switch {
@@ -144,7 +144,7 @@ func (j *Joiner) Join(ctx context.Context, order Order) (found bool, err error) 
 	case !again: // nobody looks yet
 		j.node.Go(j.Seek)
 	}
-	j.config.Logger.Warn("the cluster to join does not answer yet; going on", "error", err)
+	j.config.Logger.Warn("the cluster to join is not responding yet; retrying in the background", "error", err)
 	return false, nil
 }
 
@@ -157,7 +157,7 @@ func (j *Joiner) askAny(ctx context.Context, t Target) (*invitation, error) {
 			return nil, err
 		}
 	}
-	err := errors.New("none was found")
+	err := errors.New("no nodes were found")
 	for _, t := range targets {
 		inv, failed := j.ask(ctx, t)
 		if failed == nil {
@@ -252,7 +252,7 @@ func (j *Joiner) Look(ctx context.Context) bool {
 		go func() { // ends with the call, at most 5 s
 			inv, err := j.ask(ctx, t)
 			if err != nil {
-				j.config.Logger.Debug("no invitation to a cluster", "leader_api_addr", t.LeaderAPIAddr, "error", err)
+				j.config.Logger.Debug("cannot get a join challenge from the cluster", "leader_api_addr", t.LeaderAPIAddr, "error", err)
 			}
 			if refusal, ok := errors.AsType[*apiError](err); ok && refusal.status == http.StatusConflict {
 				waiting.Store(&t.LeaderAPIAddr)
@@ -298,14 +298,14 @@ func (j *Joiner) VaultDataAt() string {
 // Enter enters the cluster of the invitation with the unseal key.
 func (j *Joiner) Enter(ctx context.Context, key seal.Key) (*member.Member, error) {
 	if !j.Look(ctx) { // a fresh challenge: the first has long run out
-		return nil, engine.Errorf(engine.Unavailable, "the cluster to join does not answer: see that its active node is unsealed and reachable at the address it is joined by (retry_join, operator raft join), then unseal again")
+		return nil, engine.Errorf(engine.Unavailable, "the cluster to join does not respond: check that its active node is unsealed and reachable at the address in retry_join or \"operator raft join\", then unseal again")
 	}
 	inv := j.pending.Load()
 	joinKey := key.JoinKey()
 	defer joinKey.Zero()
 	joiner, answer, err := cluster.AnswerChallenge(joinKey, inv.Challenge.Challenge, j.config.Files.NodeID, j.config.ClusterAddr, j.wantsNoVote())
 	if err != nil {
-		return nil, engine.Invalidf("unseal failed: at least one of these %d keys is wrong, and which one cannot be told: enter them again", inv.Seal.Threshold)
+		return nil, engine.Invalidf("unseal failed: at least one of these %d keys is wrong, but the server cannot tell which; enter them again", inv.Seal.Threshold)
 	}
 	if inv.Origin != nil { // Vault may return to this volume, and then needs raft/ for itself
 		j.config.Volume.UseSubdirectory()
@@ -319,7 +319,7 @@ func (j *Joiner) Enter(ctx context.Context, key seal.Key) (*member.Member, error
 	}
 	identity, err := joiner.Accept(welcome)
 	if err != nil {
-		return nil, engine.Errorf(engine.Upstream, "the cluster's answer to the join is not genuine: %v", err)
+		return nil, engine.Errorf(engine.Upstream, "cannot authenticate the cluster's response to the join request: %v", err)
 	}
 	if err := j.config.Files.SaveIdentity(identity); err != nil {
 		return nil, err
@@ -363,6 +363,6 @@ func (j *Joiner) AskForVote(ctx context.Context, m *member.Member) {
 		return m.Ask(ctx, time.Second, http.MethodPost, l.ClusterAddr, membership.VotePath, nil, nil) == nil, nil
 	})
 	if err != nil && ctx.Err() == nil {
-		j.config.Logger.Error("this node is still no voter; restart it to try again", "error", err)
+		j.config.Logger.Error("this node has not been promoted to voter; restart it to try again", "error", err)
 	}
 }

@@ -58,7 +58,7 @@ func askInitialized(ctx context.Context, t Target) (initialized bool, emptyID st
 		return status.Initialized, "", err
 	}
 	if emptyID = resp.Header.Get(EmptyHeader); emptyID == "" {
-		return false, "", errors.New("it does not confirm that it is empty: it has Raft data without an identity, or runs an older version")
+		return false, "", errors.New("it did not confirm that it is empty: it has Raft data but no node identity, or runs an older version")
 	}
 	return false, emptyID, nil
 }

@@ -26,7 +26,7 @@ func (f Files) Path(name ...string) string {
 }
 
 // RejoinSteps tells the operator how a member becomes a new node. It must not suggest deleting Vault's files, which are the way back.
-const RejoinSteps = "stop it, delete its data and start it. Its data is the subdirectory \"strongroom\" of the storage directory if that exists, or else the whole directory"
+const RejoinSteps = "stop it, delete its data and start it again. Its data is the subdirectory \"strongroom\" of the storage directory if that exists, or else the whole directory"
 
 // Raft is the folder of the replicated state.
 func (f Files) Raft() string { return f.Path("raft") }
@@ -46,7 +46,7 @@ func (f Files) LoadIdentity() (*cluster.Identity, error) {
 	case err != nil:
 		return nil, fmt.Errorf("node: %w", err)
 	case id.NodeID != f.NodeID:
-		return nil, fmt.Errorf("node: the data in %s belongs to node %q, but this node is configured as %q: set node_id back, or use another path", f.Path(), id.NodeID, f.NodeID)
+		return nil, fmt.Errorf("node: the data in %s belongs to node %q, but this node is configured as %q: restore the previous node_id, or use another path", f.Path(), id.NodeID, f.NodeID)
 	}
 	return id, nil
 }

@@ -26,7 +26,7 @@ const (
 var ErrNobodyElse = engine.Errorf(engine.Unavailable, "no other node is unsealed: nothing was changed")
 
 // ErrBehind: other nodes could lead, and still lack too much.
-var ErrBehind = engine.Errorf(engine.Unavailable, "the other unsealed nodes still receive the cluster's data: nothing was changed; try again when \"vault operator raft autopilot state\" says that they are healthy")
+var ErrBehind = engine.Errorf(engine.Unavailable, "the other unsealed nodes are still receiving the cluster's data: nothing was changed; try again when \"vault operator raft autopilot state\" reports them as healthy")
 
 // CanServe says whether the node may be given leadership.
 func CanServe(st PeerState) bool { return CanLead(st) && !st.Sealed }
@@ -72,9 +72,9 @@ func transfer(ctx context.Context, m *Member, ids []string) error {
 		if err == nil || m.Term() == 0 {
 			return nil
 		}
-		m.logger.Warn("a node did not take leadership over; trying the next", "node_id", id, "error", err)
+		m.logger.Warn("a node did not accept leadership; trying the next node", "node_id", id, "error", err)
 	}
-	return engine.Errorf(engine.Unavailable, "no other node took leadership over: this one keeps it")
+	return engine.Errorf(engine.Unavailable, "no other node accepted leadership, so this node remains the leader")
 }
 
 // HandOverSealed gives leadership to an unsealed node, if there is one: a sealed
@@ -91,7 +91,7 @@ func (m *Member) HandOverSealed(ctx context.Context) {
 		if err != nil || !CanServe(st) || !near(st, m.Store.Raft().LastIndex()) {
 			continue
 		}
-		m.logger.Info("sealed and leading: handing leadership over", "to", s.ID)
+		m.logger.Info("this node is the leader but is sealed; transferring leadership", "to", s.ID)
 		if err := m.reads.Transfer(ctx, s.ID); err == nil {
 			return
 		}

@@ -23,7 +23,7 @@ type Challenge struct {
 }
 
 // ErrAlone: the node has no cluster port.
-var ErrAlone = engine.Errorf(engine.Invalid, "this server has no cluster port, so it is a cluster of one: give it storage \"raft\" and a cluster_addr")
+var ErrAlone = engine.Errorf(engine.Invalid, "this server cannot have peers, because it has no cluster port: configure storage \"raft\" and cluster_addr")
 
 // Admission lets new nodes in while this node is active.
 type Admission struct {
@@ -144,12 +144,12 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 		return nil, err
 	}
 	m.Port.Recheck() // its former self
-	a.roster.logger.Info("a node joins", "node_id", answer.NodeID, "cluster_addr", answer.ClusterAddr, "non_voter", answer.NonVoter)
+	a.roster.logger.Info("a node is joining", "node_id", answer.NodeID, "cluster_addr", answer.ClusterAddr, "non_voter", answer.NonVoter)
 	return welcome, nil
 }
 
 func (a *Admission) refuseAnswer(err error) error {
-	a.roster.logger.Warn("a node that wants to join failed its challenge", "error", err)
+	a.roster.logger.Warn("a joining node failed the join challenge", "error", err)
 	return engine.Errorf(engine.Denied, "the join challenge was not answered correctly")
 }
 
@@ -159,7 +159,7 @@ func (a *Admission) takesPlace(m *member.Member, answer cluster.Answer) (voter b
 	for _, s := range m.Store.Servers() {
 		same, there := s.ID == answer.NodeID, s.Address == answer.ClusterAddr
 		if same != there || same && s.ID == a.roster.id {
-			return false, engine.Invalidf("node id %q or cluster address %s belongs to another member of the cluster: give the joining node its own, or remove the old member first (operator raft remove-peer)", answer.NodeID, answer.ClusterAddr)
+			return false, engine.Invalidf("node id %q or cluster address %s belongs to another member of the cluster: give the joining node a unique ID and address, or remove the old member first (operator raft remove-peer)", answer.NodeID, answer.ClusterAddr)
 		}
 		voter = voter || same && s.Voter
 	}

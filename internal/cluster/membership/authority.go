@@ -36,7 +36,7 @@ const nextCAPath = "core/cluster-ca-next"
 const maxCAAge = 365 * 24 * time.Hour
 
 // errForeignCA: the CA in the barrier came with a snapshot of another cluster.
-var errForeignCA = engine.Errorf(engine.Unavailable, "the CA of the cluster port is being replaced after a restore: try again in a moment")
+var errForeignCA = engine.Errorf(engine.Unavailable, "the cluster CA is being replaced after a restore: try again in a moment")
 
 // Authority replaces the CA of the cluster port while this node is active.
 type Authority struct {
@@ -163,7 +163,7 @@ func (a *Authority) advance(ctx context.Context, m *member.Member, issuing, next
 	if waiting = late(func(p member.PeerState) bool { return p.Issuer == issuing.ID() }); len(waiting) > 0 {
 		return waiting, nil
 	}
-	a.logger.Info("the CA of the cluster port was replaced", "ca", issuing.ID())
+	a.logger.Info("the cluster CA was replaced", "ca", issuing.ID())
 	return waiting, a.publish(ctx, m, cluster.Only(issuing))
 }
 
@@ -183,7 +183,7 @@ func (a *Authority) begin(ctx context.Context, m *member.Member, trust cluster.T
 	if err := tx.Commit(ctx); err != nil {
 		return fmt.Errorf("node: store the next CA: %w", err)
 	}
-	a.logger.Info("the CA of the cluster port is being replaced", "ca", next.ID())
+	a.logger.Info("replacing the cluster CA", "ca", next.ID())
 	return a.publish(ctx, m, trust.Add(next))
 }
 
@@ -198,7 +198,7 @@ func (a *Authority) promote(ctx context.Context, m *member.Member, next *cluster
 	tx.Put(member.CAPath, text)
 	tx.Delete(nextCAPath)
 	if err := tx.Commit(ctx); err != nil {
-		return fmt.Errorf("node: store the CA that issues: %w", err)
+		return fmt.Errorf("node: store the issuing CA: %w", err)
 	}
 	return a.publish(ctx, m, trust.First(next))
 }
@@ -262,7 +262,7 @@ func (a *Authority) RotateClusterCA(ctx context.Context) (sys.ClusterCA, error) 
 		return st, err
 	}
 	if st.Phase != "idle" {
-		return st, engine.Invalidf("the CA of the cluster port is being replaced already (%s; waiting for: %s): see sys/storage/raft/cluster-ca", st.Phase, strings.Join(st.WaitingFor, ", "))
+		return st, engine.Invalidf("the cluster CA is already being replaced (%s; waiting for: %s): see sys/storage/raft/cluster-ca", st.Phase, strings.Join(st.WaitingFor, ", "))
 	}
 	m, err := a.node.Active()
 	if err != nil {

@@ -62,7 +62,7 @@ func configuration(m *member.Member, logger hclog.Logger) autopilot.Config {
 		return c
 	}
 	if err := json.Unmarshal(e.Value, &c); err != nil {
-		logger.Error("the stored autopilot configuration cannot be read; the defaults hold", "error", err)
+		logger.Error("cannot read the stored autopilot configuration; using the defaults", "error", err)
 		return autopilot.Default()
 	}
 	return c
@@ -90,7 +90,7 @@ func (p piloted) Ask(ctx context.Context) { p.a.echoes.survey(ctx, p.m) }
 
 // Remove implements autopilot.Cluster.
 func (p piloted) Remove(id string) {
-	p.a.logger.Warn("autopilot removes a member that has been silent for too long", "node_id", id)
+	p.a.logger.Warn("autopilot is removing a member that has been unreachable for too long", "node_id", id)
 	go func() { // bounded; autopilot must not wait
 		ctx, cancel := context.WithTimeout(p.ctx, 10*time.Second)
 		defer cancel()

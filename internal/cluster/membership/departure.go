@@ -37,8 +37,8 @@ const (
 )
 
 var (
-	errLastVoter = errors.New("no other member has a vote: the last one cannot leave")
-	errLeft      = errors.New("this node had asked to leave its cluster, and was removed: restart it to join anew")
+	errLastVoter = errors.New("this node is the last voter, so it cannot leave the cluster")
+	errLeft      = errors.New("this node was removed from its cluster at its own request: restart it to join again")
 )
 
 // Departure is how this node ceases to be a member: by its own wish, or another's.
@@ -94,7 +94,7 @@ func (d *Departure) Leave(ctx context.Context) error {
 			reason = err
 		}
 		if !wait.Pause(ctx, leavePause, nil) {
-			return fmt.Errorf("node: the cluster has not confirmed that this node is out: %w", reason)
+			return fmt.Errorf("node: the cluster has not confirmed that this node was removed: %w", reason)
 		}
 	}
 	d.removed.Store(true)
@@ -122,9 +122,9 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 			err = m.HandOver(ctx, member.CanLead)
 		}
 		if err != nil {
-			return fmt.Errorf("the active node cannot leave before it has handed over: %w", err)
+			return fmt.Errorf("the active node must transfer leadership before it can leave: %w", err)
 		}
-		return errors.New("another node is about to lead")
+		return errors.New("leadership is being transferred to another node")
 	}
 	err := m.Ask(ctx, leaveLimit, http.MethodPost, l.ClusterAddr, leavePath, nil, nil)
 	if err == nil {
@@ -179,12 +179,12 @@ func (d *Departure) leave(ctx context.Context) {
 	if d.endToRejoin() {
 		return
 	}
-	d.logger.Error("this node was removed from the cluster and serves no more; to let it join again, "+member.RejoinSteps, "node_id", d.files.NodeID)
+	d.logger.Error("this node was removed from the cluster and has stopped serving requests; to let it join again, "+member.RejoinSteps, "node_id", d.files.NodeID)
 	d.removed.Store(true)
 	if d.files.Dir != "" {
 		text, _ := json.Marshal(map[string]any{"node_id": d.files.NodeID, "noticed": time.Now().UTC()})
 		if err := os.WriteFile(d.files.markerFile(), append(text, '\n'), 0o600); err != nil {
-			d.logger.Warn("this node has to ask again after a restart whether it was removed", "error", err)
+			d.logger.Warn("cannot record that this node was removed; it will check with the cluster again after a restart", "error", err)
 		}
 	}
 	d.seal(ctx)
@@ -224,13 +224,13 @@ func (d *Departure) resume() error {
 		d.intent.Store(in)
 		return nil
 	case !d.mayRejoin():
-		d.logger.Error("this node has left its cluster; to let it join again by itself, add retry_join to its configuration", "node_id", d.files.NodeID)
+		d.logger.Error("this node has left its cluster; to make it rejoin automatically, add retry_join to its configuration", "node_id", d.files.NodeID)
 		return nil
 	}
 	if err := d.files.setAside(identity != nil); err != nil {
-		return fmt.Errorf("node: set the state from before this node left its cluster aside: %w", err)
+		return fmt.Errorf("node: move aside the data from this node's previous membership: %w", err)
 	}
-	d.logger.Info("this node had left its cluster and joins anew; what it knew before is kept", "folder", d.files.Path(asideFolder))
+	d.logger.Info("this node left its cluster earlier and is joining again; its old data is kept", "folder", d.files.Path(asideFolder))
 	return d.files.forgetIntention()
 }
 
@@ -243,7 +243,7 @@ func (d *Departure) endToRejoin() bool {
 	}
 	in.Left = true
 	if err := d.files.saveIntention(*in); err != nil {
-		d.logger.Error("cannot store that this node has left its cluster", "error", err)
+		d.logger.Error("cannot record that this node has left its cluster", "error", err)
 		return false
 	}
 	d.removed.Store(true)
@@ -256,8 +256,8 @@ func (d *Departure) stays() {
 	if d.intent.Swap(nil) == nil {
 		return
 	}
-	d.logger.Info("this node had asked to leave the cluster, and is a member still", "node_id", d.files.NodeID)
+	d.logger.Info("this node asked to leave the cluster earlier, but is still a member", "node_id", d.files.NodeID)
 	if err := d.files.forgetIntention(); err != nil {
-		d.logger.Warn("cannot forget that this node wanted to leave", "error", err)
+		d.logger.Warn("cannot delete the record of this node's request to leave", "error", err)
 	}
 }

@@ -63,7 +63,7 @@ func (f leavingFiles) loadIntention() (*intention, error) {
 	}
 	in, err := parseIntention(text)
 	if err != nil || in.NodeID != f.NodeID {
-		return nil, fmt.Errorf("node: %s is damaged or another node's: delete it, and this node asks its cluster whether it is a member", f.Path(leavingFile))
+		return nil, fmt.Errorf("node: %s is damaged or belongs to another node: delete it, and this node will check its membership with the cluster", f.Path(leavingFile))
 	}
 	return in, nil
 }
@@ -74,7 +74,7 @@ func parseIntention(text []byte) (*intention, error) {
 		return nil, err
 	}
 	if in.NodeID == "" || in.Serial == "" {
-		return nil, errors.New("it names no node")
+		return nil, errors.New("it does not identify a node")
 	}
 	return &in, nil
 }
@@ -91,14 +91,14 @@ func (f leavingFiles) saveIntention(in intention) error {
 	path := f.Path(leavingFile)
 	file, err := os.CreateTemp(f.Path(), leavingFile+".*") // mode 0600
 	if err != nil {
-		return fmt.Errorf("node: store that this node leaves: %w", err)
+		return fmt.Errorf("node: record that this node is leaving: %w", err)
 	}
 	_, err = file.Write(append(text, '\n'))
 	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
 		err = os.Rename(file.Name(), path)
 	}
 	if err != nil {
-		return fmt.Errorf("node: store that this node leaves: %w", errors.Join(err, os.Remove(file.Name())))
+		return fmt.Errorf("node: record that this node is leaving: %w", errors.Join(err, os.Remove(file.Name())))
 	}
 	return syncFolder(f.Path())
 }

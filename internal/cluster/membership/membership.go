@@ -128,7 +128,7 @@ func (m *Membership) Follow(ctx context.Context) {
 		written := now.Store.NextApplied()
 		now.Port.Recheck()
 		if err := m.credentials.follow(ctx, now); err != nil {
-			m.config.Logger.Error("cannot follow a change of the CA of the cluster port", "error", err)
+			m.config.Logger.Error("cannot apply a change of the cluster CA", "error", err)
 		}
 		select {
 		case <-written:
@@ -161,7 +161,7 @@ func (m *Membership) Tend(ctx context.Context) {
 			m.config.Logger.Warn("cannot revoke the certificate of a node that was removed", "error", err)
 		}
 		if err := m.Authority.tend(ctx, now, &idle); err != nil {
-			m.config.Logger.Warn("cannot go on replacing the CA of the cluster port", "error", err)
+			m.config.Logger.Warn("cannot continue replacing the cluster CA", "error", err)
 		}
 	}
 }

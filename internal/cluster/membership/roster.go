@@ -57,7 +57,7 @@ func (r *Roster) Servers() ([]sys.Server, uint64, error) {
 func (r *Roster) StepDown(ctx context.Context) error {
 	err := r.node.Member().HandOver(ctx, member.CanServe)
 	if errors.Is(err, member.ErrNobodyElse) {
-		r.logger.Warn("asked to step down, this node stays active: no other is unsealed", "node_id", r.id)
+		r.logger.Warn("cannot step down, because no other node is unsealed; this node stays active", "node_id", r.id)
 		return nil
 	}
 	return err
@@ -77,7 +77,7 @@ func (r *Roster) RemovePeer(ctx context.Context, id string) error {
 	}
 	if id == r.id {
 		if err := m.HandOver(ctx, member.CanServe); err != nil {
-			return fmt.Errorf("node: the active node cannot be removed before it has handed over: %w", err)
+			return fmt.Errorf("node: the active node must transfer leadership before it can be removed: %w", err)
 		}
 		return storage.ErrNotLeader // the next active node does it
 	}
@@ -147,7 +147,7 @@ func (r *Roster) dropStrays(ctx context.Context, m *member.Member) error {
 func (r *Roster) serveLeave(w http.ResponseWriter, req *http.Request) {
 	id, _ := cluster.PeerID(req.Context())
 	if err := r.dismiss(req.Context(), id); err != nil {
-		r.logger.Warn("a node that wants to leave the cluster stays", "node_id", id, "error", err)
+		r.logger.Warn("cannot remove a node that asked to leave the cluster", "node_id", id, "error", err)
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 	}
 }
@@ -175,7 +175,7 @@ func (r *Roster) dismiss(ctx context.Context, id string) error {
 		}
 	}
 	if leaver.Voter && 2*well <= voters {
-		return fmt.Errorf("of the %d other voters only %d answer, which is no majority: without %q nothing could be written", voters, well, id)
+		return fmt.Errorf("there are %d other voters and only %d respond, which is not a majority: the cluster would lose quorum without %q", voters, well, id)
 	}
 	return r.remove(ctx, m, id)
 }
@@ -185,7 +185,7 @@ func (r *Roster) dismiss(ctx context.Context, id string) error {
 func (r *Roster) promote(ctx context.Context, id string) error {
 	m := r.node.Member()
 	if m == nil || m.Term() == 0 {
-		return fmt.Errorf("this node does not lead")
+		return fmt.Errorf("this node is not the leader")
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -213,7 +213,7 @@ func (r *Roster) isActive() bool {
 func (r *Roster) serveVote(w http.ResponseWriter, req *http.Request) {
 	id, _ := cluster.PeerID(req.Context())
 	if err := r.promote(req.Context(), id); err != nil {
-		r.logger.Warn("cannot make a node a voter", "node_id", id, "error", err)
+		r.logger.Warn("cannot promote a node to voter", "node_id", id, "error", err)
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 	}
 }

@@ -26,7 +26,7 @@ func (n *Node) HandOver() {
 		if err == nil {
 			return
 		}
-		n.logger.Info("stopping without handing leadership over", "reason", err)
+		n.logger.Info("stopping without transferring leadership", "reason", err)
 	}
 	s.Plugins().Close(errStopping)
 }

@@ -72,7 +72,7 @@ func (f *founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) 
 		return nil, err
 	}
 	if !r.alone && f.expected() { // or whoever is faster than the founder would own the cluster
-		return nil, engine.Invalidf("this cluster initializes itself, from the initialize stanzas of its configuration: wait for it (\"vault status\"), or take them away")
+		return nil, engine.Invalidf("this cluster initializes itself from the initialize stanzas in its configuration: wait for it to finish (see \"vault status\"), or remove the stanzas")
 	}
 	release, err := f.lock.Acquire(ctx)
 	if err != nil {
@@ -97,7 +97,7 @@ func (f *founder) initialize(ctx context.Context, r InitRequest) (*InitResult, e
 		return nil, engine.Invalidf("Vault is already initialized")
 	}
 	if _, invited := f.joiner.Invitation(); invited || f.joiner.Look(ctx) {
-		return nil, engine.Invalidf("Vault is already initialized: a node named in retry_join is; unseal this one to join it")
+		return nil, engine.Invalidf("Vault is already initialized: a node in retry_join belongs to a cluster; unseal this node to join it")
 	}
 	if address := f.joiner.VaultDataAt(); address != "" {
 		return nil, engine.Invalidf("Vault is already initialized: the node at %s has Vault's data. Run \"vault operator import -in-place\" there, then unseal this node", address)
@@ -129,7 +129,7 @@ type founding struct {
 func (f *founder) bootstrap(ctx context.Context) (*founding, error) {
 	if f.files.Dir != "" {
 		if _, err := os.Stat(f.files.Raft()); err == nil {
-			return nil, engine.Errorf(engine.Internal, "the folder %s holds data of an initialization that did not end: move it away and try again", f.files.Raft())
+			return nil, engine.Errorf(engine.Internal, "the directory %s contains data from an incomplete initialization: move it elsewhere and try again", f.files.Raft())
 		}
 	}
 	ca, err := cluster.NewCA()
@@ -160,7 +160,7 @@ func (f *founder) bootstrap(ctx context.Context) (*founding, error) {
 			}
 		case <-ctx.Done():
 			f.abandon(made)
-			return nil, engine.Errorf(engine.Unavailable, "this node could not become the leader of a new cluster: see its log for why Raft does not start")
+			return nil, engine.Errorf(engine.Unavailable, "this node could not become the leader of a new cluster: check its log to see why Raft did not start")
 		}
 	}
 }
@@ -173,7 +173,7 @@ func (f *founder) abandon(made *founding) {
 		return
 	}
 	if err := os.Remove(f.files.Identity()); err != nil && !errors.Is(err, os.ErrNotExist) {
-		f.logger.Error("a failed initialization cannot be undone: move the folder away and try again", "folder", f.files.Path(), "error", err)
+		f.logger.Error("cannot undo a failed initialization: move the directory elsewhere and try again", "folder", f.files.Path(), "error", err)
 		return
 	}
 	os.RemoveAll(f.files.Raft())
@@ -282,7 +282,7 @@ func (f *founder) enroll(ctx context.Context, keys seal.EnrollRequest) (seal.Sea
 	} else if errors.Is(err, seal.ErrOnlyPerNode) {
 		return sealing, engine.Invalidf("%v", err)
 	}
-	return sealing, &engine.Error{Kind: engine.Unavailable, Text: text + ", so nothing was created. The server's log says what to do", Err: err}
+	return sealing, &engine.Error{Kind: engine.Unavailable, Text: text + ", so nothing was created. The server's log explains how to fix it", Err: err}
 }
 
 // name is the new cluster's.
@@ -306,7 +306,7 @@ const foundAfter = 10 * time.Second
 func (f *founder) alone(ctx context.Context) {
 	if !f.Founder {
 		if f.node.Member() == nil {
-			f.logger.Info("initialize stanzas: this node waits for another to found the cluster, the one that every node's first retry_join names")
+			f.logger.Info("initialize stanzas: waiting for the first node in retry_join to create the cluster; every node must list the same node first")
 		}
 		return
 	}
@@ -324,7 +324,7 @@ func (f *founder) alone(ctx context.Context) {
 				return
 			}
 			if ctx.Err() == nil && f.node.Member() == nil {
-				f.logger.Error("cannot initialize this cluster by itself; trying again", "error", err)
+				f.logger.Error("cannot initialize this cluster automatically; trying again", "error", err)
 			}
 		}
 		if !wait.Pause(ctx, time.Second, nil) {

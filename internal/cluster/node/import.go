@@ -31,7 +31,7 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 	if err := snapshot.UnsealWith(ctx, keys); err != nil {
 		return nil, asRequestError(err)
 	}
-	s.logger.Info("importing a snapshot of another server", "records", snapshot.Len(), "dry_run", o.DryRun)
+	s.logger.Info("importing a snapshot from Vault or OpenBao", "records", snapshot.Len(), "dry_run", o.DryRun)
 	report, err := session.Import(ctx, snapshot, o)
 	s.logger.Info("the import has finished", "succeeded", err == nil)
 	return report, lost(asRequestError(err))

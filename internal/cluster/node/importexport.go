@@ -108,7 +108,7 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		return file, err
 	}
 	err = s.node.restore(ctx, m, func() error {
-		s.logger.Warn("importing an export: it replaces what this new cluster holds")
+		s.logger.Warn("importing an export, which replaces the data of this new cluster")
 		if err := checkEmpty(ctx, m.Barrier); err != nil { // now that nobody writes any more
 			return err
 		}
@@ -140,7 +140,7 @@ func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Re
 			return err
 		}
 		if len(record.Key)+len(value) > storage.MaxBatch-storage.MaxBatch/8 {
-			return fmt.Errorf("%w: the record %q has %d bytes, which is more than a server stores", plain.ErrDamaged, record.Key, len(value))
+			return fmt.Errorf("%w: the record %q has %d bytes, which exceeds the storage limit", plain.ErrDamaged, record.Key, len(value))
 		}
 		ciphertext, err := m.Barrier.Encrypt(record.Key, value)
 		clear(value)
@@ -163,7 +163,7 @@ func (s *Snapshots) packRecord(engineType string, record json.RawMessage) ([]byt
 	if r := s.types[engineType].Readable; r != nil {
 		return r.Pack(record)
 	}
-	return nil, fmt.Errorf("a %q mount has no records of this form", engineType)
+	return nil, fmt.Errorf("a %q mount does not support records in this format", engineType)
 }
 
 // initialKeyPrefixes are what a cluster has before anybody uses it.
@@ -187,9 +187,9 @@ func checkEmpty(ctx context.Context, store storage.Store) error {
 			if mounts, err := loadMountLabels(ctx, store); err != nil {
 				return err
 			} else if owner, ok := mounts[mountUUIDOf(key)]; ok {
-				return engine.Invalidf("this cluster holds data already, at %s: an export replaces everything, so import it into a new cluster", owner.path)
+				return engine.Invalidf("this cluster already has data at %s: an export replaces everything, so import it into a new cluster", owner.path)
 			}
-			return engine.Invalidf("this cluster holds data already (%s): an export replaces everything, so import it into a new cluster", key)
+			return engine.Invalidf("this cluster already has data (%s): an export replaces everything, so import it into a new cluster", key)
 		}
 	}
 	return nil
@@ -235,7 +235,7 @@ func (t *recordCounter) add(r *plain.Record) {
 // finish ends the count, and refuses an export without what every server needs.
 func (t *recordCounter) finish() error {
 	for key := range t.missing {
-		return fmt.Errorf("%w: it lacks the record %q, without which no server starts", plain.ErrDamaged, key)
+		return fmt.Errorf("%w: the required record %q is missing", plain.ErrDamaged, key)
 	}
 	for _, path := range t.paths {
 		t.report.Mounts = append(t.report.Mounts, *t.mounts[path])

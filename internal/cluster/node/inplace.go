@@ -86,7 +86,7 @@ func (p *InPlace) requestInvitation(ctx context.Context, apiAddr string) {
 		return
 	}
 	if _, err := p.node.Joiner.Join(ctx, join.Order{Target: join.Target{LeaderAPIAddr: apiAddr}, Retry: true}); err != nil {
-		p.node.logger.Debug("cannot ask the new cluster for an invitation", "error", err)
+		p.node.logger.Debug("cannot request to join the new cluster", "error", err)
 	}
 }
 
@@ -118,7 +118,7 @@ func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Repor
 
 var (
 	errInitialized = engine.Invalidf("nothing was imported: this node already belongs to a Strongroom cluster. If it is sealed, run \"vault operator unseal\"")
-	errInvited     = engine.Invalidf("nothing was imported: another node has founded the cluster already. Run \"vault operator unseal\" here to join it")
+	errInvited     = engine.Invalidf("nothing was imported: another node has already created the cluster. Run \"vault operator unseal\" here to join it")
 )
 
 // initialSeal returns the one seal that the imported cluster starts with. With enable_multiseal, that is the first of Vault's type,

@@ -41,7 +41,7 @@ func (n *Node) run(ctx context.Context) {
 			}
 		case <-failed:
 			n.endSession()
-			n.Fail(fmt.Errorf("the storage failed and this node stops; restart it to replay its log: %w", m.Store.Err()))
+			n.Fail(fmt.Errorf("this node is stopping because its storage failed; restart it to replay its log: %w", m.Store.Err()))
 			return
 		case <-n.changed:
 		case <-written:
@@ -152,7 +152,7 @@ func (n *Node) followRestore(ctx context.Context, m *member.Member) {
 	followKeyring(ctx, m, n.logger)
 	if open && m.Barrier.Sealed() {
 		n.Unsealer.Forget()
-		n.logger.Warn("sealed: what was restored is not under this node's keys; unseal it with those of the cluster that the snapshot was made of", "node_id", n.config.NodeID)
+		n.logger.Warn("this node is sealed, because the restored data uses different keys; unseal it with the keys of the cluster that took the snapshot", "node_id", n.config.NodeID)
 	}
 }
 
@@ -164,7 +164,7 @@ func followKeyring(ctx context.Context, m *member.Member, logger hclog.Logger) {
 		return
 	}
 	if err := m.Barrier.Refresh(ctx); err != nil && ctx.Err() == nil {
-		logger.Error("cannot follow the keyring", "error", err, "sealed", m.Barrier.Sealed())
+		logger.Error("cannot load the updated keyring", "error", err, "sealed", m.Barrier.Sealed())
 	}
 }
 

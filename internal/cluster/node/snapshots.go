@@ -180,7 +180,7 @@ func (s *Snapshots) Restore(ctx context.Context, r io.Reader, force bool) (res R
 // asked with it.
 func lost(err error) error {
 	if errors.Is(err, storage.ErrNotLeader) || errors.Is(err, barrier.ErrSealed) {
-		return engine.Errorf(engine.Unavailable, "this node was sealed, or leads no more: nothing was changed; send the snapshot again")
+		return engine.Errorf(engine.Unavailable, "this node was sealed, or is no longer the leader: nothing was changed; send the snapshot again")
 	}
 	return err
 }
@@ -220,7 +220,7 @@ func (s *Snapshots) spool(ctx context.Context, r io.Reader) (*os.File, error) {
 	}
 	if err != nil {
 		file.Close()
-		return nil, &engine.Error{Kind: engine.Unavailable, Text: "the snapshot could not be received whole: nothing was changed. See that the server's data folder has room for it, and send it again", Err: err}
+		return nil, &engine.Error{Kind: engine.Unavailable, Text: "the snapshot was not received completely; nothing was changed. Check that the server's data directory has room for it, and send it again", Err: err}
 	}
 	return file, nil
 }

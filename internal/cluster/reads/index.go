@@ -22,7 +22,7 @@ import (
 const lagLimit = time.Millisecond
 
 // ErrBehind: this node could not make sure that its state is current.
-var ErrBehind = errors.New("node: this node's state may not be current")
+var ErrBehind = errors.New("node: this node's state may be stale")
 
 // readIndex asks one question for all reads that wait: those that come while
 // one is under way share the next.

@@ -122,12 +122,12 @@ func (r *Restorer) download(ctx context.Context, s offsite.Snapshot) (*archive, 
 	case err != nil && source.err != nil:
 		return nil, source.err
 	case err != nil && isDamaged(err) && s.Previous != "":
-		return nil, fmt.Errorf("%w. To use the snapshot before it, set url to %s", err, s.Previous)
+		return nil, fmt.Errorf("%w. To use the previous snapshot, set url to %s", err, s.Previous)
 	case err != nil:
 		return nil, err
 	case want != "" && !strings.EqualFold(a.Meta.ClusterID, want): // anyone who writes to the bucket chooses the names
 		a.file.Close()
-		return nil, fmt.Errorf("%w: its content is of cluster %s", offsite.ErrNoMatch, printable(a.Meta.ClusterID))
+		return nil, fmt.Errorf("%w: it contains the data of cluster %s", offsite.ErrNoMatch, printable(a.Meta.ClusterID))
 	}
 	return a, nil
 }

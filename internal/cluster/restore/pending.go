@@ -124,7 +124,7 @@ func (p *Pending) resume() error {
 		return fmt.Errorf("restore: %s is damaged, so the restored snapshot cannot be verified: %s", p.files.Path(recordFile), startOver)
 	}
 	p.record.Store(r)
-	p.log("this server has a restored snapshot that was not unsealed yet", r)
+	p.log("this server has a restored snapshot that has not been unsealed yet", r)
 	return nil
 }
 

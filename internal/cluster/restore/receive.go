@@ -100,7 +100,7 @@ func (s *spool) Read(p []byte) (int, error) {
 	}
 	n, err := s.from.Read(p)
 	if s.size += int64(n); s.size > s.limit {
-		return 0, fmt.Errorf("%w: it is longer than its header says", snapshot.ErrDamaged)
+		return 0, fmt.Errorf("%w: it is longer than its header specifies", snapshot.ErrDamaged)
 	}
 	if _, err := s.file.Write(p[:n]); err != nil {
 		return 0, &engine.Error{Kind: engine.Unavailable, Text: "the snapshot could not be stored; nothing was changed. Check that the server's data directory has room for it", Err: err}

@@ -39,8 +39,8 @@ func TestUploadCannotFillTheDisk(t *testing.T) {
 		want  string
 	}{
 		{head(1 << 60), "Use a larger volume"},
-		{head(100), "longer than its header says"},
-		{head(100)[:10], "longer than its header says"},
+		{head(100), "longer than its header specifies"},
+		{head(100)[:10], "longer than its header specifies"},
 	} {
 		dir, rest := t.TempDir(), bytes.NewReader(emptyBlocks)
 		_, err := receive(t.Context(), dir, io.MultiReader(bytes.NewReader(c.start), rest))

@@ -94,7 +94,7 @@ func (r *Restorer) checkEmpty() error {
 		return engine.Invalidf("a snapshot cannot be restored over Vault's data. %s", notice.Text)
 	}
 	if c.Files.Dir != "" && exists(c.Files.Raft()) {
-		return engine.Invalidf("this server's data directory has Raft data without an identity, or is being initialized; nothing was changed. If no initialization is running, move its subdirectory \"raft\" away")
+		return engine.Invalidf("this server's data directory has Raft data but no node identity, or is being initialized; nothing was changed. If no initialization is running, move its subdirectory \"raft\" elsewhere")
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ const uploadLimit = time.Hour
 // It returns the next steps for the client. After an error the node is as it was.
 func (r *Restorer) Upload(ctx context.Context, body io.Reader) (warnings []string, err error) {
 	if !r.uploading.TryLock() {
-		return nil, engine.Errorf(engine.Unavailable, "this server is already receiving a snapshot; nothing was changed. Try again when that upload is over, or restart the server")
+		return nil, engine.Errorf(engine.Unavailable, "this server is already receiving a snapshot; nothing was changed. Try again when that upload has finished, or restart the server")
 	}
 	defer r.uploading.Unlock()
 	if err := r.admitUpload(ctx); err != nil {
@@ -219,7 +219,7 @@ func (r *Restorer) checkSeal(ctx context.Context, m *member.Member, rec *record)
 	case c.SharesUnseal():
 		return engine.Invalidf("none of this server's seals opens the snapshot, whose seals are %s; nothing was changed. To open it with key shares, add seal \"shamir\" to the configuration", c.Describe())
 	default:
-		return engine.Invalidf("none of this server's seals opens the snapshot, whose seals are %s; nothing was changed. Configure one of them, and check that it is reachable and has the same key. A TPM opens no snapshot on a new server", c.Describe())
+		return engine.Invalidf("none of this server's seals opens the snapshot, whose seals are %s; nothing was changed. Configure one of them, and check that it is reachable and has the same key. A TPM seal cannot open a snapshot on a different server", c.Describe())
 	}
 	root, err := key.Unwrap(ctx, c.Wrapped)
 	defer clear(root)

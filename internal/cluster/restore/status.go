@@ -47,11 +47,11 @@ func (r *Restorer) blockStatus() *Status {
 	}
 	empty, reason, _ := r.progress.get()
 	if empty {
-		return &Status{State: NoSnapshot, Text: "The restore block found no snapshot in its bucket, so this cluster can be initialized. If you expected a snapshot, check the block's url first."}
+		return &Status{State: NoSnapshot, Text: "The restore block found no snapshot in its bucket, so this cluster can be initialized. If you expected a snapshot, check url in that block first."}
 	}
 	return &Status{State: Waiting, Text: waitingText(reason)}
 }
 
 func waitingText(reason string) string {
-	return "This server waits for the restore that its configuration asks for: " + reason + ". The server's log has the details."
+	return "This server is waiting for the restore in its configuration: " + reason + ". The server's log has the details."
 }

@@ -39,7 +39,7 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 			said, wait, next = "", firstAsk, time.Time{}
 			continue
 		case u.byHand.Load():
-			say("this node was sealed on purpose: its peers do not unseal it until it restarts; key shares do")
+			say("this node was sealed on purpose, so its peers will not unseal it; restart it, or unseal it with key shares")
 			continue
 		case time.Now().Before(next):
 			continue
@@ -47,7 +47,7 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 		limit := longestAsk
 		if peer, err := u.unsealByPeers(ctx, m); err != nil && ctx.Err() == nil {
 			limit = longestDenied
-			say("a peer did not unseal this node; asking again now and then", "peer", peer, "error", err)
+			say("a peer did not unseal this node; retrying periodically", "peer", peer, "error", err)
 		}
 		next = time.Now().Add(wait)
 		wait = min(2*wait, limit)
@@ -107,7 +107,7 @@ func (u *Unsealer) askUnseal(ctx context.Context, m *member.Member, addr string)
 	root := make(secret.Bytes, secret.KeySize)
 	if _, err := io.ReadFull(resp.Body, root); err != nil {
 		root.Zero()
-		return nil, fmt.Errorf("the peer's answer is not a key: %w", err)
+		return nil, fmt.Errorf("the peer's response is not a key: %w", err)
 	}
 	return root, nil
 }
@@ -125,7 +125,7 @@ func (u *Unsealer) openWithRoot(ctx context.Context, m *member.Member, root secr
 		return nil
 	}
 	if err := u.open(ctx, m, root); err != nil { // nobody is served before the root key is found right
-		return fmt.Errorf("the root key from the peer does not open this node's data; it may have to catch up first: %w", err)
+		return fmt.Errorf("the root key from the peer does not open this node's data; this node may need to catch up first: %w", err)
 	}
 	if u.sealings.Load() != seals { // on purpose, between the look and now
 		return u.Seal(ctx)

@@ -64,7 +64,7 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 	}
 }
 
-var errNeedsShares = errors.New("none of this node's auto seals has a copy of the unseal key that it can use: run \"vault operator unseal\". \"vault operator seals\" then shows whether a seal awaits consent")
+var errNeedsShares = errors.New("none of this node's auto seals has a usable copy of the unseal key: run \"vault operator unseal\". Then run \"vault operator seals\" to see whether a seal is waiting for approval")
 
 // unsealAlone opens this node if it is sealed and may open by itself. It takes the lock only once it has the
 // unseal key, so that a slow seal does not delay people with key shares.
@@ -79,7 +79,7 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 		return err
 	case migrate:
 		if u.saidMigrating.CompareAndSwap(false, true) {
-			u.logger.Warn("entering seal migration mode; this node will not unseal itself: give it the cluster's unseal or recovery keys with \"vault operator unseal -migrate\"", "from", c.Type, "to", in.seals.Type())
+			u.logger.Warn("entering seal migration mode; this node will not unseal itself: enter the cluster's unseal or recovery keys with \"vault operator unseal -migrate\"", "from", c.Type, "to", in.seals.Type())
 		}
 		return nil
 	case len(seals) == 0:
@@ -107,7 +107,7 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 		return u.Seal(ctx)
 	}
 	u.Forget()
-	u.logger.Info("unsealed by a seal", "seal", got.seal.Name, "type", got.seal.Type)
+	u.logger.Info("unsealed by an auto seal", "seal", got.seal.Name, "type", got.seal.Type)
 	return nil
 }
 

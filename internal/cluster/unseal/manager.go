@@ -105,7 +105,7 @@ func (s *sealManager) renewTokens(ctx context.Context) {
 		for _, n := range s.Seals().Configured {
 			if r, ok := n.Auto.(seal.Renewer); ok {
 				renewals.Go(func() {
-					r.Renew(current, func(err error) { s.logger.Warn("the token of the seal", "seal", n.Name, "error", err) })
+					r.Renew(current, func(err error) { s.logger.Warn("cannot renew a seal's token", "seal", n.Name, "error", err) })
 				})
 			}
 		}

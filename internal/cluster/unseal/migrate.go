@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-var errNoMigration = engine.Invalidf("-migrate does not apply with enable_multiseal, or to a cluster with several seals: unseal without it, then change the seals with \"vault operator seals apply\"")
+var errNoMigration = engine.Invalidf("-migrate does not apply with enable_multiseal, or to a cluster with multiple seals: unseal without it, then change the seals with \"vault operator seals apply\"")
 
 // migrate waits until this node is active and makes the configured seal the cluster's.
 // It ends early if another node has done so, or if this one is sealed. held is the old
@@ -27,10 +27,10 @@ func (u *Unsealer) migrate(ctx context.Context, m *member.Member, seals *Seals, 
 		c, ok, err := m.Seal()
 		switch {
 		case m.Barrier.Sealed():
-			u.logger.Warn("sealed before the seal could be migrated: unseal with -migrate again")
+			u.logger.Warn("this node was sealed before the seal could be migrated: unseal with -migrate again")
 			return
 		case err == nil && ok && c.Type == seal.Multi:
-			u.logger.Error("the seal is not migrated", "error", errNoMigration)
+			u.logger.Error("the seal was not migrated", "error", errNoMigration)
 			return
 		case err == nil && ok && !seals.Migrating(c):
 			u.logger.Info("seal migration is complete", "seal", c.Type)
@@ -42,7 +42,7 @@ func (u *Unsealer) migrate(ctx context.Context, m *member.Member, seals *Seals, 
 		}
 		switch {
 		case errors.Is(err, secret.ErrOpen):
-			u.logger.Error("the seal is not migrated: its keys were changed after this node was given them; restart it and unseal with -migrate again", "error", err)
+			u.logger.Error("the seal was not migrated, because the keys changed after they were entered on this node; restart the node and unseal with -migrate again", "error", err)
 			return
 		case err != nil && ctx.Err() == nil && !failed:
 			u.logger.Error("the seal cannot be migrated yet; trying again", "error", err)

@@ -24,7 +24,7 @@ const NodeKeysFile = "node-keys.json"
 
 const maxNodeKeysFile = 1 << 20
 
-var errNoNodeKey = errors.New("this node has no key of its own for this seal yet. Unseal it once with key shares or another seal; it then stores one")
+var errNoNodeKey = errors.New("this node has not stored its key for this seal yet. Unseal it once with key shares or another seal, and it will store the key")
 
 // nodeKeysRecord is the content of NodeKeysFile. Sealed is the wrapped node key.
 type nodeKeysRecord struct {
@@ -110,7 +110,7 @@ func (k *nodeKeys) unwrapCopy(ctx context.Context, n seal.Named, stored seal.Cop
 	defer clear(nodeKey)
 	key, err := seal.Key(nodeKey).OpenCopy(stored)
 	if err != nil {
-		return nil, fmt.Errorf("the key in %s does not fit the cluster's data, for example after a restore: %w", NodeKeysFile, errNoNodeKey)
+		return nil, fmt.Errorf("the key in %s does not match the cluster's data, for example after a restore: %w", NodeKeysFile, errNoNodeKey)
 	}
 	return key, nil
 }

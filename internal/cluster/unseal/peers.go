@@ -56,7 +56,7 @@ type pod struct{ Namespace, ServiceAccount, Name, UID string }
 // errRefused: the peer is not who it has to be. The wrapped text has no secrets.
 var errRefused = errors.New("refused")
 
-var errTooOften = errors.New("asked too often")
+var errTooOften = errors.New("too many requests")
 
 func refuseUnseal(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", errRefused, fmt.Sprintf(format, args...))
@@ -82,13 +82,13 @@ func (p *Peers) identify(ctx context.Context, token string) (pod, error) {
 	who := pod{account.Namespace, account.Name, one(kube.ExtraPodName), one(kube.ExtraPodUID)}
 	switch {
 	case !r.Authenticated || r.Error != "":
-		return pod{}, refuseUnseal("Kubernetes does not accept the token: it may have expired, be for another audience, or its pod or service account is gone")
+		return pod{}, refuseUnseal("Kubernetes rejected the token: it may be expired or for another audience, or its pod or service account may have been deleted")
 	case p.Audience != "" && !slices.Contains(r.Audiences, p.Audience): // an API server that knows nothing of audiences
 		return pod{}, refuseUnseal("Kubernetes did not confirm the token's audience %q", p.Audience)
 	case err != nil:
-		return pod{}, refuseUnseal("the token is not a service account's")
+		return pod{}, refuseUnseal("the token is not a service account token")
 	case who.Name == "" || who.UID == "":
-		return pod{}, refuseUnseal("the token is not bound to a pod: use the pod's own, projected one (Kubernetes 1.21 or later)")
+		return pod{}, refuseUnseal("the token is not bound to a pod: use the pod's projected token (Kubernetes 1.21 or later)")
 	}
 	return who, nil
 }
@@ -109,7 +109,7 @@ func (p *Peers) wanted(ctx context.Context) (pod, error) {
 	}
 	set, ok := statefulSet(own.Name)
 	if !ok && want.Name == "" {
-		return pod{}, refuseUnseal("this node's own pod %q is no StatefulSet's: set statefulset", own.Name)
+		return pod{}, refuseUnseal("this node's pod %q does not belong to a StatefulSet: set statefulset", own.Name)
 	}
 	return pod{Namespace: orOwn(want.Namespace, own.Namespace), ServiceAccount: orOwn(want.ServiceAccount, own.ServiceAccount), Name: orOwn(want.Name, set)}, nil
 }
@@ -138,15 +138,15 @@ func (p *Peers) check(who, want pod, member raftstore.Server) error {
 	label, _, _ := strings.Cut(host, ".")
 	switch {
 	case who.Namespace != want.Namespace:
-		return refuseUnseal("the token is of the namespace %q, not %q", who.Namespace, want.Namespace)
+		return refuseUnseal("the token is from namespace %q, not %q", who.Namespace, want.Namespace)
 	case who.ServiceAccount != want.ServiceAccount:
-		return refuseUnseal("the token is of the service account %q, not %q", who.ServiceAccount, want.ServiceAccount)
+		return refuseUnseal("the token belongs to service account %q, not %q", who.ServiceAccount, want.ServiceAccount)
 	case !ok || set != want.Name:
-		return refuseUnseal("the pod %q is none of the StatefulSet %q", who.Name, want.Name)
+		return refuseUnseal("the pod %q does not belong to the StatefulSet %q", who.Name, want.Name)
 	case p.PodByAddress && label != who.Name:
-		return refuseUnseal("the pod %q is not the one at the node's cluster address %s", who.Name, member.Address)
+		return refuseUnseal("the pod %q does not match the node's cluster address %s", who.Name, member.Address)
 	case !p.PodByAddress && member.ID != who.Name:
-		return refuseUnseal("the pod %q is not the one of the node %q: node_id has to be the pod's name (or say node_id_is_pod_name = false)", who.Name, member.ID)
+		return refuseUnseal("the pod %q does not match the node %q: node_id must be the pod's name, unless you set node_id_is_pod_name = false", who.Name, member.ID)
 	}
 	return nil
 }
@@ -165,10 +165,10 @@ func readUnsealRequest(body io.Reader) (unsealRequest, error) {
 	}
 	var r unsealRequest
 	if len(text) > maxToken || json.Unmarshal(text, &r) != nil || r.Token == "" {
-		return unsealRequest{}, refuseUnseal("the request is not {\"token\": …} of at most %d bytes", maxToken)
+		return unsealRequest{}, refuseUnseal("the request must be {\"token\": …} and at most %d bytes", maxToken)
 	}
 	if strings.ContainsFunc(r.Token, func(c rune) bool { return c <= ' ' || c > '~' }) {
-		return unsealRequest{}, refuseUnseal("the token is no token: it holds spaces or control characters")
+		return unsealRequest{}, refuseUnseal("the token is malformed: it contains spaces or control characters")
 	}
 	return r, nil
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // sharesReplaced is a warning because an auto seal keeps opening the cluster: nobody would try the shares until they are the last seal left.
-const sharesReplaced = " Only the key shares from the snapshot's time now unseal the cluster and open new snapshots. If you have rekeyed since then, rekey again with those older shares. " +
+const sharesReplaced = " From now on, only the key shares that were valid when the snapshot was taken can unseal the cluster and open new snapshots. If you have rekeyed since then, rekey again with those older shares. " +
 	"If they are lost, move the data to a new cluster with \"vault operator export\" while this one is unsealed."
 
 // CheckRestore compares the seals of a snapshot with those of the running cluster, which a restore replaces too.

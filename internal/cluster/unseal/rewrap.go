@@ -41,7 +41,7 @@ func (s *sealManager) rewrap(ctx context.Context, in *checkInput, n seal.Named, 
 		return err
 	}
 	if stale, _ := n.Auto.Stale(ctx, *target); stale { // storing it would start the next rewrap at once
-		return errors.New("the seal still encrypts with an older key than its newest")
+		return errors.New("the seal is still encrypting with an old version of its key")
 	}
 	if err := storage.PutJSON(tx, member.SealPath, c); err != nil {
 		return err
@@ -49,7 +49,7 @@ func (s *sealManager) rewrap(ctx context.Context, in *checkInput, n seal.Named, 
 	if err := tx.Commit(ctx); err != nil {
 		return fmt.Errorf("node: store the unseal key under the seal's newest key: %w", err)
 	}
-	s.logger.Info("the unseal key is wrapped by the seal's newest key now", "seal", n.Name)
+	s.logger.Info("rewrapped the unseal key with the seal's newest key", "seal", n.Name)
 	return nil
 }
 

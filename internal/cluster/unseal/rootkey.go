@@ -42,7 +42,7 @@ func (s *rootKeyServer) serve(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case err == nil:
 		defer root.Zero()
-		s.logger.Info("handing the root key to a peer, which unseals itself", "node_id", id, "pod", who.Name, "pod_uid", who.UID,
+		s.logger.Info("sending the root key to a peer so that it can unseal itself", "node_id", id, "pod", who.Name, "pod_uid", who.UID,
 			"namespace", who.Namespace, "service_account", who.ServiceAccount)
 		w.Header().Set("Content-Type", "application/octet-stream")
 		w.Write(root)
@@ -51,11 +51,11 @@ func (s *rootKeyServer) serve(w http.ResponseWriter, r *http.Request) {
 	case errors.Is(err, barrier.ErrSealed):
 		http.Error(w, "this node is sealed", http.StatusServiceUnavailable)
 	case errors.Is(err, errRefused):
-		s.logger.Warn("not unsealing a peer", "node_id", id, "reason", err)
+		s.logger.Warn("refusing to unseal a peer", "node_id", id, "reason", err)
 		http.Error(w, err.Error(), http.StatusForbidden)
 	default:
-		s.logger.Error("cannot find out whether to unseal a peer", "node_id", id, "error", err)
-		http.Error(w, "cannot find out who asks: see the log of this node", http.StatusServiceUnavailable)
+		s.logger.Error("cannot determine whether to unseal a peer", "node_id", id, "error", err)
+		http.Error(w, "cannot verify the requester's identity: see this node's log", http.StatusServiceUnavailable)
 	}
 }
 
@@ -71,7 +71,7 @@ func (s *rootKeyServer) give(ctx context.Context, id string, body io.Reader) (se
 	}
 	asker, ok := m.Find(id)
 	if !ok || id == s.id {
-		return nil, pod{}, refuseUnseal("%q is no other member of the cluster", id)
+		return nil, pod{}, refuseUnseal("%q is not one of the other members of the cluster", id)
 	}
 	if !s.allow(id, time.Now()) {
 		return nil, pod{}, errTooOften
@@ -103,7 +103,7 @@ func (s *rootKeyServer) give(ctx context.Context, id string, body io.Reader) (se
 	case err != nil:
 		return nil, pod{}, err
 	case c.Type == seal.Multi && !request.MultiSeal:
-		return nil, pod{}, refuseUnseal("%q runs an older release, which does not support several seals: upgrade it. To downgrade, first go back to one seal", id)
+		return nil, pod{}, refuseUnseal("%q runs an older release, which does not support multiple seals: upgrade it. To downgrade, first go back to one seal", id)
 	}
 	root, err := m.Barrier.RootKey(ctx)
 	return root, who, err

@@ -90,7 +90,7 @@ func (s *Seals) opener(ctx context.Context, c seal.Config) (opener seal.Auto, mi
 	case is(old):
 		return old, true, nil
 	}
-	return nil, false, engine.Errorf(engine.Unavailable, "this cluster is sealed by seal %[1]q and this node is configured for %[2]q only: add the stanza seal %[1]q, with disabled = \"true\" to migrate away from it", c.Type, s.Type())
+	return nil, false, engine.Errorf(engine.Unavailable, "this cluster uses seal %[1]q, but this node is configured only for %[2]q: add a seal %[1]q stanza. To migrate away from that seal, set disabled = \"true\" in it", c.Type, s.Type())
 }
 
 // Migrating is opener's second answer as far as it is known without asking.
@@ -138,5 +138,5 @@ func (s *Seals) openers(ctx context.Context, c seal.Config) (seals []seal.Named,
 }
 
 func errNoSeal(c seal.Config) error {
-	return engine.Errorf(engine.Unavailable, "this node is configured with none of the cluster's seals, which are %s: add the stanza of one", c.Describe())
+	return engine.Errorf(engine.Unavailable, "this node is not configured with any of the cluster's seals (%s): add a stanza for one of them", c.Describe())
 }

@@ -152,7 +152,7 @@ func (u *Unsealer) Unseal(ctx context.Context, share []byte, source string, migr
 func (u *Unsealer) takeShare(ctx context.Context, share []byte, source string, migrate bool) (*member.Member, error) {
 	m := u.node.Member()
 	if m == nil && !u.joiner.Invited(ctx) {
-		return nil, engine.Invalidf("Vault is not initialized: run \"vault operator init\" on one node; with others, name it in this node's retry_join")
+		return nil, engine.Invalidf("Vault is not initialized: run \"vault operator init\" on one node. If that is another node, add it to this node's retry_join")
 	}
 	if m != nil && !m.Barrier.Sealed() {
 		return nil, nil
@@ -177,7 +177,7 @@ func (u *Unsealer) takeShare(ctx context.Context, share []byte, source string, m
 	open := func(held seal.Key) error {
 		m, err := u.openWithHeld(ctx, m, c, seals, held)
 		if errors.Is(err, secret.ErrOpen) {
-			err = engine.Invalidf("unseal failed: at least one of these %d keys is wrong, and which one cannot be told: enter them again", c.Threshold)
+			err = engine.Invalidf("unseal failed: at least one of these %d keys is wrong, but the server cannot tell which; enter them again", c.Threshold)
 		}
 		if err != nil {
 			return err
@@ -271,7 +271,7 @@ func checkRecovery(ctx context.Context, m *member.Member, root secret.Bytes, c s
 	return member.CheckHeld(ctx, b, c, held)
 }
 
-var errDataAway = engine.Errorf(engine.Unavailable, "this node has not received the cluster's data yet: see that a majority of the nodes runs and can reach its cluster port, then unseal again")
+var errDataAway = engine.Errorf(engine.Unavailable, "this node has not received the cluster's data yet: check that a majority of the nodes are running and can reach its cluster port, then unseal again")
 
 // config is the seal of the cluster. A node that has just come up waits for its copy
 // while it catches up. One without a cluster has it from the invitation.

@@ -134,7 +134,7 @@ func (s unwrapper) firstKey(ctx context.Context, seals []seal.Named, c seal.Conf
 		case <-ctx.Done():
 			return attempt{}, ctx.Err()
 		case <-slow:
-			s.logger.Warn("a seal is slow to respond; asking the next one too", "seal", seals[asked-1].Name, "next", seals[asked].Name)
+			s.logger.Warn("a seal is slow to respond; also trying the next seal", "seal", seals[asked-1].Name, "next", seals[asked].Name)
 		case a := <-results:
 			if a.err == nil || ctx.Err() != nil {
 				return a, a.err
@@ -147,7 +147,7 @@ func (s unwrapper) firstKey(ctx context.Context, seals []seal.Named, c seal.Conf
 		}
 	}
 	// A seal's own error can name its server and its key, and this one reaches clients without a token.
-	return attempt{}, engine.Errorf(kind, "unseal failed: no seal returned the unseal key (%s). The server's log says what to do", strings.Join(problems, ", "))
+	return attempt{}, engine.Errorf(kind, "unseal failed: no seal returned the unseal key (%s). The server's log explains how to fix it", strings.Join(problems, ", "))
 }
 
 // clusterKey is firstKey for the cluster's own seal c. m is nil for a node that is invited.

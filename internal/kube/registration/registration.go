@@ -92,13 +92,13 @@ func (r *Registration) run(ctx context.Context) {
 		switch {
 		case err == nil:
 			if said != "" {
-				r.logger.Info("the labels of the servers' pods are right again")
+				r.logger.Info("the labels of the server pods are correct again")
 			}
 			wait, said = firstWait, ""
 		case ctx.Err() == nil:
 			if text := err.Error(); text != said { // once, not at every attempt
 				said = text
-				r.logger.Warn("cannot set the labels of the servers' pods, by which Services find it; trying again", "error", err)
+				r.logger.Warn("cannot set the pod labels that Services use to find the servers; trying again", "error", err)
 			}
 			pause, wait = wait, min(2*wait, longestWait)
 		}

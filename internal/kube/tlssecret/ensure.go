@@ -53,7 +53,7 @@ type Result struct {
 }
 
 // ErrForeign: the Secret is there, and this program did not make it.
-var ErrForeign = errors.New("tlssecret: there is such a Secret already, which was not made by this command: delete it, or choose another name")
+var ErrForeign = errors.New("tlssecret: the Secret already exists and was not created by this command: delete it, or choose another name")
 
 // Ensure makes the Secrets of r true, and does nothing if they are. Several may do so at once: the API server's versions decide, and who is late
 // begins again. A new authority is published in ca.crt for as long as r.RenewBefore before it issues anything, so that whoever copies ca.crt from
@@ -71,7 +71,7 @@ func Ensure(ctx context.Context, store Store, r Request) (Result, error) {
 		case <-time.After(rand.N(100*time.Millisecond) << min(attempt, 5)):
 		}
 	}
-	return Result{}, fmt.Errorf("tlssecret: others change the Secret all the time: %w", err)
+	return Result{}, fmt.Errorf("tlssecret: another client keeps changing the Secret: %w", err)
 }
 
 func ensure(ctx context.Context, store Store, r Request, now time.Time) (Result, error) {
@@ -134,22 +134,22 @@ func own(ctx context.Context, store Store, namespace, name, kind string) (*kube.
 func judge(leaf *kube.Secret, authorities []*authority, r Request, now time.Time) (*x509.Certificate, string) {
 	certs, _, err := parse(leaf.Data[certKey])
 	if len(leaf.Data[certKey]) == 0 {
-		return nil, "there was none"
+		return nil, "no certificate existed"
 	}
 	_, keys, keyErr := parse(leaf.Data[keyKey])
 	if err != nil || keyErr != nil || len(certs) != 1 || len(keys) != 1 || !keys[0].PublicKey.Equal(certs[0].PublicKey) {
-		return nil, "the old one was damaged"
+		return nil, "the old certificate was damaged"
 	}
 	c := certs[0]
 	switch {
 	case !slices.ContainsFunc(authorities, func(a *authority) bool { return c.CheckSignatureFrom(a.cert) == nil }):
-		return c, "its authority is gone"
+		return c, "its CA no longer exists"
 	case !r.Names.covers(c):
 		return c, "the names have changed"
 	case !now.Before(c.NotAfter.Add(-r.RenewBefore)):
-		return c, "the old one ends on " + c.NotAfter.UTC().Format(time.DateOnly)
+		return c, "the old certificate expires on " + c.NotAfter.UTC().Format(time.DateOnly)
 	case r.Force:
-		return c, "asked for"
+		return c, "requested with -force"
 	}
 	return c, ""
 }
@@ -163,7 +163,7 @@ func ensureAuthorities(ctx context.Context, store Store, r Request, now time.Tim
 	certs, _, err := parse(s.Data[caKey])
 	_, keys, keyErr := parse(s.Data[caKeysKey])
 	if err = errors.Join(err, keyErr); err != nil || len(certs) != len(keys) {
-		return nil, fmt.Errorf("tlssecret: the Secret %s/%s is damaged: delete it, and clients will need the new ca.crt of %s", r.Namespace, s.Name, r.Name)
+		return nil, fmt.Errorf("tlssecret: the Secret %s/%s is damaged: delete it, then give clients the new ca.crt of %s", r.Namespace, s.Name, r.Name)
 	}
 	var all []*authority
 	for i, c := range certs {

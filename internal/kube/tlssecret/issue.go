@@ -75,7 +75,7 @@ func (a *authority) issue(names Names, now time.Time, life time.Duration) (cert 
 func sign(t, parent *x509.Certificate, public *ecdsa.PublicKey, key *ecdsa.PrivateKey) (*x509.Certificate, error) {
 	der, err := x509.CreateCertificate(rand.Reader, t, parent, public, key)
 	if err != nil {
-		return nil, fmt.Errorf("make a certificate: %w", err)
+		return nil, fmt.Errorf("create a certificate: %w", err)
 	}
 	return x509.ParseCertificate(der)
 }
@@ -106,7 +106,7 @@ func keyPEM(key *ecdsa.PrivateKey) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
 }
 
-var errPEM = errors.New("it is not as this program writes it")
+var errPEM = errors.New("it is not in the format that this command writes")
 
 // parse reads certificates and keys in any order; its error quotes nothing.
 func parse(text []byte) (certs []*x509.Certificate, keys []*ecdsa.PrivateKey, err error) {

@@ -149,7 +149,7 @@ func TestEnsure(t *testing.T) {
 		t.Errorf("the order of names is no difference: %+v", same)
 	}
 	r.Force = true
-	if forced, _ := at(t, client, r, now, bundle); forced.Reason != "asked for" {
+	if forced, _ := at(t, client, r, now, bundle); forced.Reason != "requested with -force" {
 		t.Errorf("%+v", forced)
 	}
 }
@@ -187,15 +187,15 @@ func TestWhatWasLostIsMadeAgain(t *testing.T) {
 	_, bundle := at(t, client, r, now)
 	delete(a.objects, "vault-tls-ca")
 	out, both := at(t, client, r, now)
-	if out.Reason != "its authority is gone" || out.Trusted != 2 || !bytes.Contains(both, bytes.TrimSpace(bundle)) {
+	if out.Reason != "its CA no longer exists" || out.Trusted != 2 || !bytes.Contains(both, bytes.TrimSpace(bundle)) {
 		t.Errorf("without the authority: %+v", out)
 	}
 	delete(a.objects, "vault-tls")
-	if out, _ = at(t, client, r, now, both); out.Reason != "there was none" || out.Trusted != 1 {
+	if out, _ = at(t, client, r, now, both); out.Reason != "no certificate existed" || out.Trusted != 1 {
 		t.Errorf("without the certificate: %+v", out)
 	}
 	a.objects["vault-tls"]["data"].(map[string]any)[keyKey] = "bm9uc2Vuc2U="
-	if out, _ = at(t, client, r, now); out.Reason != "the old one was damaged" {
+	if out, _ = at(t, client, r, now); out.Reason != "the old certificate was damaged" {
 		t.Errorf("with a damaged key: %+v", out)
 	}
 	a.objects["vault-tls-ca"]["data"].(map[string]any)[caKeysKey] = "bm9uc2Vuc2U="
@@ -262,14 +262,14 @@ func TestCommand(t *testing.T) {
 	if code, out := run(good...); code != 0 || !strings.Contains(out, "Secret vault/vault-tls was made (there was none)") || !strings.Contains(out, "for vault.vault.svc, *.vault-internal, vault, 127.0.0.1, ::1.") {
 		t.Errorf("%d: %s", code, out)
 	}
-	if code, out := run(good...); code != 0 || !strings.Contains(out, "is good, nothing was changed") {
+	if code, out := run(good...); code != 0 || !strings.Contains(out, "is valid, so nothing was changed") {
 		t.Errorf("%d: %s", code, out)
 	}
 	for want, args := range maps.All(map[string][]string{
-		"-secret is missing":                   {"ensure"},
-		"the one subcommand is \"tls ensure\"": {"remove"},
-		"say by which names":                   {"ensure", "-secret=x"},
-		"\"x\" is no IP address":               {"ensure", "-secret=x", "-ip-address=x"},
+		"-secret is required":                   {"ensure"},
+		"the only subcommand is \"tls ensure\"": {"remove"},
+		"list the names and addresses":                   {"ensure", "-secret=x"},
+		"\"x\" is not an IP address":               {"ensure", "-secret=x", "-ip-address=x"},
 		"-renew-before must be":                {"ensure", "-secret=x", "-dns-name=a", "-valid=1h", "-renew-before=2h"},
 		"unexpected argument":                  {"ensure", "-secret=x", "more"},
 		"\"tls ensure -h\" lists the options":  {"ensure", "-nonsense"},
@@ -282,7 +282,7 @@ func TestCommand(t *testing.T) {
 		t.Errorf("%d: %s", code, out)
 	}
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
-	if code, out := run("ensure", "-secret=x", "-dns-name=a"); code != 2 || !strings.Contains(out, "name a kubeconfig") {
+	if code, out := run("ensure", "-secret=x", "-dns-name=a"); code != 2 || !strings.Contains(out, "specify a kubeconfig") {
 		t.Errorf("%d: %s", code, out)
 	}
 }

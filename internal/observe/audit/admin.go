@@ -76,7 +76,7 @@ func (j *Journal) Enable(ctx context.Context, tx *storage.Tx, s Spec) error {
 		return invalidf("%v", err)
 	}
 	if other, taken := overlap(slices.Concat(j.log.specs(), k.state.Devices), s.Path); taken {
-		return invalidf("path already in use: an audit device is at %s", other)
+		return invalidf("path already in use: an audit device is enabled at %s", other)
 	}
 	if err := j.log.try(s); err != nil {
 		return invalidf("the audit device cannot be enabled: %v", err)
@@ -111,10 +111,10 @@ func (o *Options) permits(s Spec) error {
 	raw, err := strconv.ParseBool(s.Options["log_raw"])
 	switch {
 	case s.Type != "file" || len(o.Folders) == 0 || raw || err != nil && s.Options["log_raw"] != "":
-		return invalidf("cannot enable audit device via API: without unsafe_allow_api_audit_creation = true in the server's configuration it enables files with hashed values alone; declare this device there: audit %q %q { … }",
+		return invalidf("cannot enable audit device via API: the API allows only file devices with hashed values, unless the server's configuration sets unsafe_allow_api_audit_creation = true. Declare this device in the configuration: audit %q %q { … }",
 			s.Type, strings.TrimSuffix(s.Path, "/"))
 	case o.folderOf(path) == "":
-		return invalidf("cannot enable audit device via API: file_path must be in %s, as audit_directories in the server's configuration says; name a file there, or change that setting", strings.Join(o.Folders, " or "))
+		return invalidf("cannot enable audit device via API: file_path must be in %s, as set by audit_directories in the server's configuration; choose a file there, or change that setting", strings.Join(o.Folders, " or "))
 	}
 	return nil
 }
@@ -168,7 +168,7 @@ func (j *Journal) Hash(ctx context.Context, tx *storage.Tx, path, input string) 
 			return string(newHasher(s.hashKey(k.state.Key)).append(nil, input)), nil
 		}
 	}
-	return "", invalidf("unknown audit backend: no device is at %s", clean)
+	return "", invalidf("unknown audit backend: no device is enabled at %s", clean)
 }
 
 // Headers returns how request headers are recorded, by name in lower case.
@@ -191,9 +191,9 @@ const maxHeaders = 256
 func checkHeader(name string, h *Header) error {
 	switch {
 	case name == "" || len(name) > 256 || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r >= 0x7f || strings.ContainsRune("\"(),/:;<=>?@[\\]{}", r) }):
-		return invalidf("this is no name of an HTTP header")
+		return invalidf("invalid HTTP header name")
 	case h != nil && slices.Contains(notHeaders(), name) && !h.HMAC:
-		return invalidf("the header %s holds tokens: it is recorded with hmac=true only", name)
+		return invalidf("the header %s contains tokens, so it can be recorded only with hmac=true", name)
 	}
 	return nil
 }
@@ -218,7 +218,7 @@ func (j *Journal) PutHeader(ctx context.Context, tx *storage.Tx, name string, h 
 		next.Headers[name] = *h
 	}
 	if len(next.Headers) > maxHeaders {
-		return invalidf("more than %d headers are not recorded", maxHeaders)
+		return invalidf("at most %d headers can be recorded", maxHeaders)
 	}
 	return storage.PutJSON(tx, j.key, next)
 }

@@ -31,7 +31,7 @@ func (j *Journal) AdoptDevice(ctx context.Context, tx *storage.Tx, device Spec) 
 	}
 	return j.change(ctx, tx, func(s *State) error {
 		if other, taken := overlap(s.Devices, device.Path); taken {
-			return invalidf("another audit device is at %s", other)
+			return invalidf("another audit device is enabled at %s", other)
 		}
 		if err := j.log.try(device); err != nil {
 			return &Invalid{err.Error()}
@@ -61,7 +61,7 @@ func (j *Journal) AdoptHeader(ctx context.Context, tx *storage.Tx, name string, 
 		}
 		h.HMAC = h.HMAC || s.Headers[name].HMAC
 		if s.Headers[name] = h; len(s.Headers) > maxHeaders {
-			return invalidf("at most %d headers are recorded", maxHeaders)
+			return invalidf("at most %d headers can be recorded", maxHeaders)
 		}
 		return nil
 	})

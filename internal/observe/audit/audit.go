@@ -22,7 +22,7 @@ import (
 
 // ErrNotRecorded: no device could record. Whatever was to be recorded must not
 // happen, and its answer must not leave.
-var ErrNotRecorded = errors.New("no audit device could record")
+var ErrNotRecorded = errors.New("no audit device could write the record")
 
 // Spec says what a device is: where it is in sys/audit, its type and options
 // (https://developer.hashicorp.com/vault/docs/audit).
@@ -96,7 +96,7 @@ func (l *Log) Redeclare(declared []Spec) (changed bool, err error) {
 		}
 		s.Path, s.ID = path, "declared/"+path
 		if other, taken := overlap(next, s.Path); taken {
-			return discard(fmt.Errorf("audit: two devices at %s and %s: give them paths of their own", other, s.Path))
+			return discard(fmt.Errorf("audit: the device paths %s and %s conflict: give each device a separate path", other, s.Path))
 		}
 		next = append(next, s)
 		if slices.ContainsFunc(l.specs(), s.same) {
@@ -175,7 +175,7 @@ func (l *Log) retain(ids []string) {
 func (l *Log) end(d *device) {
 	l.closing.Go(func() {
 		if err := d.close(); err != nil {
-			l.options.Logger.Warn("closing an audit device", "path", d.spec.Path, "error", err)
+			l.options.Logger.Warn("cannot close an audit device", "path", d.spec.Path, "error", err)
 		}
 	})
 }
@@ -210,7 +210,7 @@ func CleanPath(path string) (string, error) {
 	clean := strings.Trim(path, "/") + "/"
 	for seg := range strings.SplitSeq(strings.TrimSuffix(clean, "/"), "/") {
 		if seg == "" || seg == "." || seg == ".." || strings.ContainsAny(seg, "*+\"\\") || strings.ContainsFunc(seg, func(r rune) bool { return r < ' ' || r == 0x7f || r == '\ufffd' }) {
-			return "", fmt.Errorf("invalid audit device path: each segment must be printable text without '*', '+', quotes and backslashes")
+			return "", fmt.Errorf("invalid audit device path: each segment must be printable and must not contain '*', '+', quotes or backslashes")
 		}
 	}
 	return clean, nil

@@ -149,7 +149,7 @@ func (d *device) wait(ctx context.Context, h *handed, begun time.Time) error {
 		select {
 		case <-h.room:
 		case <-timer.C:
-			return fmt.Errorf("more than %d bytes have waited for it for %v", maxPending, d.settings.timeout)
+			return fmt.Errorf("more than %d bytes have been waiting to be written for %v", maxPending, d.settings.timeout)
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -245,7 +245,7 @@ func (d *device) close() error {
 	case <-d.ended:
 		return d.sink.close()
 	case <-time.After(d.settings.timeout):
-		return fmt.Errorf("%s: a write has not ended", d.spec.Path)
+		return fmt.Errorf("%s: a write is still in progress", d.spec.Path)
 	}
 }
 
@@ -261,7 +261,7 @@ func (t *trouble) note(logger hclog.Logger, err error) {
 	switch {
 	case err == nil && t.since.IsZero():
 	case err == nil:
-		logger.Info("the audit device records again", "failed_writes", t.failed, "after", now.Sub(t.since).Truncate(time.Second).String())
+		logger.Info("the audit device is recording again", "failed_writes", t.failed, "after", now.Sub(t.since).Truncate(time.Second).String())
 		*t = trouble{}
 	default:
 		if t.failed++; t.since.IsZero() {
@@ -269,7 +269,7 @@ func (t *trouble) note(logger hclog.Logger, err error) {
 		}
 		if now.Sub(t.said) >= time.Minute {
 			t.said = now
-			logger.Error("the audit device cannot record; while no other can, nothing is served", "error", err, "failed_writes", t.failed)
+			logger.Error("the audit device cannot write records; requests fail unless another device can", "error", err, "failed_writes", t.failed)
 		}
 	}
 }

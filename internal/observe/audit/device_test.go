@@ -298,7 +298,7 @@ func TestTroubleIsSaidOnce(t *testing.T) {
 		}
 		tr.note(logger, nil)
 		tr.note(logger, nil)
-		if n := strings.Count(out.String(), "cannot record"); n != 3 {
+		if n := strings.Count(out.String(), "cannot write records"); n != 3 {
 			t.Errorf("said %d times:\n%s", n, out.String())
 		}
 		if !strings.Contains(out.String(), "records again: failed_writes=130 after=2m10s") || strings.Count(out.String(), "\n") != 4 {

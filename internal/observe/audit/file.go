@@ -47,7 +47,7 @@ func (l *Log) fileSink(o *options, trusted bool) sink {
 	path, mode := o.text("file_path", o.text("path", "")), o.mode()
 	switch path {
 	case "":
-		o.fail("file_path is needed, the file to append to, or \"stdout\"")
+		o.fail("file_path is required: set it to the file to append to, or to \"stdout\"")
 		return nil
 	case "stdout", "/dev/stdout":
 		return stream{l.options.Stdout}
@@ -63,7 +63,7 @@ func (l *Log) fileSink(o *options, trusted bool) sink {
 	f := &file{path: absolute, mode: mode, trusted: trusted, mayCreateDir: !trusted, denied: programFolders(l.options.Forbidden)}
 	if !trusted {
 		if f.within = l.options.folderOf(absolute); f.within == "" && !l.options.AllowAPI {
-			o.fail("file_path is in none of this server's audit_directories")
+			o.fail("file_path is not in any of this server's audit_directories")
 		}
 	}
 	return f
@@ -86,18 +86,18 @@ func (f *file) settle() error {
 		return nil
 	}
 	if err := os.MkdirAll(filepath.Dir(f.path), 0o750); err != nil {
-		return fmt.Errorf("the folder of file_path cannot be made: %w", cause(err))
+		return fmt.Errorf("the directory of file_path cannot be created: %w", cause(err))
 	}
 	folder, err := filepath.EvalSymlinks(filepath.Dir(f.path))
 	if err != nil {
-		return fmt.Errorf("the folder of file_path cannot be used: %w", cause(err))
+		return fmt.Errorf("the directory of file_path cannot be used: %w", cause(err))
 	}
 	within, err := filepath.EvalSymlinks(f.within)
 	if err != nil {
-		return fmt.Errorf("the audit folder cannot be used: %w", cause(err))
+		return fmt.Errorf("the audit directory cannot be used: %w", cause(err))
 	}
 	if folder != within && !strings.HasPrefix(folder, strings.TrimSuffix(within, "/")+"/") {
-		return errors.New("file_path leaves the audit folder by a symbolic link, which only the server's configuration may use")
+		return errors.New("file_path leaves the audit directory through a symbolic link, which is allowed only in the server's configuration")
 	}
 	return nil
 }
@@ -109,12 +109,12 @@ func (f *file) check() error {
 	}
 	folder, missing, err := resolveDir(filepath.Dir(f.path), f.mayCreateDir)
 	if err != nil {
-		return fmt.Errorf("the folder of file_path cannot be used: %w", cause(err))
+		return fmt.Errorf("the directory of file_path cannot be used: %w", cause(err))
 	}
 	target := filepath.Join(folder, filepath.Base(f.path))
 	if info, err := os.Lstat(target); err == nil && info.Mode()&fs.ModeSymlink != 0 {
 		if !f.trusted {
-			return errors.New("file_path is a symbolic link, which only the server's configuration may use")
+			return errors.New("file_path is a symbolic link, which is allowed only in the server's configuration")
 		}
 		if target, err = filepath.EvalSymlinks(target); err != nil {
 			return fmt.Errorf("file_path: %w", cause(err))
@@ -125,7 +125,7 @@ func (f *file) check() error {
 			d = resolved
 		}
 		if d, err = filepath.Abs(d); err == nil && (target == d || strings.HasPrefix(target, strings.TrimSuffix(d, "/")+"/")) {
-			return errors.New("file_path is in a folder of programs, configuration or the server's data: choose a folder of its own, such as /var/log/strongroom")
+			return errors.New("file_path is in a directory for binaries, configuration or the server's data: choose a separate directory, such as /var/log/strongroom")
 		}
 	}
 	f.mayCreateDir = false // if it disappears later, its volume may be gone
@@ -170,7 +170,7 @@ func (f *file) open() error {
 	}
 	opened, err := os.OpenFile(f.path, flags, mode)
 	if err != nil {
-		return fmt.Errorf("file_path cannot be appended to: %w", cause(err))
+		return fmt.Errorf("file_path cannot be opened for appending: %w", cause(err))
 	}
 	if err := f.accept(opened, mode); err != nil {
 		opened.Close()
@@ -189,10 +189,10 @@ func (f *file) accept(opened *os.File, mode fs.FileMode) error {
 	f.plain = info.Mode().IsRegular()
 	switch {
 	case info.Mode().IsRegular() && info.Mode()&0o111 != 0:
-		return errors.New("file_path is an executable file: a log is not appended to a program")
+		return errors.New("file_path is an executable file: choose another file")
 	case f.trusted:
 	case !f.plain:
-		return errors.New("file_path is no ordinary file, which only the server's configuration may use")
+		return errors.New("file_path is not a regular file; other file types are allowed only in the server's configuration")
 	default:
 		if err := looksLikeLog(f.path, info.Size()); err != nil {
 			return err
@@ -215,7 +215,7 @@ func looksLikeLog(path string, size int64) error {
 	}
 	in, err := os.Open(path)
 	if err != nil {
-		return fmt.Errorf("file_path holds something already, which cannot be read: %w", cause(err))
+		return fmt.Errorf("file_path is not empty, and its content cannot be read: %w", cause(err))
 	}
 	defer in.Close()
 	head := make([]byte, 512)
@@ -228,7 +228,7 @@ func looksLikeLog(path string, size int64) error {
 			return nil
 		}
 	}
-	return errors.New("file_path holds something that is no audit log: name another file")
+	return errors.New("file_path contains data that is not an audit log: choose another file")
 }
 
 func (f *file) write(records []byte, _ []int, _ time.Time) error {

@@ -27,11 +27,11 @@ func httpSink(o *options, trusted bool) sink {
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}}
 	p.uri = o.reference("uri", o.text("uri", ""), trusted)
 	if u, err := url.Parse(p.uri); err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		o.fail("uri must be the full address that records are posted to, such as https://logs.example.com/audit")
+		o.fail("uri must be the full URL to post records to, such as https://logs.example.com/audit")
 	}
 	var headers map[string][]string
 	if err := json.Unmarshal([]byte(o.text("headers", "{}")), &headers); err != nil {
-		o.fail(`headers must be a JSON object of lists of texts, such as {"Authorization": ["Bearer …"]}`)
+		o.fail(`headers must be a JSON object whose values are lists of strings, such as {"Authorization": ["Bearer …"]}`)
 	}
 	for name, values := range headers {
 		for _, v := range values {
@@ -49,7 +49,7 @@ func (o *options) reference(name, value string, trusted bool) string {
 		return value
 	}
 	if !trusted {
-		o.fail("%s refers to the server's %s, which only its configuration may", name, kind)
+		o.fail("%s refers to the server's %s, which is allowed only in the server's configuration", name, kind)
 		return ""
 	}
 	if kind == "env" {
@@ -64,13 +64,13 @@ func (o *options) reference(name, value string, trusted bool) string {
 
 func (p *poster) write(records []byte, _ []int, deadline time.Time) error {
 	if time.Since(p.failed) < pause {
-		return errors.New("the HTTP server could not be reached a moment ago")
+		return errors.New("the HTTP server was unreachable on the last attempt")
 	}
 	ctx, cancel := context.WithDeadline(context.Background(), deadline)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.uri, bytes.NewReader(records))
 	if err != nil {
-		return errors.New("uri cannot be posted to")
+		return errors.New("uri is not a valid request URL")
 	}
 	req.Header = p.headers.Clone()
 	if req.Header.Get("Content-Type") == "" {
@@ -87,7 +87,7 @@ func (p *poster) write(records []byte, _ []int, deadline time.Time) error {
 	defer resp.Body.Close()
 	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, 64<<10)) // to use the connection again
 	if resp.StatusCode/100 != 2 {
-		return fmt.Errorf("the HTTP server answered %s", resp.Status)
+		return fmt.Errorf("the HTTP server returned %s", resp.Status)
 	}
 	return nil
 }

@@ -145,11 +145,11 @@ func (l *Log) devices(s *State, specs []Spec) *Devices {
 		}
 		r := &recorder{headers: headers}
 		if ids = append(ids, spec.ID); len(s.Key) == 0 {
-			r.fault = errors.New("this cluster has no audit key yet: its active node makes one")
+			r.fault = errors.New("this cluster has no audit key yet: the active node will generate it")
 		} else if r.device, r.fault = l.open(spec, declared); r.fault == nil {
 			r.settings, r.hash = r.device.settings, newHasher(spec.hashKey(s.Key))
 		} else {
-			l.options.Logger.Error("an audit device cannot be opened; while no other records, nothing is served", "path", spec.Path, "error", r.fault)
+			l.options.Logger.Error("cannot open an audit device; requests fail unless another device can write records", "path", spec.Path, "error", r.fault)
 		}
 		list = append(list, r)
 	}

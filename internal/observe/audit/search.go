@@ -72,7 +72,7 @@ func (j *Journal) Search(ctx context.Context, tx *storage.Tx, q Query) (*Page, e
 		q.Limit = 100
 	}
 	if q.Limit < 1 || q.Limit > maxFound {
-		return nil, invalidf("limit must be 1 to %d", maxFound)
+		return nil, invalidf("limit must be between 1 and %d", maxFound)
 	}
 	p := &Page{Device: d.spec.Path, Node: j.log.options.Node, Records: []json.RawMessage{}}
 	f, err := os.Open(d.sink.(*file).path)
@@ -103,16 +103,16 @@ func (d *Devices) searchable(path string) (*device, error) {
 			_, isFile := r.device.sink.(*file)
 			switch {
 			case isFile && r.settings.raw && path != "":
-				return nil, invalidf("the records of %s hold secrets in clear (log_raw): they are not shown over the API", path)
+				return nil, invalidf("the records of %s contain plaintext secrets (log_raw), so the API does not return them", path)
 			case isFile && !r.settings.raw:
 				return r.device, nil
 			}
 		}
 	}
 	if path != "" {
-		return nil, invalidf("no file audit device of this node is at %s", path)
+		return nil, invalidf("this node has no file audit device at %s", path)
 	}
-	return nil, invalidf("this node has no file audit device to search: declare one in the server's configuration, audit \"file\" \"main\" { file_path = … }")
+	return nil, invalidf("this node has no file audit device to search: declare one in the server's configuration, such as audit \"file\" \"main\" { file_path = … }")
 }
 
 // position is where a search goes on: before offset in the file of that identity.
@@ -129,7 +129,7 @@ func parsePosition(text string) (position, error) {
 	offset, oerr := strconv.ParseInt(b, 16, 64)
 	p := position{id, offset}
 	if !ok || err != nil || oerr != nil || offset < 0 || p.String() != text {
-		return position{}, invalidf("cursor is not the \"next\" of an earlier answer")
+		return position{}, invalidf("cursor must be the \"next\" value of an earlier response")
 	}
 	return p, nil
 }
@@ -155,7 +155,7 @@ func (p *Page) read(ctx context.Context, f *os.File, q Query, prefix string) err
 			return err
 		}
 		if from.file != at.file || from.offset > at.offset {
-			return invalidf("cursor is of another file: the log was rotated, or another node answers; begin again without it")
+			return invalidf("cursor belongs to another file: the log was rotated, or the request reached another node; start again without cursor")
 		}
 		at = from
 	}

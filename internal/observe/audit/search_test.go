@@ -144,7 +144,7 @@ func TestSearchPages(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, bad := range []string{first.Next, "x", "-1", "1-", "1--1", "1-g", "01-1", "1-1-1", strings.Repeat("f", 40) + "-1"} {
-		if _, err := j.Search(t.Context(), storage.Begin(store), Query{Cursor: bad}); err == nil || !strings.Contains(err.Error(), "cursor is") {
+		if _, err := j.Search(t.Context(), storage.Begin(store), Query{Cursor: bad}); err == nil || !strings.Contains(err.Error(), "cursor ") {
 			t.Errorf("cursor %q: %v", bad, err)
 		}
 	}
@@ -160,7 +160,7 @@ func TestSearchRefuses(t *testing.T) {
 		q     Query
 		want  string
 	}{
-		{j, store, Query{Device: "main"}, "log_raw"}, {j, store, Query{}, "no file audit device to search"}, {j, store, Query{Device: "other"}, "no file audit device of this node is at other/"},
+		{j, store, Query{Device: "main"}, "log_raw"}, {j, store, Query{}, "no file audit device to search"}, {j, store, Query{Device: "other"}, "this node has no file audit device at other/"},
 		{j, store, Query{Device: "../x"}, "invalid audit device path"}, {none, empty, Query{}, "no file audit device to search"},
 	} {
 		if _, err := c.j.Search(t.Context(), storage.Begin(c.store), c.q); err == nil || !strings.Contains(err.Error(), c.want) {

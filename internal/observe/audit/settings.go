@@ -56,7 +56,7 @@ func (o *options) duration(name string, fallback time.Duration) time.Duration {
 		d, err = time.Duration(n*float64(time.Second)), nil
 	}
 	if err != nil || d <= 0 || d > time.Minute {
-		o.fail("%s must be a duration over 0s, up to 1m, such as 2s: a device that never gives up would stop the server", name)
+		o.fail("%s must be greater than 0s and at most 1m, such as 2s: without a limit, a stalled device would block the server", name)
 	}
 	return d
 }
@@ -68,9 +68,9 @@ func (o *options) fail(format string, args ...any) {
 // refused are options of Vault's that would promise what no device here does.
 func refused() map[string]string {
 	return map[string]string{
-		"filter":   "not in this release: every enabled device records everything",
-		"fallback": "not in this release: every enabled device records everything",
-		"exclude":  "not in this release: a record is whole on every device",
+		"filter":   "not supported in this release: every enabled device records every request",
+		"fallback": "not supported in this release: every enabled device records every request",
+		"exclude":  "not supported in this release: every device writes complete records",
 	}
 }
 
@@ -82,7 +82,7 @@ func (o *options) take(timeout time.Duration) settings {
 	switch format := o.text("format", "json"); format {
 	case "json":
 	case "jsonx":
-		o.fail(`format "jsonx" is not in this release: use "json"`)
+		o.fail(`format "jsonx" is not supported in this release: use "json"`)
 	default:
 		o.fail(`format must be "json"`)
 	}
@@ -141,7 +141,7 @@ func (l *Log) sink(s Spec, trusted bool) (sink, settings, error) {
 		return nil, c, fmt.Errorf("unknown audit device type %q: use file, socket, syslog or http", s.Type)
 	}
 	if c.prefix != "" && !trusted && !l.options.AllowPrefix {
-		o.fail("option \"prefix\" may be set in the server's configuration only, unless that says allow_audit_log_prefixing = true")
+		o.fail("option \"prefix\" is allowed only in the server's configuration, unless the configuration sets allow_audit_log_prefixing = true")
 	}
 	return to, c, o.err()
 }
@@ -150,7 +150,7 @@ func (l *Log) sink(s Spec, trusted bool) (sink, settings, error) {
 func (o *options) mode() fs.FileMode {
 	n, err := strconv.ParseUint(o.text("mode", "0600"), 8, 32)
 	if err != nil || n > 0o777 {
-		o.fail("mode must be octal permissions such as 0600, or 0000 to leave the file's as they are")
+		o.fail("mode must be octal permissions such as 0600, or 0000 to leave the file's permissions unchanged")
 	}
 	if n&0o111 != 0 {
 		o.fail("mode must not make the file executable")

@@ -160,27 +160,27 @@ func TestLessonAuditPathsNeverIntoExecutableOrPluginFolders(t *testing.T) {
 		{filepath.Join(logs, "new.log"), "0755", "executable", "executable"},
 		{filepath.Join(logs, "new.log"), "4600", "octal", "octal"},
 		{filepath.Join(logs, "new.log"), "u+x", "octal", "octal"},
-		{filepath.Join(plugins, "x"), "", "folder of programs", "folder of programs"},
-		{filepath.Join(plugins, "deep", "x"), "", "folder of programs", "folder of programs"},
-		{filepath.Join(logs, "link", "x"), "", "folder of programs", "folder of programs"},
-		{filepath.Join(logs, "..", "plugins", "x"), "", "folder of programs", "folder of programs"},
-		{filepath.Join(logs, "linked.log"), "", "folder of programs", "symbolic link"},
-		{filepath.Join(data, "x"), "", "folder of programs", "folder of programs"},
-		{config, "", "folder of programs", "folder of programs"},
-		{filepath.Join(dir, "tools", "x"), "", "folder of programs", "folder of programs"},
-		{filepath.Dir(self) + "/x", "", "folder of programs", "folder of programs"},
-		{"/etc/x", "", "folder of programs", "folder of programs"},
+		{filepath.Join(plugins, "x"), "", "directory for binaries", "directory for binaries"},
+		{filepath.Join(plugins, "deep", "x"), "", "directory for binaries", "directory for binaries"},
+		{filepath.Join(logs, "link", "x"), "", "directory for binaries", "directory for binaries"},
+		{filepath.Join(logs, "..", "plugins", "x"), "", "directory for binaries", "directory for binaries"},
+		{filepath.Join(logs, "linked.log"), "", "directory for binaries", "symbolic link"},
+		{filepath.Join(data, "x"), "", "directory for binaries", "directory for binaries"},
+		{config, "", "directory for binaries", "directory for binaries"},
+		{filepath.Join(dir, "tools", "x"), "", "directory for binaries", "directory for binaries"},
+		{filepath.Dir(self) + "/x", "", "directory for binaries", "directory for binaries"},
+		{"/etc/x", "", "directory for binaries", "directory for binaries"},
 		{fmt.Sprintf("/proc/self/fd/%d", writer.Fd()), "", "file_path", "file_path"},
 		{filepath.Join(logs, "script"), "", "executable file", "executable file"},
-		{filepath.Join(logs, "profile"), "", "", "no audit log"},
+		{filepath.Join(logs, "profile"), "", "", "not an audit log"},
 		{filepath.Join(logs, "vault.log"), "", "", ""},
 		{filepath.Join(logs, "ours.log"), "", "", "symbolic link"},
-		{filepath.Join(logs, "pipe"), "", "-", "cannot be appended to"}, // trusted, it waits for a reader
-		{"/dev/full", "", "", "no ordinary file"},
+		{filepath.Join(logs, "pipe"), "", "-", "cannot be opened for appending"}, // trusted, it waits for a reader
+		{"/dev/full", "", "", "not a regular file"},
 		{filepath.Join(logs, "missing", "x"), "", "-", ""},
-		{filepath.Join(logs, "two", "missing", "x"), "", "folder of file_path", "folder of file_path"},
-		{filepath.Join(logs, ".ssh", "x"), "", "folder of file_path", "folder of file_path"},
-		{"", "", "file_path is needed", "file_path is needed"},
+		{filepath.Join(logs, "two", "missing", "x"), "", "directory of file_path", "directory of file_path"},
+		{filepath.Join(logs, ".ssh", "x"), "", "directory of file_path", "directory of file_path"},
+		{"", "", "file_path is required", "file_path is required"},
 		{"stdout", "", "", ""},
 		{"discard", "", "", ""},
 	} {
@@ -202,11 +202,11 @@ func TestSettings(t *testing.T) {
 		prefix              bool   // the configuration lets devices have one
 	}{
 		{"file", "file_path=stdout|log_raw=true|hmac_accessor=0|elide_list_responses=t|format=json|skip_test=true|write_timeout=5s", "", false},
-		{"file", "file_path=stdout|format=jsonx", `format "jsonx" is not in this release: use "json"`, false},
+		{"file", "file_path=stdout|format=jsonx", `format "jsonx" is not supported in this release: use "json"`, false},
 		{"file", "file_path=stdout|format=xml", "format must be", false},
-		{"file", "file_path=stdout|filter=operation == read", `option "filter" is not in this release`, false},
-		{"file", "file_path=stdout|fallback=true", `option "fallback" is not in this release`, false},
-		{"file", "file_path=stdout|exclude=[]", `option "exclude" is not in this release`, false},
+		{"file", "file_path=stdout|filter=operation == read", `option "filter" is not supported in this release`, false},
+		{"file", "file_path=stdout|fallback=true", `option "fallback" is not supported in this release`, false},
+		{"file", "file_path=stdout|exclude=[]", `option "exclude" is not supported in this release`, false},
 		{"file", "file_path=stdout|fil_path=x", `unknown option "fil_path"`, false},
 		{"file", "file_path=stdout|log_raw=maybe", "log_raw must be true or false", false},
 		{"file", "file_path=stdout|write_timeout=0", "write_timeout must be", false},
@@ -303,7 +303,7 @@ func TestSocketStream(t *testing.T) {
 		if err := put(to, "d"); err == nil {
 			t.Error("recorded to nobody")
 		}
-		if err := put(to, "e"); err == nil || !strings.Contains(err.Error(), "a moment ago") {
+		if err := put(to, "e"); err == nil || !strings.Contains(err.Error(), "on the last attempt") {
 			t.Errorf("tried again: %v", err)
 		}
 	}
@@ -361,7 +361,7 @@ func TestSyslog(t *testing.T) {
 	}
 	must(t, s.close())
 	broken := newSystem(func() (*syslog.Writer, error) { return nil, errors.New("no syslog here") })
-	for _, want := range []string{"no syslog here", "a moment ago"} {
+	for _, want := range []string{"no syslog here", "on the last attempt"} {
 		if err := put(broken, "x"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("without syslog: %v", err)
 		}
@@ -394,14 +394,14 @@ func TestHTTP(t *testing.T) {
 	mu.Unlock()
 	for _, code := range []int{http.StatusInternalServerError, http.StatusForbidden, http.StatusFound} {
 		status.Store(int32(code))
-		if err := put(to, "{}"); err == nil || !strings.Contains(err.Error(), "the HTTP server answered") {
+		if err := put(to, "{}"); err == nil || !strings.Contains(err.Error(), "the HTTP server returned") {
 			t.Errorf("%d: %v", code, err)
 		}
 	}
 	server.Close()
 	to, err = opened(t, Options{}, Spec{Type: "http", Options: map[string]string{"uri": strings.Replace(server.URL, "http://", "http://user:PASSWORD@", 1) + "/in?key=PASSWORD"}}, true)
 	must(t, err)
-	for _, want := range []string{"refused", "a moment ago"} {
+	for _, want := range []string{"refused", "on the last attempt"} {
 		if err := put(to, "x"); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "PASSWORD") {
 			t.Errorf("without a server: %v", err)
 		}
@@ -429,7 +429,7 @@ func TestLessonAuditDevicesAreDeclaredInTheConfiguration(t *testing.T) {
 		return Spec{Path: path, Type: "file", Options: map[string]string{"file_path": filepath.Join(dir, name)}}
 	}
 	for want, specs := range map[string][]Spec{
-		"two devices at a/ and a/b/": {file("a", "1"), file("a/b", "2")}, "invalid audit device path": {file("../a", "1")}, "folder of file_path cannot be used": {file("a", "no/such")},
+		"two devices at a/ and a/b/": {file("a", "1"), file("a/b", "2")}, "invalid audit device path": {file("../a", "1")}, "directory of file_path cannot be used": {file("a", "no/such")},
 		`audit device a/: unknown option "x"`: {{Path: "a", Type: "file", Options: map[string]string{"file_path": "discard", "x": "y"}}},
 	} {
 		if _, err := Open(specs, Options{}); err == nil || !strings.Contains(err.Error(), want) {

@@ -48,7 +48,7 @@ func (s *socket) dial(deadline time.Time) error {
 	}
 	s.reopen()
 	if time.Since(s.failed) < pause {
-		return errors.New("the socket could not be reached a moment ago")
+		return errors.New("the socket was unreachable on the last attempt")
 	}
 	conn, err := (&net.Dialer{Deadline: deadline}).Dial(s.network, s.address)
 	if err != nil {

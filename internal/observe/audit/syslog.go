@@ -25,7 +25,7 @@ func syslogSink(o *options) sink {
 	name, tag := o.text("facility", "AUTH"), o.text("tag", "vault")
 	n := slices.Index(facilities(), strings.ToUpper(name))
 	if n < 0 || name == "-" {
-		o.fail("facility must be a name of syslog's, such as AUTH, AUTHPRIV or LOCAL0")
+		o.fail("facility must be a syslog facility, such as AUTH, AUTHPRIV or LOCAL0")
 		return nil
 	}
 	return newSystem(func() (*syslog.Writer, error) { return syslog.New(syslog.Priority(n<<3)|syslog.LOG_INFO, tag) })
@@ -36,7 +36,7 @@ func newSystem(dial func() (*syslog.Writer, error)) *system { return &system{dia
 func (s *system) write(records []byte, ends []int, _ time.Time) error {
 	if s.w == nil {
 		if time.Since(s.failed) < pause {
-			return errors.New("syslog could not be reached a moment ago")
+			return errors.New("syslog was unreachable on the last attempt")
 		}
 		var err error
 		if s.w, err = s.dial(); err != nil {

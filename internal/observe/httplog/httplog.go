@@ -18,7 +18,7 @@ type writer struct{ logger hclog.Logger }
 func (w writer) Write(p []byte) (int, error) {
 	message := strings.TrimSpace(string(p))
 	if strings.HasPrefix(message, "http: panic serving ") || strings.HasPrefix(message, "http2: panic serving ") {
-		w.logger.Error("http: panic serving a request; the log level debug shows the stack")
+		w.logger.Error("http: panic serving a request; set the log level to debug to see the stack")
 	}
 	w.logger.Debug(message)
 	return len(p), nil

@@ -30,7 +30,7 @@ func TestOnlyPanicsAreErrors(t *testing.T) {
 			}
 		}
 		expect(http.DefaultClient, "[DEBUG] http: TLS handshake error")
-		expect(server.Client(), "[ERROR] http: panic serving a request; the log level debug shows the stack\n", "[DEBUG] http")
+		expect(server.Client(), "[ERROR] http: panic serving a request; set the log level to debug to see the stack\n", "[DEBUG] http")
 	}
 }
 

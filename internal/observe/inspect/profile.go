@@ -45,7 +45,7 @@ func Profile(ctx context.Context, name string, debug int, length time.Duration) 
 	}
 	p := pprof.Lookup(name)
 	if p == nil {
-		return nil, "", fmt.Errorf("%w: %q; there are profile, trace, %s", ErrProfile, name, strings.Join(Profiles(), ", "))
+		return nil, "", fmt.Errorf("%w: %q; the available profiles are profile, trace, %s", ErrProfile, name, strings.Join(Profiles(), ", "))
 	}
 	kind = binary
 	if debug > 0 {
@@ -57,7 +57,7 @@ func Profile(ctx context.Context, name string, debug int, length time.Duration) 
 
 func watch(ctx context.Context, length time.Duration, start func() error, stop func()) error {
 	if err := start(); err != nil {
-		return fmt.Errorf("%w: another one is being made: %v", ErrProfile, err)
+		return fmt.Errorf("%w: another profile is being collected: %v", ErrProfile, err)
 	}
 	defer stop()
 	timer := time.NewTimer(length)

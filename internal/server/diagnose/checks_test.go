@@ -44,7 +44,7 @@ func TestCertificateProblems(t *testing.T) {
 		{"localhost", -365, -1, "", "", "expired at", exitFailure},
 		{"localhost", 1, 365, "", "", "not valid before", exitFailure},
 		{"elsewhere", -1, 365, "", "", "Add localhost to its subject alternative names", exitWarning},
-		{"localhost", -1, 365, stranger, "", "did not sign the certificate before it", exitWarning},
+		{"localhost", -1, 365, stranger, "", "did not sign the previous certificate", exitWarning},
 		{"localhost", -1, 365, "", strangerKey, "belongs to the first certificate", exitFailure},
 	} {
 		cert, key := selfSigned(t, test.name, test.from, test.to)
@@ -65,7 +65,7 @@ func TestCertificateProblems(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, out := diagnose(t, config)
-	wantLines(t, out, "every user may read key")
+	wantLines(t, out, "any user can read key")
 }
 
 func TestMachineLimits(t *testing.T) {

@@ -28,8 +28,8 @@ const (
 
 const usage = `Usage: vault operator diagnose [options]
 
-  Checks a server's configuration, TLS, disk, clock, seal and peers, and says how to fix each problem.
-  It changes nothing, so the server may be running. Run it as the server's user, with the server's environment:
+  Checks a server's configuration, TLS, disk, clock, seal and peers, and explains how to fix each problem.
+  It changes nothing, so it is safe while the server runs. Run it as the server's user, with the server's environment:
 
       $ vault operator diagnose -config=/etc/strongroom/
 
@@ -79,7 +79,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 		o.format, err = settings.Word(s, "table", "json")
 		return err
 	})
-	flags.Func("skip", "`checks` to leave out, separated by commas: "+strings.Join(names, ", ")+"; may be repeated", func(s string) error {
+	flags.Func("skip", "`checks` to skip, separated by commas: "+strings.Join(names, ", ")+"; may be repeated", func(s string) error {
 		for name := range strings.SplitSeq(s, ",") {
 			name, err := settings.Word(strings.TrimSpace(name), names...)
 			if err != nil {
@@ -99,7 +99,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	case err != nil:
 		return o, fmt.Errorf("%w; \"operator diagnose -h\" lists the options", err)
 	case flags.NArg() > 0 || len(o.paths) == 0:
-		return o, errors.New("name the server's configuration with -config=PATH, and give no other arguments")
+		return o, errors.New("specify the server's configuration with -config=PATH; no other arguments are accepted")
 	}
 	return o, nil
 }
@@ -126,7 +126,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	}
 	for _, g := range groups() {
 		if slices.Contains(o.skip, g.skipName) {
-			sections = append(sections, skipped(g.title, "left out by -skip=%s", g.skipName))
+			sections = append(sections, skipped(g.title, "skipped by -skip=%s", g.skipName))
 		} else {
 			sections = append(sections, section(g.title, g.check(ctx, config)...))
 		}

@@ -102,7 +102,7 @@ func TestExitCodes(t *testing.T) {
 		code         int
 		line         string
 	}{
-		{base, "-skip=storage", exitOK, "[ skipped ] Storage: left out by -skip=storage"},
+		{base, "-skip=storage", exitOK, "[ skipped ] Storage: skipped by -skip=storage"},
 		{base, "-format=table", exitWarning, "[ warning ] Type: storage \"inmem\" loses all data"},
 		{base + `pid_file = "missing/pid"`, "-debug", exitFailure, "[ failure ] pid_file: cannot write to missing"},
 		{base, "-skip=storge", exitUsage, "must be one of system, clock, storage"},
@@ -170,7 +170,7 @@ audit "file" { file_path = "audit.log" }`, clusterAddress, address)
 		write := func() error { _, err := client.Logical().Write("cubbyhole/a", map[string]any{"a": "b"}); return err }
 		waitFor(t, write)
 		_, out := diagnose(t, config)
-		wantLines(t, out, "a running server has the port, and is unsealed", "a running process listens on it", `belongs to node "one"`, "cluster port "+clusterAddress+" is reachable")
+		wantLines(t, out, "a server is running on the port, and is unsealed", "a running process listens on it", `belongs to node "one"`, "cluster port "+clusterAddress+" is reachable")
 		if _, err := os.Stat("api.sock"); err != nil || write() != nil {
 			t.Errorf("the server was disturbed: %v", err)
 		}
@@ -199,7 +199,7 @@ func TestTransitSealIsTriedWithoutCreatingItsKey(t *testing.T) {
 	_, out = diagnose(t, config("root"))
 	wantLines(t, out, `[ success ] seal "transit": it encrypts and decrypts`)
 	_, out = diagnose(t, config("wrong"))
-	wantLines(t, out, "the server refuses the token")
+	wantLines(t, out, "the server rejected the token")
 }
 
 func TestDiagnosePrintsNoSecret(t *testing.T) {

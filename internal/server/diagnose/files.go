@@ -22,7 +22,7 @@ func checkMode(path string, forbidden fs.FileMode, verb, fix string) []result {
 	if err != nil || info.Mode()&forbidden == 0 {
 		return nil
 	}
-	return []result{warning("Permissions", "every user may %s %s", verb, path).advise("Run: chmod %s %s", fix, path)}
+	return []result{warning("Permissions", "any user can %s %s", verb, path).advise("Run: chmod %s %s", fix, path)}
 }
 
 func checkPrivate(path string) []result { return checkMode(path, 0o004, "read", "o-rwx") }
@@ -43,7 +43,7 @@ func checkWritable(name, path string) result {
 	case errors.Is(err, fs.ErrNotExist):
 		return checkDirectory(name, filepath.Dir(path))
 	case err == nil && info.IsDir():
-		return failure(name, "%s is a directory", path).advise("Name a file in it.")
+		return failure(name, "%s is a directory", path).advise("Specify a file inside it.")
 	}
 	return checkAccess(name, path, unix.W_OK)
 }
@@ -82,7 +82,7 @@ func checkLogs(_ context.Context, c *server.Config) (out []result) {
 		}
 	}
 	if out == nil {
-		return []result{skipped("Files", "the configuration names no log file")}
+		return []result{skipped("Files", "no log file is configured")}
 	}
 	return out
 }

@@ -20,7 +20,7 @@ func checkListeners(ctx context.Context, c *server.Config) (out []result) {
 		var checks []result
 		switch {
 		case seen[l.Address]:
-			checks = []result{failure("Address", "two listeners have this address").advise("Remove one. Listeners of all configuration files add up.")}
+			checks = []result{failure("Address", "two listeners have this address").advise("Remove one. The server uses the listeners from all configuration files.")}
 		case l.Socket != nil:
 			checks = []result{checkSocket(l.Address)}
 		default:
@@ -77,9 +77,9 @@ func checkPort(ctx context.Context, l server.Listener) result {
 	// This only asks who has the port: it sends no secret, and checkTLS verifies the certificate.
 	state, err := readState(ctx, scheme+address, &tls.Config{InsecureSkipVerify: true})
 	if err != nil {
-		return warning(name, "the port is in use, and the process there gave no seal status: %v", err).advise("If that is not this server, stop it or choose another address.")
+		return warning(name, "the port is in use, and the process on it did not return a seal status: %v", err).advise("If that is not this server, stop it or choose another address.")
 	}
-	return success(name, "a running server has the port, and is %s", state)
+	return success(name, "a server is running on the port, and is %s", state)
 }
 
 func isLoopback(host string) bool {

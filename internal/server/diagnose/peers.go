@@ -31,10 +31,10 @@ func checkPeers(ctx context.Context, c *server.Config) []result {
 	probes.Wait()
 	out := append(checkClusterAddress(ctx, c), peers...)
 	if len(joins) == 0 {
-		out = append(out, skipped("retry_join", "the configuration names no other node"))
+		out = append(out, skipped("retry_join", "the configuration lists no other nodes"))
 	}
 	if ids := slices.Compact(slices.DeleteFunc(clusters, func(id string) bool { return id == "" })); len(ids) > 1 {
-		out = append(out, failure("Cluster", "the nodes of retry_join belong to different clusters").
+		out = append(out, failure("Cluster", "the nodes in retry_join belong to different clusters").
 			advise("Correct the addresses. Initialize one node only; the others join it."))
 	}
 	return out
@@ -48,7 +48,7 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 	}
 	local := localAddress(l.ClusterAddress)
 	if slices.ContainsFunc(c.Listeners, func(o server.Listener) bool { return o.Socket == nil && localAddress(o.Address) == local }) {
-		return []result{failure("cluster_address", "%s is also the address of a listener", l.ClusterAddress).advise("Give the cluster a port of its own.")}
+		return []result{failure("cluster_address", "%s is also the address of a listener", l.ClusterAddress).advise("Use a separate port as the cluster port.")}
 	}
 	if dial(ctx, local) == nil && dial(ctx, localAddress(l.Address)) != nil { // the server itself would have both ports
 		return []result{failure("cluster_address", "another process listens on %s", l.ClusterAddress).advise("Stop it, or choose another port in cluster_address and cluster_addr.")}
@@ -65,7 +65,7 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 	case err != nil:
 		return []result{warning(name, "%v", err).advise("The other nodes must be able to resolve this name.")}
 	case ips[0].IsUnspecified(), remote && (isLoopback(u.Hostname()) || isLoopback(boundHost)):
-		return []result{failure(name, "other machines cannot reach %s, bound at %s", u.Host, l.ClusterAddress).advise("Use an address of this machine on their network, in cluster_addr and cluster_address.")}
+		return []result{failure(name, "other machines cannot reach %s, bound at %s", u.Host, l.ClusterAddress).advise("Set cluster_addr and cluster_address to an address that the other nodes can reach.")}
 	case u.Port() != boundPort:
 		return []result{warning(name, "other nodes connect to %s, but this node listens on port %s", u.Host, boundPort).advise("Use the same port in both, unless it is forwarded.")}
 	}
@@ -80,7 +80,7 @@ func checkPeer(ctx context.Context, c *server.Config, j server.RetryJoin) (resul
 	case err != nil:
 		return failure("retry_join "+name, "%v", err).advise("Correct the PEM files of this retry_join block."), ""
 	case name == "":
-		return skipped("auto_join", "only the server searches for pods"), ""
+		return skipped("auto_join", "not checked, because only the server discovers pods"), ""
 	}
 	state, err := readState(ctx, name, config)
 	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
@@ -91,7 +91,7 @@ func checkPeer(ctx context.Context, c *server.Config, j server.RetryJoin) (resul
 	}
 	checks := []result{success("State", "%s", state)}
 	if skew := state.skew.Abs(); skew >= maxSkew {
-		checks = append(checks, warning("Clock", "it differs from this one by %s", skew.Round(time.Second)).advise(clockAdvice))
+		checks = append(checks, warning("Clock", "that node's clock differs from this node's by %s", skew.Round(time.Second)).advise(clockAdvice))
 	}
 	if own := sealType(c); state.Initialized && !state.Migration && state.SealType != own {
 		checks = append(checks, warning("Seal", "its seal is %q, but this node's is %q", state.SealType, own).advise("Give all nodes the same seal blocks, unless you are changing the seals."))
@@ -106,10 +106,10 @@ func checkLeader(ctx context.Context, peer nodeState) []result {
 	case !peer.Initialized || peer.Sealed:
 		return nil
 	case err != nil || u.Host == "":
-		return []result{warning("Leader", "that node knows of none").advise("Start and unseal a majority of the nodes.")}
+		return []result{warning("Leader", "that node does not know of a leader").advise("Start and unseal a majority of the nodes.")}
 	}
 	if err := dial(ctx, u.Host); err != nil {
-		return []result{failure("Leader", "its cluster port is unreachable: %v", err).advise("Open the port between all nodes, and check the leader's cluster_addr.")}
+		return []result{failure("Leader", "its cluster port is unreachable: %v", err).advise("Open the cluster port between all nodes, and check the leader's cluster_addr.")}
 	}
 	return []result{success("Leader", "its cluster port %s is reachable", u.Host)}
 }

@@ -80,10 +80,10 @@ func getJSON(ctx context.Context, transport http.RoundTripper, url string, out a
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("%s responds with status %d", url, resp.StatusCode)
+		return nil, fmt.Errorf("%s returned status %d", url, resp.StatusCode)
 	}
 	if json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(out) != nil {
-		return nil, fmt.Errorf("%s does not respond with the expected JSON", url)
+		return nil, fmt.Errorf("%s did not return the expected JSON", url)
 	}
 	return resp.Header, nil
 }

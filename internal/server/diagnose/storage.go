@@ -26,7 +26,7 @@ func checkStorage(ctx context.Context, c *server.Config) []result {
 	}
 	existing := nearestExisting(s.Path)
 	if !isDirectory(existing) {
-		return []result{failure("Directory", "%s is not a directory that this user can reach", existing).advise("Correct path in the storage block, or its permissions.")}
+		return []result{failure("Directory", "%s is not a directory that this user can reach", existing).advise("Correct path in the storage block, or fix the directory's permissions.")}
 	}
 	dir := inplace.DataDir(s.Path)
 	out := []result{checkDirectory("Directory", existing)}
@@ -59,14 +59,14 @@ func checkOwners(dir string) (out []result) {
 		case errors.Is(err, fs.ErrPermission):
 			out = append(out, failure("Owner", "this user cannot read and write %s", path).advise("Run diagnose as the server's user. If you did, run: chown -R USER %s", dir))
 		case os.Geteuid() == 0 && owner != 0 && uid != owner:
-			out = append(out, warning("Owner", "%s does not belong to the owner of its directory", path).advise("Run: chown -R %d %s", owner, dir))
+			out = append(out, warning("Owner", "%s has a different owner than its directory", path).advise("Run: chown -R %d %s", owner, dir))
 		default:
 			return nil
 		}
 		return fs.SkipAll
 	})
 	if os.Geteuid() == 0 && owner > 0 {
-		out = append(out, warning("User", "the data belongs to user %d, but these checks ran as root, who may open every file", owner).
+		out = append(out, warning("User", "the data belongs to user %d, but these checks ran as root, which can open any file", owner).
 			advise("Run diagnose as the server's user."))
 	}
 	return out
@@ -91,7 +91,7 @@ func checkDisk(u *disk.UsageStat) []result {
 	}
 	switch u.Fstype {
 	case "tmpfs", "ramfs":
-		return []result{space, warning("File system", "%s loses the data at a reboot", u.Fstype).advise("Put the storage directory on a disk.")}
+		return []result{space, warning("File system", "%s loses its data on reboot", u.Fstype).advise("Put the storage directory on a disk.")}
 	case "nfs", "cifs", "smb":
 		return []result{space, warning("File system", "%s may lose writes and locks that Raft relies on", u.Fstype).advise("Use a local disk or a block volume.")}
 	}
@@ -103,13 +103,13 @@ func checkMember(s server.Storage, files member.Files) (out []result) {
 	const name = "Data"
 	switch id, err := cluster.LoadIdentity(files.Identity()); {
 	case errors.Is(err, fs.ErrNotExist) && foreign.Detect(s.Path) != "":
-		out = append(out, warning(name, "%s has files of Vault that were not imported", s.Path).advise("Follow docs/guides/take-over-in-place.md, or choose another path."))
+		out = append(out, warning(name, "%s contains Vault data that has not been imported", s.Path).advise("Follow docs/guides/take-over-in-place.md, or choose another path."))
 	case errors.Is(err, fs.ErrNotExist):
 		out = append(out, success(name, "none yet: this node will be initialized or join a cluster"))
 	case err != nil:
 		out = append(out, failure(name, "%v", err).advise("Restore %s or its permissions. To join the cluster as a new node, %s.", files.Identity(), member.RejoinSteps))
 	case cmp.Or(s.NodeID, id.NodeID) != id.NodeID:
-		out = append(out, failure(name, "it belongs to node %q, but node_id is %q", id.NodeID, s.NodeID).advise("Set node_id back, or use another path."))
+		out = append(out, failure(name, "it belongs to node %q, but node_id is %q", id.NodeID, s.NodeID).advise("Restore the previous node_id, or use another path."))
 	default:
 		out = append(out, success(name, "it belongs to node %q", id.NodeID))
 	}

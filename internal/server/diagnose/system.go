@@ -44,22 +44,22 @@ func checkSwap(table string) result {
 		}
 	}
 	if devices != nil {
-		return warning("Swap", "keys in memory can be written to %s", strings.Join(devices, ", ")).advise("Turn swap off, unless it is encrypted.")
+		return warning("Swap", "keys in memory can be written to %s", strings.Join(devices, ", ")).advise("Disable swap, unless it is encrypted.")
 	}
 	return success("Swap", "no disk is used for swap")
 }
 
-const clockAdvice = "Run an NTP client, such as chrony or systemd-timesyncd, on every node. Tokens, leases and certificates expire by the clock."
+const clockAdvice = "Run an NTP client, such as chrony or systemd-timesyncd, on every node. The expiry of tokens, leases and certificates depends on the clock."
 
 // checkClock needs no time server. The checks of the peers compare their clocks with this one.
 func checkClock(context.Context, *server.Config) []result {
 	const name = "Synchronization"
 	if built, err := time.Parse(time.RFC3339, server.BuildDate); err == nil && time.Until(built) > 24*time.Hour {
-		return []result{failure("Date", "it is %s here, before this binary was built", time.Now().Format(time.DateOnly)).advise(clockAdvice)}
+		return []result{failure("Date", "the system date is %s, which is earlier than this binary's build date", time.Now().Format(time.DateOnly)).advise(clockAdvice)}
 	}
 	switch synchronized, err := clockSynchronized(); {
 	case err != nil:
-		return []result{skipped(name, "cannot ask the kernel: %v", err)}
+		return []result{skipped(name, "cannot query the kernel: %v", err)}
 	case !synchronized:
 		return []result{warning(name, "the kernel reports that the clock is not synchronized").advise(clockAdvice)}
 	}

@@ -15,7 +15,7 @@ func checkTLS(l server.Listener, api *url.URL) (out []result) {
 	host, port, _ := net.SplitHostPort(l.Address)
 	advertised := api.Port() == port && (!isLoopback(host) || isLoopback(api.Hostname()))
 	if advertised && (api.Scheme == "http") != l.TLS.Disable {
-		out = append(out, warning("api_addr", "%s has this listener's port, but not its scheme", api).advise("Make api_addr agree with tls_disable, unless a proxy is in between."))
+		out = append(out, warning("api_addr", "%s uses this listener's port, but a different scheme", api).advise("Make the scheme of api_addr match tls_disable, unless a proxy is in between."))
 	}
 	switch {
 	case l.TLS.Disable && isLoopback(host):
@@ -52,14 +52,14 @@ func checkChain(chain []*x509.Certificate, now time.Time) (out []result) {
 		case now.Before(cert.NotBefore):
 			out = append(out, failure(name, "not valid before %s", cert.NotBefore.UTC().Format(time.RFC3339)).advise("Check the clocks of this machine and of the CA."))
 		case now.After(cert.NotAfter):
-			out = append(out, failure(name, "expired at %s", end).advise("Replace it. A running server loads the new files by itself."))
+			out = append(out, failure(name, "expired at %s", end).advise("Replace it. A running server loads the new files automatically."))
 		case cert.NotAfter.Sub(now) < notice:
-			out = append(out, warning(name, "expires at %s", end).advise("Renew it. A running server loads the new files by itself."))
+			out = append(out, warning(name, "expires at %s", end).advise("Renew it. A running server loads the new files automatically."))
 		default:
 			out = append(out, success(name, "valid until %s", end))
 		}
 		if i > 0 && chain[i-1].CheckSignatureFrom(cert) != nil {
-			out = append(out, warning(name, "did not sign the certificate before it").advise("Order tls_cert_file: the server's certificate, then its issuer, and so on."))
+			out = append(out, warning(name, "did not sign the previous certificate in the file").advise("In tls_cert_file, put the server's certificate first, then its issuer, and so on."))
 		}
 	}
 	return out

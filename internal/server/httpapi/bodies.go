@@ -71,7 +71,7 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 		places = b.anonymous
 		if limit > maxAnonymous {
 			limit = maxAnonymous
-			over = engine.Errorf(engine.TooLarge, "the request body is over the limit of %d bytes for a request without a valid token", limit)
+			over = engine.Errorf(engine.TooLarge, "the request body exceeds the limit of %d bytes for a request without a valid token", limit)
 		}
 	}
 	if r.ContentLength > limit {
@@ -83,7 +83,7 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 	}
 	size = min(size, places.size)
 	if places.Acquire(ctx, size) != nil {
-		return nil, release, engine.Errorf(engine.Unavailable, "the server has no memory to spare for so large a request just now; nothing was done, try again")
+		return nil, release, engine.Errorf(engine.Unavailable, "the server does not have enough free memory for a request of this size right now; nothing was done, try again")
 	}
 	release = func() { places.Release(size) }
 	if patience > 0 {
@@ -108,5 +108,5 @@ func unread(err, over error) error {
 }
 
 func tooLarge(limit int64) error {
-	return engine.Errorf(engine.TooLarge, "the request body is over the limit of %d bytes (max_request_size)", limit)
+	return engine.Errorf(engine.TooLarge, "the request body exceeds the limit of %d bytes (max_request_size)", limit)
 }

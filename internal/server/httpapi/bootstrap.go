@@ -32,7 +32,7 @@ func bootstrap(a *membership.Admission) func(x *exchange) error {
 		case "answer":
 			var answer cluster.Answer
 			if err := json.Unmarshal(x.body, &answer); err != nil {
-				return engine.Invalidf("the answer to a join challenge is malformed")
+				return engine.Invalidf("the response to a join challenge is malformed")
 			}
 			out, err := a.Admit(x.ctx, answer)
 			if err != nil {

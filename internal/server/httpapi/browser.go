@@ -35,7 +35,7 @@ func (b *browsers) pages(w http.ResponseWriter, r *http.Request) {
 		writeErrors(w, http.StatusNotFound, "not found: the path has two slashes in a row: remove one")
 		return
 	}
-	writeErrors(w, http.StatusNotFound, "not found: the API is below /v1/")
+	writeErrors(w, http.StatusNotFound, "not found: API paths start with /v1/")
 }
 
 // settings are what operators set for browsers; nothing while this node is sealed.

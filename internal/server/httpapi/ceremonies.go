@@ -200,17 +200,17 @@ func decodeToken(x *exchange) error {
 	token, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(req.Encoded, "="))
 	switch {
 	case req.Encoded == "" || req.OTP == "":
-		return engine.Invalidf("encoded_token and otp are needed")
+		return engine.Invalidf("encoded_token and otp are required")
 	case err != nil:
-		return engine.Invalidf("encoded_token is not what sys/generate-root gave: it is not base64")
+		return engine.Invalidf("encoded_token is not valid base64: use the value that sys/generate-root returned")
 	case len(token) != len(req.OTP):
-		return engine.Invalidf("encoded_token and otp do not belong together: their lengths differ")
+		return engine.Invalidf("encoded_token and otp do not match: their lengths differ")
 	}
 	for i := range token {
 		token[i] ^= req.OTP[i]
 	}
 	if !utf8.Valid(token) {
-		return engine.Invalidf("encoded_token and otp do not belong together")
+		return engine.Invalidf("encoded_token and otp do not match")
 	}
 	writeJSON(x.w, http.StatusOK, sys.DecodedToken{RequestID: x.id, Data: sys.PlainToken{Token: string(token)}})
 	return nil

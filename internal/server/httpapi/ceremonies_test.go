@@ -50,7 +50,7 @@ func TestRekeyAcrossNodes(t *testing.T) {
 	peers[0].want(200, "", "POST", "secret/data/k", root, `{"data":{"v":1}}`)
 	peers[1].want(400, "no rekey in progress", "PUT", "sys/rekey/update", "", shareBody(old[0], "x"))
 	peers[1].want(400, "threshold cannot be larger", "PUT", "sys/rekey/init", "", `{"secret_shares":1,"secret_threshold":2}`)
-	peers[1].want(400, "give pgp_keys", "PUT", "sys/rekey/init", "", `{"secret_shares":1,"secret_threshold":1,"backup":true}`)
+	peers[1].want(400, "set pgp_keys", "PUT", "sys/rekey/init", "", `{"secret_shares":1,"secret_threshold":1,"backup":true}`)
 	peers[1].want(400, "recovery rekeying not supported", "GET", "sys/rekey-recovery-key/init", "", "")
 	st := reply[rekeyReply](peers[1], "PUT", "sys/rekey/init", `{"secret_shares":4,"secret_threshold":3}`)
 	if !st.Started || st.Required != 3 || st.Nonce == "" {
@@ -59,12 +59,12 @@ func TestRekeyAcrossNodes(t *testing.T) {
 	peers[2].want(400, "already in progress", "PUT", "sys/rekey/init", "", `{"secret_shares":4,"secret_threshold":3}`)
 	peers[2].want(400, "incorrect nonce", "PUT", "sys/rekey/update", "", shareBody(old[0], "x"))
 	peers[2].want(200, `"progress":1`, "PUT", "sys/rekey/update", "", shareBody(old[0], st.Nonce))
-	peers[0].want(400, "already been given", "PUT", "sys/rekey/update", "", shareBody(old[0], st.Nonce))
+	peers[0].want(400, "already been entered", "PUT", "sys/rekey/update", "", shareBody(old[0], st.Nonce))
 	peers[1].want(200, `"progress":1`, "GET", "sys/rekey/init", "", "")
 	peers[1].want(200, `"progress":2`, "PUT", "sys/rekey/update", "", shareBody(old[1], st.Nonce))
 	wrong, _ := hex.DecodeString(old[2])
 	wrong[0] ^= 1
-	peers[1].want(400, "which one cannot be told", "PUT", "sys/rekey/update", "", shareBody(hex.EncodeToString(wrong), st.Nonce))
+	peers[1].want(400, "cannot tell which", "PUT", "sys/rekey/update", "", shareBody(hex.EncodeToString(wrong), st.Nonce))
 	res := give(peers, "sys/rekey/update", st.Nonce, old[1:4])
 	if !res.Complete || len(res.Keys) != 4 {
 		t.Fatalf("complete: %+v", res)
@@ -112,7 +112,7 @@ func TestRekeyVerified(t *testing.T) {
 	nonce := res.VerificationNonce
 	p.want(200, `"progress":1`, "PUT", "sys/rekey/verify", "", shareBody(old[0], nonce))
 	p.want(200, `"progress":2`, "PUT", "sys/rekey/verify", "", shareBody(old[1], nonce))
-	p.want(400, "still in force", "PUT", "sys/rekey/verify", "", shareBody(old[2], nonce))
+	p.want(400, "still valid", "PUT", "sys/rekey/verify", "", shareBody(old[2], nonce))
 	p.want(200, `"nonce"`, "DELETE", "sys/rekey/verify", root, "")
 	p.want(400, "incorrect nonce", "PUT", "sys/rekey/verify", "", shareBody(res.Keys[0], nonce))
 	nonce = reply[rekeyReply](p, "GET", "sys/rekey/verify", "").Nonce
@@ -135,8 +135,8 @@ func TestFailoverEndsCeremonies(t *testing.T) {
 	leader.want(204, "", "PUT", "sys/step-down", root, "")
 	eventually(t, "another node to be active", func() bool { a := active(peers); return a != nil && a != leader })
 	for _, p := range peers {
-		p.want(400, "ended when another node became active", "PUT", "sys/rekey/update", "", shareBody(shares[1], rekey.Nonce))
-		p.want(400, "ended when another node became active", "PUT", "sys/generate-root/update", "", shareBody(shares[1], gen.Nonce))
+		p.want(400, "was cancelled because another node became active", "PUT", "sys/rekey/update", "", shareBody(shares[1], rekey.Nonce))
+		p.want(400, "was cancelled because another node became active", "PUT", "sys/generate-root/update", "", shareBody(shares[1], gen.Nonce))
 	}
 }
 
@@ -178,9 +178,9 @@ func TestGenerateRoot(t *testing.T) {
 	const decode = "sys/decode-token"
 	body := func(encoded, otp string) string { return fmt.Sprintf(`{"encoded_token":%q,"otp":%q}`, encoded, otp) }
 	peers[1].want(200, `"data":{"token":"`+string(raw)+`"}`, "PUT", decode, "", body(st.Encoded, otp))
-	peers[1].want(400, "are needed", "PUT", decode, "", body(st.Encoded, ""))
+	peers[1].want(400, "are required", "PUT", decode, "", body(st.Encoded, ""))
 	peers[1].want(400, "lengths differ", "PUT", decode, "", body(st.Encoded, "short"))
-	peers[1].want(400, "not base64", "PUT", decode, "", body("!", otp))
+	peers[1].want(400, "not valid base64", "PUT", decode, "", body("!", otp))
 	peers[1].want(405, "", "GET", decode, "", "")
 	for _, p := range peers {
 		p.want(200, `"policies":["root"]`, "GET", "auth/token/lookup-self", string(raw), "")

@@ -51,7 +51,7 @@ func present(n *node.Node, x *exchange) error {
 	for _, state := range states {
 		cluster, wanted, err := decodeIndex(state)
 		if err != nil {
-			return engine.Invalidf("%s is not a state that this server has answered: %v", indexHeader, err)
+			return engine.Invalidf("%s is not a value that this server returned: %v", indexHeader, err)
 		}
 		if cluster == id && wanted > index {
 			return errStateMissing
@@ -77,11 +77,11 @@ func decodeIndex(text string) (cluster string, index uint64, err error) {
 	}
 	parts := strings.Split(string(b), ":")
 	if len(parts) != 5 || parts[0] != "v1" || parts[1] == "" {
-		return "", 0, errors.New("it has not the form v1:cluster:index:index:mac")
+		return "", 0, errors.New("it is not in the format v1:cluster:index:index:mac")
 	}
 	index, err = strconv.ParseUint(parts[2], 10, 64)
 	if err != nil {
-		return "", 0, errors.New("its index is no number")
+		return "", 0, errors.New("its index is not a number")
 	}
 	return parts[1], index, nil
 }

@@ -104,7 +104,7 @@ func (s *subscriptions) tellAll(ctx context.Context, x *exchange, sub *gateway.S
 		e, err := sub.Next(ctx)
 		if err != nil {
 			code, reason := why(err)
-			s.logger.Debug("a subscription to events ends", "request_id", x.id, "reason", reason, "error", err)
+			s.logger.Debug("closing an event subscription", "request_id", x.id, "reason", reason, "error", err)
 			to.end(code, reason)
 			return
 		}
@@ -133,9 +133,9 @@ func (s *subscriptions) tellAll(ctx context.Context, x *exchange, sub *gateway.S
 
 // Reasons are at most 123 bytes: a close frame holds no more.
 const (
-	slowReason   = "events were missed: they were not taken as fast as they came; read what they are about, and subscribe again"
-	movedReason  = "another node is or becomes active: read what the events are about, and subscribe again"
-	deniedReason = "the token has ended, or its policies no longer allow the subscription"
+	slowReason   = "events were dropped because the client read them too slowly; read the current state, and subscribe again"
+	movedReason  = "the active node has changed or is changing: read the current state, and subscribe again"
+	deniedReason = "the token has expired or was revoked, or its policies no longer allow the subscription"
 )
 
 // why is how a subscription that ended by err is closed.

@@ -66,7 +66,7 @@ func readFrame(r io.Reader) (kind byte, data []byte, err error) {
 	}
 	n := binary.BigEndian.Uint32(head[1:])
 	if n > maxEvent {
-		return 0, nil, errors.New("httpapi: a frame of events is too long")
+		return 0, nil, errors.New("httpapi: an event frame is too long")
 	}
 	data = make([]byte, n)
 	_, err = io.ReadFull(r, data)

@@ -67,7 +67,7 @@ func isWrite(method string) bool { return operations[method] == engine.Update }
 func (x *exchange) request() (*gateway.Request, error) {
 	op, ok := operations[x.r.Method]
 	if !ok {
-		return nil, engine.Errorf(engine.Unsupported, "method %s is not used by this API", x.r.Method)
+		return nil, engine.Errorf(engine.Unsupported, "method %s is not supported by this API", x.r.Method)
 	}
 	var query url.Values
 	if x.r.URL.RawQuery != "" {
@@ -81,7 +81,7 @@ func (x *exchange) request() (*gateway.Request, error) {
 	}
 	if op == engine.Patch && len(x.body) > 0 {
 		if ct := x.r.Header.Get("Content-Type"); !strings.HasPrefix(ct, "application/merge-patch+json") {
-			return nil, engine.Errorf(engine.MediaType, "PATCH takes Content-Type application/merge-patch+json")
+			return nil, engine.Errorf(engine.MediaType, "PATCH requires Content-Type application/merge-patch+json")
 		}
 	}
 	wrapTTL, err := x.wrapTTL()
@@ -146,7 +146,7 @@ func checkPath(path string) error {
 	}
 	for seg := range strings.SplitSeq(strings.TrimSuffix(path, "/"), "/") {
 		if seg == "" || seg == "." || seg == ".." {
-			return engine.Invalidf("the path holds an empty, \".\" or \"..\" segment")
+			return engine.Invalidf("the path contains an empty, \".\" or \"..\" segment")
 		}
 	}
 	return nil

@@ -23,7 +23,7 @@ func (s *snapshots) export(x *exchange, session node.Session) error {
 	}
 	body, err := io.ReadAll(io.LimitReader(x.r.Body, maxExportBody+1))
 	if err != nil || len(body) > maxExportBody {
-		return engine.Errorf(engine.TooLarge, "the parameters have over %d bytes, or were cut short", maxExportBody)
+		return engine.Errorf(engine.TooLarge, "the parameters exceed %d bytes, or were truncated", maxExportBody)
 	}
 	if x.body, err = x.bodyAsJSON(body); err != nil {
 		return err
@@ -40,16 +40,16 @@ func (s *snapshots) export(x *exchange, session node.Session) error {
 	case err != nil:
 		return engine.Invalidf("%v", err)
 	case recipients.None() && !params.Unencrypted:
-		return engine.Invalidf("an export holds every secret in plain text: name who can open it with age_recipients or pgp_keys, or set unencrypted")
+		return engine.Invalidf("an export contains every secret in plaintext: specify who can decrypt it with age_recipients or pgp_keys, or set unencrypted")
 	case !recipients.None() && params.Unencrypted:
-		return engine.Invalidf("unencrypted is set, and so are recipients: give one of the two")
+		return engine.Invalidf("unencrypted cannot be combined with age_recipients or pgp_keys")
 	}
 	w := &archiveWriter{to: x.w, kind: "application/octet-stream", name: "vault.export"}
-	s.logger.Warn("exporting all data of the cluster", "request_id", x.id, "unencrypted", recipients.None())
+	s.logger.Warn("exporting all cluster data", "request_id", x.id, "unencrypted", recipients.None())
 	err = s.node.Snapshots.Export(x.ctx, w, recipients)
 	if err == nil || !w.begun {
 		return err
 	}
-	s.logger.Error("an export broke off", "request_id", x.id, "error", err)
+	s.logger.Error("an export was interrupted", "request_id", x.id, "error", err)
 	panic(http.ErrAbortHandler)
 }

@@ -47,7 +47,7 @@ func TestExport(t *testing.T) {
 		t.Fatal(err)
 	}
 	old.want(403, "permission denied", "POST", "sys/storage/export", withoutSudo, `{"unencrypted":true}`)
-	old.want(400, "name who can open it", "POST", "sys/storage/export", oldRoot, `{}`)
+	old.want(400, "specify who can decrypt it", "POST", "sys/storage/export", oldRoot, `{}`)
 	old.want(400, `parameter \"key\" is not known`, "POST", "sys/storage/export", oldRoot, `{"key":"x"}`)
 	code, _, encrypted := old.send("POST", "sys/storage/export", oldRoot, strings.NewReader(`{"age_recipients":["`+identity.Recipient().String()+`"]}`))
 	if code != 200 || bytes.Contains(encrypted, []byte("<two>")) {
@@ -80,7 +80,7 @@ func TestExport(t *testing.T) {
 		}
 	}
 	fresh.want(200, `"root"`, "GET", "auth/token/lookup-self", newRoot, "")
-	if code, text := fresh.importExport(newRoot, "false", export); code != 400 || !strings.Contains(text, "holds data already") {
+	if code, text := fresh.importExport(newRoot, "false", export); code != 400 || !strings.Contains(text, "already has data") {
 		t.Errorf("a second import: %d %s", code, text)
 	}
 }

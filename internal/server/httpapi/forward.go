@@ -69,8 +69,8 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 				held := min(time.Since(start), grace)
 				deadline, grace = deadline.Add(held), grace-held
 			} else if sent && (once || !f.repeatable(x)) {
-				f.logger.Warn("the leader was lost while it served a forwarded request", "request_id", x.id, "leader", leader.NodeID, "error", err)
-				writeErrors(x.w, http.StatusBadGateway, "the leader was lost while it served the request; it may or may not have taken effect: read before you write again")
+				f.logger.Warn("the leader was lost while it was serving a forwarded request", "request_id", x.id, "leader", leader.NodeID, "error", err)
+				writeErrors(x.w, http.StatusBadGateway, "the leader was lost while it was serving the request, which may or may not have taken effect: read the current state before you retry")
 				return true
 			}
 		}
@@ -145,7 +145,7 @@ func (x *exchange) wait(deadline time.Time) bool {
 		return true
 	}
 	x.w.Header().Set("Retry-After", "1")
-	writeErrors(x.w, http.StatusServiceUnavailable, "local node not active but active cluster node not found: nothing was done; try again, and see that a majority of the nodes is up and one of them unsealed")
+	writeErrors(x.w, http.StatusServiceUnavailable, "local node not active but active cluster node not found: nothing was done; check that a majority of the nodes are running and at least one is unsealed, then try again")
 	return false
 }
 

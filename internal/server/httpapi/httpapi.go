@@ -172,7 +172,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time) {
 	w, r, path, forwarded := x.w, x.r, x.path, x.forwarded
 	if h.config.RequireHeader && !forwarded && r.Header.Get("X-Vault-Request") != "true" {
-		h.respondError(w, x.id, engine.Errorf(engine.Precondition, "missing 'X-Vault-Request' header: this listener wants it to be \"true\""))
+		h.respondError(w, x.id, engine.Errorf(engine.Precondition, "missing 'X-Vault-Request' header: this listener requires it to be \"true\""))
 		return
 	}
 	if err := cmp.Or(x.check(), h.checkSnapshotRef(x)); err != nil {
@@ -259,7 +259,7 @@ func (h *Handler) knows(x *exchange) bool {
 }
 
 // errRootOnly: the path is about the whole server, and the request in a namespace below the root.
-var errRootOnly = engine.Errorf(engine.NotFound, "unsupported path: it is served in the root namespace alone; leave X-Vault-Namespace (VAULT_NAMESPACE) empty")
+var errRootOnly = engine.Errorf(engine.NotFound, "unsupported path: it is available only in the root namespace; leave X-Vault-Namespace (VAULT_NAMESPACE) empty")
 
 // guard is a header of every answer.
 type guard struct {

@@ -73,12 +73,12 @@ func (s *snapshots) importSnapshot(x *exchange, session node.Session) error {
 func (f *importForm) readFields(r *http.Request) (io.Reader, error) {
 	parts, err := r.MultipartReader()
 	if err != nil {
-		return nil, engine.Invalidf("a form is needed (multipart/form-data): key, once for each unseal key, and snapshot as the last field")
+		return nil, engine.Invalidf("the body must be multipart/form-data, with one key field for each unseal key and snapshot as the last field")
 	}
 	for {
 		part, err := parts.NextPart()
 		if err != nil {
-			return nil, engine.Invalidf("the form has no field \"snapshot\", or was cut short: nothing was imported")
+			return nil, engine.Invalidf("the form has no field \"snapshot\", or was truncated: nothing was imported")
 		}
 		if part.FormName() == "snapshot" {
 			return part, nil
@@ -94,7 +94,7 @@ func (f *importForm) readField(part *multipart.Part) error {
 	value, err := io.ReadAll(io.LimitReader(part, maxImportField+1))
 	defer clear(value)
 	if err != nil || len(value) > maxImportField {
-		return engine.Invalidf("the field %q has over %d bytes, or was cut short", part.FormName(), maxImportField)
+		return engine.Invalidf("the field %q exceeds %d bytes, or was truncated", part.FormName(), maxImportField)
 	}
 	if _, repeated := f.fields[part.FormName()]; repeated && part.FormName() != "key" {
 		return engine.Invalidf("the form has the field %q twice", part.FormName())
@@ -124,7 +124,7 @@ func (f *importForm) readField(part *multipart.Part) error {
 		f.options.FailOnLoss, err = strconv.ParseBool(string(value))
 		f.fields["fail_on_loss"] = f.options.FailOnLoss
 	default:
-		return engine.Invalidf("the form has a field %q, which is not known: key, unwrapped_key, namespace, dry_run, fail_on_loss and snapshot are", part.FormName())
+		return engine.Invalidf("the form has an unsupported field %q: use key, unwrapped_key, namespace, dry_run, fail_on_loss or snapshot", part.FormName())
 	}
 	if err != nil {
 		return engine.Invalidf("%s must be true or false", part.FormName())

@@ -57,10 +57,10 @@ func (q joinRequest) target() (_ join.Target, problem string) {
 	}
 	if q.AutoJoin != "" {
 		if q.LeaderAPIAddr != "" {
-			return join.Target{}, "leader_api_addr and auto_join are two answers to one question: give one"
+			return join.Target{}, "leader_api_addr and auto_join cannot both be set: keep one"
 		}
 		if join.ReadsFile(q.AutoJoin) {
-			return join.Target{}, "auto_join: kubeconfig names a file of the server, which only its own configuration may (retry_join)"
+			return join.Target{}, "auto_join: kubeconfig refers to a file on the server, which is allowed only in retry_join in the server's configuration"
 		}
 		target, err := join.Discover(q.AutoJoin, q.AutoJoinScheme, q.AutoJoinPort, t)
 		if err != nil {

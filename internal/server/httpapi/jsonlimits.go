@@ -26,7 +26,7 @@ type JSONLimits struct {
 func (l JSONLimits) check(body []byte) error {
 	depth, text, entries, elements := cmp.Or(l.Depth, 300), cmp.Or(l.String, 1<<20), cmp.Or(l.Entries, 10_000), cmp.Or(l.Elements, 10_000)
 	if values := cmp.Or(l.Values, 500_000); len(body) > values && engine.CountValues(body) > values {
-		return engine.Invalidf("the JSON body has over %d values (max_json_token)", values)
+		return engine.Invalidf("the JSON body has more than %d values (max_json_token)", values)
 	}
 	var levels []level
 	for i := 0; i < len(body); i++ {
@@ -34,7 +34,7 @@ func (l JSONLimits) check(body []byte) error {
 		case '"':
 			end := closing(body, i+1)
 			if end-i-1 > text && countedLength(body[i+1:min(end, len(body))]) > text {
-				return engine.Invalidf("a string of the JSON body has over %d bytes (max_json_string_value_length)", text)
+				return engine.Invalidf("a string in the JSON body has more than %d bytes (max_json_string_value_length)", text)
 			}
 			i = end
 		case '{', '[':
@@ -52,9 +52,9 @@ func (l JSONLimits) check(body []byte) error {
 			top.commas++
 			switch {
 			case top.object && top.commas >= entries:
-				return engine.Invalidf("an object of the JSON body has over %d members (max_json_object_entry_count)", entries)
+				return engine.Invalidf("an object in the JSON body has more than %d members (max_json_object_entry_count)", entries)
 			case !top.object && top.commas >= elements:
-				return engine.Invalidf("an array of the JSON body has over %d elements (max_json_array_element_count)", elements)
+				return engine.Invalidf("an array in the JSON body has more than %d elements (max_json_array_element_count)", elements)
 			}
 		}
 	}

@@ -102,7 +102,7 @@ func TestTwoOfThreeLeaveAtOnce(t *testing.T) {
 		if n := voters(peers[0], root); n != 1 {
 			t.Errorf("with %s leading, %d voters are left", peers[leader].config.NodeID, n)
 		}
-		if err := peers[0].leave(); err == nil || !strings.Contains(err.Error(), "the last one cannot leave") {
+		if err := peers[0].leave(); err == nil || !strings.Contains(err.Error(), "the last voter, so it cannot leave") {
 			t.Errorf("the last one: %v", err)
 		}
 		if peers[0].has("leaving-cluster") {
@@ -142,7 +142,7 @@ func TestNobodyLeavesAMinorityBehind(t *testing.T) {
 	p.node.Membership.Departure.Prepare()
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
-	if err := p.node.Membership.Departure.Leave(ctx); err == nil || !strings.Contains(err.Error(), "only 1 answer, which is no majority") {
+	if err := p.node.Membership.Departure.Leave(ctx); err == nil || !strings.Contains(err.Error(), "only 1 respond, which is not a majority") {
 		t.Fatalf("%v", err)
 	}
 	p.stop()
@@ -184,7 +184,7 @@ func TestTheAnswerIsLost(t *testing.T) {
 	}
 	select {
 	case err := <-p.node.Failed():
-		if !strings.Contains(err.Error(), "restart it to join anew") {
+		if !strings.Contains(err.Error(), "restart it to join again") {
 			t.Error(err)
 		}
 	case <-time.After(20 * time.Second):

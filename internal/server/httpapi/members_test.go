@@ -94,7 +94,7 @@ func TestJoinByAPI(t *testing.T) {
 	const path = "sys/storage/raft/join"
 	second.want(400, "full address", "POST", path, "", `{}`)
 	first.want(400, "JSON", "PUT", "sys/storage/raft/bootstrap/challenge", "", `{"server_id":`)
-	second.want(400, "only its own configuration may", "POST", path, "", body(map[string]any{"auto_join": "provider=k8s kubeconfig=/etc/hostname"}))
+	second.want(400, "allowed only in retry_join", "POST", path, "", body(map[string]any{"auto_join": "provider=k8s kubeconfig=/etc/hostname"}))
 	// Whoever may reach this node reads nothing through it that only it can reach.
 	inside := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path != "/v1/sys/storage/raft/bootstrap/challenge" {
@@ -116,7 +116,7 @@ func TestJoinByAPI(t *testing.T) {
 	second.want(200, `{"joined":true}`, "POST", path, "", body(map[string]any{"leader_api_addr": secure.URL, "leader_ca_cert": ca}))
 	second.unseal(shares)
 	eventually(t, "two voters", func() bool { return voters(first, root) == 2 })
-	second.want(400, "belongs to a cluster already", "POST", path, "", body(map[string]any{"leader_api_addr": first.api.URL}))
+	second.want(400, "already belongs to a cluster", "POST", path, "", body(map[string]any{"leader_api_addr": first.api.URL}))
 
 	third.want(200, `{"joined":true}`, "POST", path, "", body(map[string]any{"leader_api_addr": first.api.URL, "non_voter": true}))
 	third.unseal(shares)
@@ -185,7 +185,7 @@ func TestReplaceCA(t *testing.T) {
 		st := clusterCA(t, peers[0], root)
 		return len(st.Trusted) == 2 && slices.Equal(st.WaitingFor, []string{"n2"}) && st.Issuing == before.Issuing
 	})
-	peers[0].want(400, "being replaced already", "POST", "sys/storage/raft/cluster-ca/rotate", root, "")
+	peers[0].want(400, "already being replaced", "POST", "sys/storage/raft/cluster-ca/rotate", root, "")
 	peers[2].start() // sealed: that is enough
 	eventually(t, "the new CA", func() bool {
 		st := clusterCA(t, peers[0], root)

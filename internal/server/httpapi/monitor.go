@@ -28,7 +28,7 @@ func (h *Handler) monitor(x *exchange) {
 	case s == nil && h.refuse(x):
 		return
 	case s == nil:
-		writeErrors(x.w, http.StatusServiceUnavailable, "this node does not know its tokens yet: try again")
+		writeErrors(x.w, http.StatusServiceUnavailable, "this node cannot validate tokens yet: try again")
 		return
 	}
 	if err := authorizeMonitor(h.node, x, s); err != nil {
@@ -40,11 +40,11 @@ func (h *Handler) monitor(x *exchange) {
 	level, ok := inspect.ParseLevel(cmp.Or(strings.Join(q["log_level"], ","), "info"))
 	format := strings.ToLower(cmp.Or(strings.Join(q["log_format"], ","), "standard"))
 	if !ok || format != "standard" && format != "json" {
-		h.respondError(x.w, x.id, engine.Invalidf("log_level must be trace, debug, info, warn or error, and log_format standard or json"))
+		h.respondError(x.w, x.id, engine.Invalidf("log_level must be trace, debug, info, warn or error, and log_format must be standard or json"))
 		return
 	}
 	if h.config.Logs == nil {
-		h.respondError(x.w, x.id, engine.Invalidf("this server's log cannot be read along"))
+		h.respondError(x.w, x.id, engine.Invalidf("this server's log cannot be streamed"))
 		return
 	}
 	control := http.NewResponseController(x.w)

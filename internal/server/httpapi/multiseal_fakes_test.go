@@ -223,7 +223,7 @@ func (n *sealedNode) awaitLog(text string) {
 // opensBy waits until the named seal has unsealed the node.
 func (n *sealedNode) opensBy(name string) {
 	n.t.Helper()
-	n.awaitLog("unsealed by a seal: seal=" + name + " ")
+	n.awaitLog("unsealed by an auto seal: seal=" + name + " ")
 	n.serves()
 }
 

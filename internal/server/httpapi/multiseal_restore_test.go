@@ -134,7 +134,7 @@ func TestRestoreWarnsThatItUndoesARekey(t *testing.T) {
 	n.restore(204, "", "snapshot", n.root, before)
 	n.serves()
 	n.rekey()
-	n.restore(200, "Only the key shares from the snapshot's time", "snapshot", n.root, before)
+	n.restore(200, "only the key shares that were valid when the snapshot was taken", "snapshot", n.root, before)
 	n.keys = olderKeys
 	n.reboot(unseal.Options{})
 	n.opensByShares()

@@ -195,7 +195,7 @@ func TestInitWithSharesBesideAnotherSeal(t *testing.T) {
 		`{"secret_shares":5,"secret_threshold":2,"recovery_shares":7,"recovery_threshold":3}`,
 		`{"secret_shares":1,"secret_threshold":1,"pgp_keys":["x"],"recovery_pgp_keys":["x"]}`,
 	} {
-		n.want(400, "give either secret_shares", "PUT", "sys/init", "", body)
+		n.want(400, "set either secret_shares", "PUT", "sys/init", "", body)
 	}
 	n.want(400, "PGP key 1", "PUT", "sys/init", "", `{"secret_shares":1,"secret_threshold":1,"pgp_keys":["x"]}`)
 	n.want(400, "shares must be at least one", "PUT", "sys/init", "", `{}`)
@@ -234,10 +234,10 @@ func TestSelfInitializationEnrollsEverySeal(t *testing.T) {
 	}
 	tpm, kms := newKeyService("tpm"), newKeyService("kms")
 	n := emptyNode(t, severalSeals(tpm.as("tpm", "device"), kms.as("a", "1")), func(c *node.Config) { c.Founding.Declared, c.Founding.Founder = plan, true })
-	n.awaitLog("unsealed by a seal: seal=tpm")
+	n.awaitLog("unsealed by an auto seal: seal=tpm")
 	tpm.set(serviceFaults{err: seal.ErrUnreachable})
 	n.reboot(n.config.Unseal)
-	n.awaitLog("unsealed by a seal: seal=a")
+	n.awaitLog("unsealed by an auto seal: seal=a")
 }
 
 func TestJoinWithSeveralSeals(t *testing.T) {

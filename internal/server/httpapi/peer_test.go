@@ -103,7 +103,7 @@ func TestPeerUnseal(t *testing.T) {
 		p.start()
 		eventually(t, p.config.NodeID+" is unsealed by its peers", func() bool { return !sealed(p) })
 	}
-	if text := log.String(); strings.Count(text, "handing the root key to a peer") < 3 || !strings.Contains(text, "unsealed by a peer") {
+	if text := log.String(); strings.Count(text, "sending the root key to a peer") < 3 || !strings.Contains(text, "unsealed by a peer") {
 		t.Errorf("the log does not tell:\n%s", text)
 	}
 	for _, p := range peers {
@@ -141,10 +141,10 @@ func TestPeerUnsealRefused(t *testing.T) {
 		{"another service account", "service account", func(*unseal.Peers) { api.set("token-of-vault-2", "vault", "default", "vault-2") }},
 		{"another namespace", "namespace", func(*unseal.Peers) { api.set("token-of-vault-2", "else", "vault", "vault-2") }},
 		{"no pod", "not bound to a pod", func(*unseal.Peers) { api.set("token-of-vault-2", "vault", "vault", "") }},
-		{"another pod of the set", "is not the one of the node", func(*unseal.Peers) { api.set("token-of-vault-2", "vault", "vault", "vault-7") }},
-		{"another set", "is none of the StatefulSet", func(*unseal.Peers) { api.set("token-of-vault-2", "vault", "vault", "web-2") }},
-		{"expired", "does not accept the token", func(p *unseal.Peers) { p.Token = func() (string, error) { return "unknown", nil } }},
-		{"no token", "spaces or control", func(p *unseal.Peers) { p.Token = func() (string, error) { return "a b", nil } }},
+		{"another pod of the set", "does not match the node ", func(*unseal.Peers) { api.set("token-of-vault-2", "vault", "vault", "vault-7") }},
+		{"another set", "does not belong to the StatefulSet", func(*unseal.Peers) { api.set("token-of-vault-2", "vault", "vault", "web-2") }},
+		{"expired", "rejected the token", func(p *unseal.Peers) { p.Token = func() (string, error) { return "unknown", nil } }},
+		{"token is malformed", "spaces or control", func(p *unseal.Peers) { p.Token = func() (string, error) { return "a b", nil } }},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			p := other(t)
@@ -152,11 +152,11 @@ func TestPeerUnsealRefused(t *testing.T) {
 			tc.prepare(p)
 			victim.stop()
 			victim.config.Unseal.Peers = p
-			before := strings.Count(log.String(), "not unsealing a peer")
+			before := strings.Count(log.String(), "refusing to unseal a peer")
 			victim.start()
 			eventually(t, "it is refused with the reason", func() bool {
 				text := log.String()
-				return strings.Count(text, "not unsealing a peer") > before && strings.Contains(text, tc.reason)
+				return strings.Count(text, "refusing to unseal a peer") > before && strings.Contains(text, tc.reason)
 			})
 			if !sealed(victim) {
 				t.Error("it is unsealed")
@@ -216,17 +216,17 @@ func TestPeerUnsealRemoved(t *testing.T) {
 	}
 	down(true)
 	victim.start()
-	eventually(t, "peers say that they cannot find out", func() bool { return strings.Contains(log.String(), "cannot find out whether to unseal a peer") })
+	eventually(t, "peers say that they cannot find out", func() bool { return strings.Contains(log.String(), "cannot determine whether to unseal a peer") })
 	if !sealed(victim) {
 		t.Error("it is unsealed without an answer of Kubernetes")
 	}
 	victim.stop()
 	down(false)
 	peers[0].want(204, "", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"vault-2"}`)
-	handed := strings.Count(log.String(), "handing the root key")
+	handed := strings.Count(log.String(), "sending the root key")
 	victim.start()
 	eventually(t, "it knows that it was removed", victim.node.Membership.Departure.Removed)
-	if !sealed(victim) || strings.Count(log.String(), "handing the root key") != handed {
+	if !sealed(victim) || strings.Count(log.String(), "sending the root key") != handed {
 		t.Error("a removed member was given the root key")
 	}
 }

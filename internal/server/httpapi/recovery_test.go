@@ -125,7 +125,7 @@ func TestRestoreWithAutoSeal(t *testing.T) {
 		p.want(200, `"v":1`, "GET", "secret/data/k", root, "")
 	}
 	peers[1].restore(400, "did not sign the snapshot", "snapshot", root, foreign)
-	peers[1].restore(200, "unseal them with the keys", "snapshot-force", root, foreign)
+	peers[1].restore(200, "Unseal the nodes with the keys", "snapshot-force", root, foreign)
 	eventually(t, "every node to serve the other cluster's data", func() bool {
 		for _, p := range peers {
 			if code, answer := p.call("GET", "secret/data/k", otherRoot, ""); code != 200 || !strings.Contains(answer, `"v":"other"`) {
@@ -159,7 +159,7 @@ func TestJoinAfterForeignRestore(t *testing.T) {
 	if err := os.RemoveAll(late.config.Dir); err != nil {
 		t.Fatal(err)
 	}
-	peers[0].restore(200, "unseal them with the keys", "snapshot-force", newRoot, foreign)
+	peers[0].restore(200, "Unseal the nodes with the keys", "snapshot-force", newRoot, foreign)
 	late.start()
 	for _, p := range peers[:2] {
 		p.unseal(shares)

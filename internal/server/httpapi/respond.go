@@ -55,19 +55,19 @@ func (r *responder) respondError(w http.ResponseWriter, id string, err error) {
 		code, text = http.StatusServiceUnavailable, r.whySealed()
 	case errors.Is(err, storage.ErrBusy):
 		w.Header().Set("Retry-After", "1")
-		code, text = http.StatusServiceUnavailable, "more writes wait than this server holds; nothing was written: try again"
+		code, text = http.StatusServiceUnavailable, "too many writes are queued; nothing was written: try again"
 	case errors.Is(err, storage.ErrTooLarge):
-		code, text = http.StatusRequestEntityTooLarge, "the request would write more than this server takes at once; nothing was written"
+		code, text = http.StatusRequestEntityTooLarge, "the request exceeds the size limit for a single write; nothing was written"
 	case errors.Is(err, storage.ErrUnknownOutcome):
-		text = "leadership or storage was lost during the write; it may or may not have been made: read before you write again"
+		text = "leadership or storage was lost during the write; the write may or may not have been applied: read the current state before you retry"
 		r.logger.Error("a write has an unknown outcome", "request_id", id, "error", err)
 	case errors.Is(err, storage.ErrClosed):
 		code, text = http.StatusServiceUnavailable, "this server is shutting down; nothing was written"
 	case errors.Is(err, context.Canceled): // the client has gone
-		code, text = http.StatusServiceUnavailable, "the request was given up by the client; nothing was written"
+		code, text = http.StatusServiceUnavailable, "the client cancelled the request; nothing was written"
 	default:
 		r.logger.Error("request failed", "request_id", id, "error", err)
-		text = "internal error: the server's log says more under request " + id
+		text = "internal error: for details, search the server's log for request " + id
 	}
 	writeErrors(w, code, text)
 }
@@ -135,7 +135,7 @@ func (r *responder) refuse(x *exchange) bool {
 	case st.Sealed:
 		writeErrors(x.w, http.StatusServiceUnavailable, r.whySealed())
 	case x.forwarded:
-		writeErrors(x.w, http.StatusServiceUnavailable, "this node is not the active one")
+		writeErrors(x.w, http.StatusServiceUnavailable, "this node is not the active node")
 	default:
 		return false
 	}

@@ -76,7 +76,7 @@ func (p *peer) wantWaiting(reason string) {
 		p.t.Errorf("the public status is %s", status)
 	}
 	p.want(400, "remove the restore block", "PUT", "sys/init", "", oneShare)
-	p.want(400, "waits for the restore", "PUT", "sys/unseal", "", `{"key":"abcd"}`)
+	p.want(400, "is waiting for the restore", "PUT", "sys/unseal", "", `{"key":"abcd"}`)
 	p.restore(400, "remove the restore block", "snapshot-force", "", nil)
 }
 
@@ -106,7 +106,7 @@ func TestRestoreBlockWaitsForEveryPeer(t *testing.T) {
 	peers[0].wipe()
 	peers[0].wantWaiting("only 1 of 3 nodes")
 	peers[1].wipe()
-	peers[1].wantWaiting("which the founding node restores")
+	peers[1].wantWaiting("which the first node restores")
 	peers[0].wantWaiting("only 2 of 3 nodes") // a majority is not enough
 	peers[2].start()
 	peers[0].wantWaiting("another node has data")

@@ -227,7 +227,7 @@ func TestUploadNeverReplacesData(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.start()
-	p.restore(400, "Raft data without an identity", "snapshot-force", "", b.data)
+	p.restore(400, "Raft data but no node identity", "snapshot-force", "", b.data)
 	p.stop()
 	if err := os.Rename(identity+".moved", identity); err != nil {
 		t.Fatal(err)

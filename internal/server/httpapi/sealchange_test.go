@@ -125,7 +125,7 @@ func TestKeyHoldersApproveOnlyThePlanThatTheySaw(t *testing.T) {
 		nonce := h.plan("add a, keep shamir").Nonce
 		give(h.peers, approvePath, nonce, h.shares[:2])
 		h.reload(edited...)
-		p.want(400, "reconfigured after the plan was made", "PUT", approvePath, "", shareBody(h.shares[2], nonce))
+		p.want(400, "reconfigured after the plan was created", "PUT", approvePath, "", shareBody(h.shares[2], nonce))
 		p.want(200, "were discarded", "GET", applyPath, "", "")
 	}
 	h.reload(a, keyShares)
@@ -134,7 +134,7 @@ func TestKeyHoldersApproveOnlyThePlanThatTheySaw(t *testing.T) {
 	p.want(400, "nonce is missing", "PUT", approvePath, "", shareBody(h.shares[0], ""))
 	p.want(400, "incorrect nonce", "DELETE", applyPath, h.root, `{"nonce":"other"}`)
 	give(h.peers, approvePath, nonce, h.shares[:2])
-	p.want(400, "already been given", "PUT", approvePath, "", shareBody(h.shares[1], nonce))
+	p.want(400, "already been entered", "PUT", approvePath, "", shareBody(h.shares[1], nonce))
 	p.want(400, "do not open", "PUT", approvePath, "", shareBody(strings.Repeat("ab", 32)+h.shares[2][64:], nonce))
 	p.want(200, `"progress":0`, "GET", applyPath, "", "")
 	if !reflect.DeepEqual(h.stored(), before) {
@@ -152,16 +152,16 @@ func TestChangeOfSealsNeverLocksANodeOut(t *testing.T) {
 	board := newStaticSeal(t, "board")
 	board.PerNode = true
 	h.reload(board)
-	leader.want(400, "cannot be the only kind of seal", "PUT", applyPath, "", "")
+	leader.want(400, "cannot be the only type of seal", "PUT", applyPath, "", "")
 
 	h.reload(a)
 	other.reloadSeals(keyShares)
-	leader.want(400, "it is not configured there", "PUT", applyPath, "", "")
+	leader.want(400, "it is not configured on that node", "PUT", applyPath, "", "")
 	other.reloadSeals(newStaticSeal(t, "a"))
-	leader.want(400, "it has a different key there", "PUT", applyPath, "", "")
+	leader.want(400, "it has a different key on that node", "PUT", applyPath, "", "")
 	h.reload(board, a)
 	other.reloadSeals(board) // it has no copy before the commit
-	leader.want(400, "could not unseal afterwards", "PUT", applyPath, "", "")
+	leader.want(400, "would be unable to unseal after the change", "PUT", applyPath, "", "")
 	h.reload(a)
 	other.stop()
 	leader.want(400, "cannot be checked", "PUT", applyPath, "", "")
@@ -173,7 +173,7 @@ func TestChangeOfSealsNeverLocksANodeOut(t *testing.T) {
 	// The nodes are asked again at the last share. The earlier holders need not come back.
 	nonce := h.plan("add a, remove shamir").Nonce
 	other.reloadSeals(keyShares)
-	h.approve(nonce, 400, "earlier key shares are kept")
+	h.approve(nonce, 400, "key shares entered so far are kept")
 	if !reflect.DeepEqual(h.stored(), before) {
 		t.Fatal("a refused change was stored")
 	}
@@ -213,7 +213,7 @@ func TestSealWhoseKeyFileIsGoneIsNotEnrolled(t *testing.T) {
 	}
 	a.Auto = intact
 	leader.reloadSeals(a)
-	leader.want(400, "could not unseal afterwards", "PUT", applyPath, "", "")
+	leader.want(400, "would be unable to unseal after the change", "PUT", applyPath, "", "")
 }
 
 // rekey replaces the shares, and returns the old ones.
@@ -274,7 +274,7 @@ func TestChangeOfSealsNeedsSudoAndIsAudited(t *testing.T) {
 	p.want(403, "", "DELETE", applyPath, token, "")
 	p.want(403, "", "PUT", "sys/rekey-recovery-key/first", token, `{"secret_shares":1,"secret_threshold":1}`)
 	h.change("add a, keep shamir", newStaticSeal(t, "a"), keyShares)
-	p.want(400, "no record that it lacks", "PUT", "sys/rekey-recovery-key/first", h.root, `{"secret_shares":1,"secret_threshold":1}`)
+	p.want(400, "not marked as lacking", "PUT", "sys/rekey-recovery-key/first", h.root, `{"secret_shares":1,"secret_threshold":1}`)
 	text, err := os.ReadFile(file)
 	if err != nil || strings.Count(string(text), `"path":"`+approvePath+`"`) != 6 {
 		t.Fatalf("not a request and a response for each share: %v\n%s", err, text)
@@ -321,7 +321,7 @@ func TestSelfInitializedClusterGetsItsFirstRecoveryKeys(t *testing.T) {
 	}
 	h.shares = keys.Keys
 	give(h.peers, "sys/rekey-recovery-key/verify", keys.VerificationNonce, h.shares[:3])
-	p.want(400, "no record that it lacks", "PUT", first, h.root, body)
+	p.want(400, "not marked as lacking", "PUT", first, h.root, body)
 	h.change("keep a, add shamir", a, keyShares)
 	h.opensWith(keyShares)
 }
@@ -333,7 +333,7 @@ func TestPlanKnowsThatARenamedSealStillOpens(t *testing.T) {
 	h.change("keep a, add b", a, newStaticSeal(t, "b"))
 	a.Name = "renamed"
 	h.reload(a)
-	if st := h.plan("add renamed, remove a, remove b"); hasWarning(st, "None of the configured seals opens") {
+	if st := h.plan("add renamed, remove a, remove b"); hasWarning(st, "None of the configured seals can unseal") {
 		t.Errorf("warnings: %q", st.Warnings)
 	}
 }

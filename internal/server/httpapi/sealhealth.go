@@ -72,13 +72,13 @@ func addSealHealth(out *sys.SealStatus, report unseal.Report) {
 func sealRemedy(sealType, problem string) string {
 	const seeLog = "The node's log has the error."
 	if sealType == "tpm" && problem == "wrong key" {
-		return "Its TPM was cleared or replaced, or its data was moved. The node stores a new key by itself, once key shares or another seal have unsealed it. " + seeLog
+		return "Its TPM was cleared or replaced, or its data was moved. The node stores a new key automatically, once key shares or another seal have unsealed it. " + seeLog
 	}
 	switch problem {
 	case unseal.ProblemNotConfigured:
 		return "Add its stanza to this node's configuration."
 	case unseal.ProblemNoNodeKey:
-		return "The node stores one by itself, once another seal has unsealed it."
+		return "The node stores a key automatically, once another seal has unsealed it."
 	}
 	return strings.TrimSpace(map[string]string{
 		"unreachable":  "Check its address or device, and that its service is running.",
@@ -110,9 +110,9 @@ func sealedAdvice(report unseal.Report, threshold, shares int) string {
 	})
 	switch {
 	case mayUnseal:
-		return "This node unseals by itself, unless somebody sealed it. In that case, restart it, or " + enter + "."
+		return "This node unseals automatically, unless it was sealed on purpose. In that case, restart it, or " + enter + "."
 	case report.SharesUnseal:
 		return "This node is waiting for a working seal, or for key shares. To unseal it now, " + enter + "."
 	}
-	return "This node is waiting for a working seal. The recovery keys cannot unseal it without one."
+	return "This node is waiting for a working seal. The recovery keys cannot unseal it without a seal."
 }

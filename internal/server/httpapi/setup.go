@@ -126,7 +126,7 @@ func giver(r *http.Request) string {
 	return cluster.Source(at.Addr()).String()
 }
 
-var errNoSetup = engine.Errorf(engine.Denied, "this listener takes no key shares and founds no cluster (disable_unseal_endpoints): use another address of this server")
+var errNoSetup = engine.Errorf(engine.Denied, "this listener does not accept key shares or initialization requests (disable_unseal_endpoints): use another listener of this server")
 
 // refuseSetup answers for sys/init and sys/unseal where the listener does not serve them.
 func (s setup) refuseSetup(next http.HandlerFunc) http.HandlerFunc {

@@ -26,7 +26,7 @@ func TestSharesOutliveAnOutage(t *testing.T) {
 	}
 	peers[0].stop()
 	last := `{"key":"` + shares[2] + `"}`
-	peers[1].want(503, "does not answer", "PUT", "sys/unseal", "", last)
+	peers[1].want(503, "does not respond", "PUT", "sys/unseal", "", last)
 	peers[1].want(200, `"progress":2`, "GET", "sys/seal-status", "", "")
 	peers[0].start()
 	peers[0].unseal(shares)
@@ -94,7 +94,7 @@ func TestAListenerWithoutKeyShares(t *testing.T) {
 	}{{"PUT", "sys/unseal", 403}, {"POST", "sys/unseal", 403}, {"PUT", "sys/init", 403}, {"GET", "sys/init", 200}, {"GET", "sys/seal-status", 200}} {
 		answer := httptest.NewRecorder()
 		closed.ServeHTTP(answer, httptest.NewRequest(test.method, "/v1/"+test.path, strings.NewReader(`{"key":"x","secret_shares":1,"secret_threshold":1}`)))
-		if answer.Code != test.code || test.code == 403 && !strings.Contains(answer.Body.String(), "use another address") {
+		if answer.Code != test.code || test.code == 403 && !strings.Contains(answer.Body.String(), "use another listener") {
 			t.Errorf("%s %s: %d %s", test.method, test.path, answer.Code, answer.Body)
 		}
 	}

@@ -61,7 +61,7 @@ func requireToken(x *exchange, session node.Session) error {
 // withoutRetry keeps streamed from passing on a request whose body has been read.
 func withoutRetry(err error) error {
 	if errors.Is(err, storage.ErrNotLeader) || errors.Is(err, barrier.ErrSealed) {
-		return engine.Errorf(engine.Unavailable, "the active node changed while it read the request; nothing was done: try again")
+		return engine.Errorf(engine.Unavailable, "the active node changed while it was reading the request; nothing was done: try again")
 	}
 	return err
 }
@@ -77,7 +77,7 @@ func (s *snapshots) save(x *exchange, session node.Session) error {
 	if err == nil || !w.begun {
 		return err
 	}
-	s.logger.Error("a snapshot broke off", "request_id", x.id, "error", err)
+	s.logger.Error("a snapshot download was interrupted", "request_id", x.id, "error", err)
 	panic(http.ErrAbortHandler)
 }
 
@@ -108,7 +108,7 @@ func (s *snapshots) restore(x *exchange, session node.Session) error {
 		return err
 	case res.Sealed:
 		writeJSON(x.w, http.StatusOK, sys.Restored{RequestID: x.id, Warnings: []string{
-			"The snapshot was restored. It was made under other keys than this cluster's, so every node is sealed now: unseal them with the keys of the cluster that it was made of, and use that cluster's tokens."}})
+			"The snapshot was restored. It uses different keys than this cluster did, so every node is now sealed. Unseal the nodes with the keys of the cluster that took the snapshot, and use that cluster's tokens."}})
 	case res.SealWarning != "":
 		writeJSON(x.w, http.StatusOK, sys.Restored{RequestID: x.id, Warnings: []string{res.SealWarning}})
 	default:
@@ -137,8 +137,8 @@ func (s *snapshots) pass(x *exchange, leader member.Leader) bool {
 		if body.takeBack() {
 			return false
 		}
-		s.logger.Warn("the leader was lost while it took a snapshot", "request_id", x.id, "leader", leader.NodeID, "error", err)
-		writeErrors(x.w, http.StatusBadGateway, "the leader was lost while it took the snapshot; it may or may not have been restored: look before you send it again")
+		s.logger.Warn("the leader was lost during a snapshot upload", "request_id", x.id, "leader", leader.NodeID, "error", err)
+		writeErrors(x.w, http.StatusBadGateway, "the leader was lost during the upload; the snapshot may or may not have been restored: check before you send it again")
 		return true
 	}
 	defer resp.Body.Close()
@@ -152,7 +152,7 @@ func (s *snapshots) pass(x *exchange, leader member.Leader) bool {
 	}
 	x.w.WriteHeader(resp.StatusCode)
 	if _, err := io.Copy(x.w, resp.Body); err != nil {
-		s.logger.Warn("a snapshot on its way from the leader broke off", "request_id", x.id, "leader", leader.NodeID, "error", err)
+		s.logger.Warn("a snapshot download from the leader was interrupted", "request_id", x.id, "leader", leader.NodeID, "error", err)
 		panic(http.ErrAbortHandler)
 	}
 	return true

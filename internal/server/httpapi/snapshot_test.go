@@ -127,7 +127,7 @@ func TestForeignSnapshot(t *testing.T) {
 		p.restore(400, refused, "snapshot", root, data)
 		p.want(200, "new cluster", "GET", "secret/data/k", root, "")
 	}
-	peers[1].restore(200, "unseal them with the keys", "snapshot-force", root, data)
+	peers[1].restore(200, "Unseal the nodes with the keys", "snapshot-force", root, data)
 	for _, p := range peers {
 		eventually(t, "every node to be sealed", func() bool { return p.node.State().Sealed })
 		p.want(503, "Vault is sealed", "GET", "secret/data/k", oldRoot, "")

@@ -87,7 +87,7 @@ func (s nodeStatus) health(w http.ResponseWriter, r *http.Request) {
 		}
 	}
 	if err != nil {
-		writeErrors(w, http.StatusBadRequest, "a health code in the query must be a number from 200 to 599")
+		writeErrors(w, http.StatusBadRequest, "a status code in the query must be a number from 200 to 599")
 		return
 	}
 	if r.Method == http.MethodHead {

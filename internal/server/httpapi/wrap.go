@@ -26,9 +26,9 @@ func (x *exchange) wrapTTL() (time.Duration, error) {
 	case err != nil:
 		return 0, engine.Invalidf("%s: %v", wrapHeader, err)
 	case ttl > 0 && ttl < time.Second:
-		return 0, engine.Invalidf("%s: at least a second is needed", wrapHeader)
+		return 0, engine.Invalidf("%s: must be at least one second", wrapHeader)
 	case ttl > 0 && x.r.Header.Get(wrapFormatHeader) == "jwt":
-		return 0, engine.Invalidf("wrapping tokens in the form of a JWT are not in this release: leave %s out", wrapFormatHeader)
+		return 0, engine.Invalidf("JWT wrapping tokens are not supported in this release: omit %s", wrapFormatHeader)
 	}
 	return ttl, nil
 }

@@ -56,7 +56,7 @@ func TestWrappingOnStandbys(t *testing.T) {
 	peers[2].want(200, `"creation_path":"secret/data/a"`, "POST", "sys/wrapping/lookup", "", `{"token":"`+token+`"}`)
 	peers[2].want(200, `"v":"s3cret"`, "PUT", "sys/wrapping/unwrap", token, "")
 	peers[1].want(400, "wrapping token is not valid or does not exist", "PUT", "sys/wrapping/unwrap", token, "")
-	for value, text := range map[string]string{"-5": "negative", "1ms": "at least a second", "soon": "a duration"} {
+	for value, text := range map[string]string{"-5": "negative", "1ms": "at least one second", "soon": "a duration"} {
 		code, got := peers[0].ask("GET", "secret/data/a", root, "", map[string]string{"X-Vault-Wrap-TTL": value})
 		if code != 400 || !strings.Contains(got["errors"].([]any)[0].(string), text) {
 			t.Errorf("X-Vault-Wrap-TTL %s: %d %v", value, code, got)

@@ -35,13 +35,13 @@ const (
 func (c Config) Check() error {
 	var errs []error
 	if c.CleanupDeadServers && c.MinQuorum < leastQuorum {
-		errs = append(errs, fmt.Errorf("min_quorum must be at least %d with cleanup_dead_servers: set it to the number of voters that must stay", leastQuorum))
+		errs = append(errs, fmt.Errorf("min_quorum must be at least %d with cleanup_dead_servers: set it to the number of voters that must remain", leastQuorum))
 	}
 	if c.CleanupDeadServers && c.DeadServerLastContactThreshold < leastDead {
 		errs = append(errs, fmt.Errorf("dead_server_last_contact_threshold must be at least %s with cleanup_dead_servers", leastDead))
 	}
 	if c.LastContactThreshold <= 0 {
-		errs = append(errs, errors.New("last_contact_threshold must be over 0"))
+		errs = append(errs, errors.New("last_contact_threshold must be greater than 0"))
 	}
 	if c.ServerStabilizationTime < 0 {
 		errs = append(errs, errors.New("server_stabilization_time must not be negative"))

@@ -33,7 +33,7 @@ var (
 	// ErrReplaced: the stored keyring was replaced by one that this node's keys do
 	// not open, as by restoring another cluster's snapshot. The barrier has sealed
 	// itself: the root key of what is stored now opens it.
-	ErrReplaced = fmt.Errorf("%w itself: the stored keyring is another cluster's, or its root key is damaged; unseal with the keys of what was restored", ErrSealed)
+	ErrReplaced = fmt.Errorf("%w automatically: the stored keyring belongs to another cluster, or its root key is damaged; unseal with the keys of the restored data", ErrSealed)
 )
 
 // Barrier is a storage.Store that encrypts; while sealed every call returns

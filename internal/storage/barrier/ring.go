@@ -83,7 +83,7 @@ func (k *keyring) open(version uint64, before *ring) (*ring, error) {
 		}
 	}
 	if r.aeads[r.active] == nil {
-		return nil, fmt.Errorf("%w: keyring without its active key", ErrCorrupt)
+		return nil, fmt.Errorf("%w: the keyring is missing its active key", ErrCorrupt)
 	}
 	if before != nil && before.active == r.active && before.installed.Equal(r.installed) {
 		r.uses = before.uses
@@ -116,7 +116,7 @@ func (r *ring) open(key string, box []byte) ([]byte, error) {
 	}
 	a := r.aeads[binary.BigEndian.Uint32(box[1:])]
 	if a == nil {
-		return nil, fmt.Errorf("%w: %s names an encryption key that the keyring lacks", ErrCorrupt, key)
+		return nil, fmt.Errorf("%w: %s refers to an encryption key that is not in the keyring", ErrCorrupt, key)
 	}
 	plain, err := a.Open(nil, nil, box[header:], aad(key, box[:header]))
 	if err != nil {

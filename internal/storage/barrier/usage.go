@@ -52,7 +52,7 @@ func (p RotatePolicy) Validate() error {
 	case p.MaxOperations < MinOperations || p.MaxOperations > MaxOperations:
 		return fmt.Errorf("max_operations must be between %d and %d", MinOperations, MaxOperations)
 	case p.Interval != 0 && p.Interval < MinInterval:
-		return errors.New("interval must be 0 (none) or at least 24h")
+		return errors.New("interval must be 0 (disabled) or at least 24h")
 	}
 	return nil
 }

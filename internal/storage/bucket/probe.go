@@ -33,7 +33,7 @@ func (b *Bucket) Probe(ctx context.Context) (warnings []string, err error) {
 func (b *Bucket) findProbe(ctx context.Context, key, content string) error {
 	got, err := b.ReadAll(ctx, key, int64(len(content))+1)
 	if errors.Is(err, ErrNotFound) || err == nil && string(got) != content {
-		return fmt.Errorf("read %s: %w", b.URL(key), &causeError{ErrRefused, "the server did not return the object that was just written; check the endpoint and any proxy before it"})
+		return fmt.Errorf("read %s: %w", b.URL(key), &causeError{ErrRefused, "the server did not return the object that was just written; check the endpoint and any proxy in front of it"})
 	}
 	if err != nil {
 		return err

@@ -33,7 +33,7 @@ func refuse(reason error, format string, args ...any) error {
 
 func damaged(s Snapshot, problem string) error {
 	if s.Previous != "" {
-		problem += "; to use the snapshot before it, name " + s.Previous
+		problem += "; to use the previous snapshot, specify " + s.Previous
 	}
 	return refuse(ErrDamaged, "the snapshot %s is damaged: %s", s.URL, problem)
 }

@@ -85,7 +85,7 @@ func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapsho
 	}
 	for _, other := range current[1:] {
 		if histories[current[0].WriterID].overlaps(histories[other.WriterID]) {
-			return Snapshot{}, refuse(ErrAmbiguous, "two copies of the cluster wrote to %s at the same time; name the snapshot to use: %s or %s",
+			return Snapshot{}, refuse(ErrAmbiguous, "two copies of the cluster wrote to %s at the same time; specify the snapshot to use: %s or %s",
 				c.URL(), describeHead(current[0], histories), describeHead(other, histories))
 		}
 	}

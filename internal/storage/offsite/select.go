@@ -88,7 +88,7 @@ func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
 		l.foreign = l.Unverified[0].Key
 	}
 	if l.foreign != "" {
-		return refuse(ErrNoMatch, "%s has only snapshots without a receipt, which may be incomplete; to use one anyway, name it, such as %q", c.URL(), c.bucket.URL(l.foreign))
+		return refuse(ErrNoMatch, "%s has only snapshots without a receipt, which may be incomplete; to use one anyway, specify it by name, such as %q", c.URL(), c.bucket.URL(l.foreign))
 	}
 	if l.directories {
 		below, err := c.Below(ctx)
@@ -96,7 +96,7 @@ func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
 			return err
 		}
 		if len(below) > 0 {
-			return refuse(ErrNoMatch, "%s has no snapshots itself; use the prefix that has them: %s", c.URL(), strings.Trim(fmt.Sprintf("%q", below), "[]"))
+			return refuse(ErrNoMatch, "%s does not directly contain snapshots; use the prefix that has them: %s", c.URL(), strings.Trim(fmt.Sprintf("%q", below), "[]"))
 		}
 	}
 	return refuse(ErrEmpty, "%s has no snapshots; check the bucket and the prefix", c.URL())

@@ -52,7 +52,7 @@ func (s *Store) Settled(ctx context.Context) (uint64, error) {
 			break
 		}
 		if err != nil {
-			return 0, fmt.Errorf("raftstore: read what was committed: %w", err)
+			return 0, fmt.Errorf("raftstore: read committed entries: %w", err)
 		}
 		if l.Type == raft.LogCommand {
 			break

@@ -24,7 +24,7 @@ const (
 func hasRoom(fs vfs.FS, path string, want uint64) error {
 	usage, err := fs.GetDiskUsage(fs.PathDir(path))
 	if err == nil && usage.AvailBytes < want {
-		return fmt.Errorf("%d MiB are free for %s, which wants %d: %w", usage.AvailBytes>>20, fs.PathBase(path), want>>20, syscall.ENOSPC)
+		return fmt.Errorf("%d MiB are free, but %s needs %d MiB: %w", usage.AvailBytes>>20, fs.PathBase(path), want>>20, syscall.ENOSPC)
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ func encodeEntry(batch storage.Batch) []byte {
 func decodeEntry(data []byte) (storage.Batch, error) {
 	d := reader{buf: data}
 	if v := d.byte(); d.err == nil && v != entryVersion {
-		return storage.Batch{}, fmt.Errorf("%w: version %d, this release knows version %d; upgrade this node", errEntry, v, entryVersion)
+		return storage.Batch{}, fmt.Errorf("%w: version %d, but this release supports version %d; upgrade this node", errEntry, v, entryVersion)
 	}
 	var batch storage.Batch
 	checks := d.count(3) // a check takes at least 3 bytes, so the entry's size bounds the memory

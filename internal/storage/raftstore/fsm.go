@@ -318,7 +318,7 @@ func (f *fsm) fail(err error) {
 		return
 	}
 	f.failure = err
-	f.logger.Error("the state machine has stopped; this node can apply nothing more", "error", err)
+	f.logger.Error("the state machine has stopped; this node cannot apply any more entries", "error", err)
 	close(f.failed)
 }
 

@@ -14,7 +14,7 @@ import (
 // this, a volume that neither writes nor fails would stop the whole cluster.
 const hangLimit = 5 * time.Second
 
-var errHangs = errors.New("raftstore: the disk under the log hangs: another node must lead")
+var errHangs = errors.New("raftstore: the disk that holds the log is stalled: another node must become the leader")
 
 // hang knows whether a change of the log hangs.
 type hang struct {

@@ -26,7 +26,7 @@ const (
 )
 
 // errCorrupt: what was read is not what was written.
-var errCorrupt = errors.New("raftstore: corrupt data; move this node's storage folder away and let the node join again")
+var errCorrupt = errors.New("raftstore: corrupt data; move this node's storage directory elsewhere and let the node join again")
 
 // manifest is the one file that says which state directory counts and where
 // Raft's log begins. It is replaced as a whole, so a received state and the
@@ -59,11 +59,11 @@ type home struct {
 
 func openHome(fsys vfs.FS, dir string, logger hclog.Logger) (_ *home, err error) {
 	if err := makeDir(fsys, dir); err != nil {
-		return nil, fmt.Errorf("raftstore: make the storage folder: %w", err)
+		return nil, fmt.Errorf("raftstore: create the storage directory: %w", err)
 	}
 	h := &home{fs: fsys, dir: dir, logger: logger}
 	if h.lock, err = fsys.Lock(h.path(lockName)); err != nil {
-		return nil, fmt.Errorf("raftstore: the storage folder %s is in use by another process: %w", dir, err)
+		return nil, fmt.Errorf("raftstore: the storage directory %s is in use by another process: %w", dir, err)
 	}
 	if err := h.load(); err != nil {
 		return nil, errors.Join(err, h.lock.Close())
@@ -91,7 +91,7 @@ func (h *home) load() error {
 	for _, name := range names {
 		if strings.HasPrefix(name, statePrefix) && (fresh || name != m.State) {
 			if err := h.fs.RemoveAll(h.path(name)); err != nil {
-				return fmt.Errorf("raftstore: remove a left-over state: %w", err)
+				return fmt.Errorf("raftstore: remove leftover state: %w", err)
 			}
 		}
 	}
@@ -137,7 +137,7 @@ func (h *home) stage() (*state, error) {
 	h.manifest.Seq++ // in memory: a crash forgets it together with the directory
 	name := stateName(h.manifest.Seq)
 	if err := h.fs.RemoveAll(h.path(name)); err != nil {
-		return nil, fmt.Errorf("raftstore: remove a left-over state: %w", err)
+		return nil, fmt.Errorf("raftstore: remove leftover state: %w", err)
 	}
 	return openState(h.fs, h.dir, name, false, h.logger)
 }
@@ -244,7 +244,7 @@ func (h *home) readManifest() (manifest, error) {
 		return manifest{}, fmt.Errorf("raftstore: the manifest: %w: %w", err, errCorrupt)
 	}
 	if m.Format != 1 {
-		return manifest{}, fmt.Errorf("raftstore: the storage folder has format %d and this release knows 1; use the release that wrote it", m.Format)
+		return manifest{}, fmt.Errorf("raftstore: the storage directory has format %d, but this release supports only format 1; use the release that wrote it", m.Format)
 	}
 	if !strings.HasPrefix(m.State, statePrefix) || filepath.Base(m.State) != m.State {
 		return manifest{}, fmt.Errorf("raftstore: the manifest names the state %q: %w", m.State, errCorrupt)
@@ -271,7 +271,7 @@ func (h *home) writeManifest(m manifest) error {
 // sync makes the names in the folder durable.
 func (h *home) sync() error {
 	if err := syncDir(h.fs, h.dir); err != nil {
-		return fmt.Errorf("raftstore: sync the storage folder: %w", err)
+		return fmt.Errorf("raftstore: sync the storage directory: %w", err)
 	}
 	return nil
 }

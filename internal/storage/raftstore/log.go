@@ -37,7 +37,7 @@ type logStore interface {
 func openLog(ctx context.Context, dir string, size int, logger hclog.Logger) (logStore, io.Closer, error) {
 	path := filepath.Join(dir, logName)
 	if err := makeDir(vfs.Default, path); err != nil {
-		return nil, nil, fmt.Errorf("raftstore: make the log's folder: %w", err)
+		return nil, nil, fmt.Errorf("raftstore: create the log directory: %w", err)
 	}
 	meta := &metadb.BoltMetaDB{}
 	l, err := newRetryLog(ctx, func() (*wal.WAL, error) {
@@ -63,7 +63,7 @@ func openWAL(dir string, size int, meta types.MetaStore, fs types.VFS, syncFolde
 	// raft-wal makes the name of a new file durable with its first sync, but not
 	// when the process ends before that and the next one goes on with the file.
 	if err := syncFolder(); err != nil {
-		return nil, errors.Join(fmt.Errorf("sync the folder: %w", err), w.Close())
+		return nil, errors.Join(fmt.Errorf("sync the directory: %w", err), w.Close())
 	}
 	return w, nil
 }
@@ -166,7 +166,7 @@ func mend(log raft.LogStore, m manifest, applied uint64) error {
 	case last < applied && applied > max(m.Received, snapshot):
 		return fmt.Errorf("raftstore: the log ends at %d although entry %d was applied: %w", last, applied, errCorrupt)
 	case last > 0 && first > snapshot+1:
-		return fmt.Errorf("raftstore: the log begins at %d but the state is only known to be whole up to %d: %w", first, snapshot, errCorrupt)
+		return fmt.Errorf("raftstore: the log begins at %d but the state is known to be complete only up to %d: %w", first, snapshot, errCorrupt)
 	case last > 0 && last < snapshot:
 		// A state was received and the crash came before Raft emptied the log.
 		if err := log.DeleteRange(first, last); err != nil {

@@ -31,7 +31,7 @@ func (m *Members) Bootstrap(addr string) error {
 	}
 	f := m.peer.raft.BootstrapCluster(raft.Configuration{Servers: []raft.Server{{ID: m.peer.id, Address: address}}})
 	if err := m.peer.await(context.Background(), f.Error); err != nil {
-		return fmt.Errorf("raftstore: found a cluster: %w", err)
+		return fmt.Errorf("raftstore: bootstrap a cluster: %w", err)
 	}
 	m.peer.electIfAlone()
 	return nil
@@ -118,7 +118,7 @@ func (m *Members) Transfer(ctx context.Context, toID string) error {
 	} else {
 		addr, ok := m.address(toID)
 		if !ok {
-			return fmt.Errorf("raftstore: transfer leadership: %q is no member of the cluster", toID)
+			return fmt.Errorf("raftstore: transfer leadership: %q is not a member of the cluster", toID)
 		}
 		f = m.peer.raft.LeadershipTransferToServer(raft.ServerID(toID), addr)
 	}

@@ -49,7 +49,7 @@ func (r *restorer) sendPuts(ctx context.Context, id uint64, m storage.Merge) (ui
 			return 0, err
 		}
 		if w.Key <= last || w.Delete {
-			return 0, fmt.Errorf("%w: the keys of a merge must ascend", storage.ErrMalformed)
+			return 0, fmt.Errorf("%w: the keys of a merge must be in ascending order", storage.ErrMalformed)
 		}
 		if err := (storage.Batch{Writes: []storage.Write{w}}).Validate(); err != nil {
 			return 0, err

@@ -100,7 +100,7 @@ func (p *parser) finish() error {
 	case p.err != nil:
 		return p.err
 	case !p.ended:
-		return fmt.Errorf("%w: it is cut short", errStream)
+		return fmt.Errorf("%w: it is truncated", errStream)
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func (p *parser) take(b []byte) (int, error) {
 			return 0, nil
 		}
 		if string(b[:len(streamMagic)]) != streamMagic {
-			return 0, fmt.Errorf("%w: it does not begin as the state streams of this release do; use the release that wrote it", errStream)
+			return 0, fmt.Errorf("%w: this release does not recognize its header; use the release that wrote it", errStream)
 		}
 		p.started = true
 		p.applied = binary.BigEndian.Uint64(b[len(streamMagic):])

@@ -73,7 +73,7 @@ func (p *proposals) admit(ctx context.Context, weight, size int64) error {
 	defer p.waiters.Add(-1)
 	defer p.waiting.Add(-size)
 	if n, sum := p.waiters.Add(1), p.waiting.Add(size); n > maxWaiters || sum > maxWaiting {
-		return fmt.Errorf("%w: %d writes of %d MiB wait", storage.ErrBusy, n-1, (sum-size)>>20)
+		return fmt.Errorf("%w: %d writes totaling %d MiB are queued", storage.ErrBusy, n-1, (sum-size)>>20)
 	}
 	wait, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -43,7 +43,7 @@ func recoverPeers(h *home, f *fsm, log raft.LogStore, self raft.ServerID) error 
 	if err != nil {
 		return fmt.Errorf("raftstore: recover by %s: %w", h.path(peersName), err)
 	}
-	h.logger.Warn("the membership was replaced by that of peers.json", "servers", members.Servers)
+	h.logger.Warn("replaced the Raft configuration with the contents of peers.json", "servers", members.Servers)
 	if err := h.fs.Rename(h.path(peersName), h.path(peersDone)); err != nil {
 		return fmt.Errorf("raftstore: rename peers.json to %s, or it will be used again: %w", peersDone, err)
 	}
@@ -69,7 +69,7 @@ func (h *home) readPeers(self raft.ServerID) (raft.Configuration, error) {
 			return c, nil
 		}
 	}
-	return c, fmt.Errorf("it does not name this node, %q: add it, or do not start this node", self)
+	return c, fmt.Errorf("it does not list this node, %q: add it, or do not start this node", self)
 }
 
 // parsePeers reads [{"id": …, "address": "host:port", "non_voter": false}, …].
@@ -95,7 +95,7 @@ func parsePeers(b []byte) (c raft.Configuration, err error) {
 		return c, fmt.Errorf(`it is not a list such as [{"id": "node1", "address": "10.0.0.1:8201", "non_voter": false}]: %w`, err)
 	}
 	if _, err := d.Token(); err != io.EOF {
-		return c, errors.New("something follows the list")
+		return c, errors.New("there is extra data after the list")
 	}
 	ids, addresses, voters := map[string]bool{}, map[string]bool{}, 0
 	for i, p := range peers {
@@ -107,9 +107,9 @@ func parsePeers(b []byte) (c raft.Configuration, err error) {
 		case !isHostPort(p.Address):
 			return c, fmt.Errorf("the address of %q must be the host and port of its cluster listener, without https://, such as 10.0.0.1:8201", p.ID)
 		case ids[p.ID]:
-			return c, fmt.Errorf("%q is there twice", p.ID)
+			return c, fmt.Errorf("%q appears twice", p.ID)
 		case addresses[p.Address]:
-			return c, fmt.Errorf("the address %q is there twice", p.Address)
+			return c, fmt.Errorf("the address %q appears twice", p.Address)
 		}
 		ids[p.ID], addresses[p.Address] = true, true
 		s := raft.Server{ID: raft.ServerID(p.ID), Address: raft.ServerAddress(p.Address), Suffrage: raft.Nonvoter}
@@ -120,7 +120,7 @@ func parsePeers(b []byte) (c raft.Configuration, err error) {
 		c.Servers = append(c.Servers, s)
 	}
 	if voters == 0 {
-		return c, errors.New("nobody in it has a vote")
+		return c, errors.New("it lists no voters")
 	}
 	return c, nil
 }

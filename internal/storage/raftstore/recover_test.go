@@ -71,17 +71,17 @@ func TestRecoverRefuses(t *testing.T) {
 	for text, want := range map[string]string{
 		``:                                      "not a list",
 		`{}`:                                    "not a list",
-		`[]`:                                    "nobody in it has a vote",
+		`[]`:                                    "it lists no voters",
 		`[{"id":"n1"}]`:                         `"n1" has no address`,
 		`[{"id":"n1","address":"https://a:1"}]`: "without https://",
 		`[{"id":"n1","address":"10.0.0.1"}]`:    "host and port",
 		`[{"address":"n1:1"}]`:                  "entry 1 has no id",
 		`[{"id":"n1","address":"a:1"}] x`:       "follows",
 		`[{"id":"n1","address":"a:1","voter":true}]`:                      "voter",
-		`[{"id":"n1","address":"a:1"},{"id":"n1","address":"b:1"}]`:       `"n1" is there twice`,
-		`[{"id":"n1","address":"a:1"},{"id":"n2","address":"a:1"}]`:       `address "a:1" is there twice`,
-		`[{"id":"n1","address":"a:1","non_voter":true}]`:                  "nobody in it has a vote",
-		`[{"id":"n2","address":"a:1"}]`:                                   `does not name this node, "n1"`,
+		`[{"id":"n1","address":"a:1"},{"id":"n1","address":"b:1"}]`:       `"n1" appears twice`,
+		`[{"id":"n1","address":"a:1"},{"id":"n2","address":"a:1"}]`:       `address "a:1" appears twice`,
+		`[{"id":"n1","address":"a:1","non_voter":true}]`:                  "it lists no voters",
+		`[{"id":"n2","address":"a:1"}]`:                                   `does not list this node, "n1"`,
 		`[{"id":"n1","address":"a:1"},{"id":"n2","address":"b:1"}` + "\n": "not a list",
 	} {
 		dir := image(t, good)

@@ -68,10 +68,10 @@ func repairTail(dir string, meta types.MetaStore, files types.VFS) (err error) {
 	}
 	if rest := bytes.TrimRight(b[tail.end:max(tail.end, used)], "\x00"); len(rest) > 0 {
 		if _, err := f.WriteAt(make([]byte, len(rest)), int64(tail.end)); err != nil {
-			return fmt.Errorf("wipe a write that was cut short from %s: %w", name, err)
+			return fmt.Errorf("erase an incomplete write from %s: %w", name, err)
 		}
 		if err := f.Sync(); err != nil {
-			return fmt.Errorf("wipe a write that was cut short from %s: %w", name, err)
+			return fmt.Errorf("erase an incomplete write from %s: %w", name, err)
 		}
 	}
 	if tail.index == 0 {
@@ -89,7 +89,7 @@ func repairTail(dir string, meta types.MetaStore, files types.VFS) (err error) {
 	index.NextSegmentID++
 	index.Segments = append(index.Segments, next)
 	if err := meta.CommitState(index); err != nil {
-		return fmt.Errorf("begin the log file after %s: %w", name, err)
+		return fmt.Errorf("create the log file after %s: %w", name, err)
 	}
 	return nil
 }

@@ -52,7 +52,7 @@ func (r *restorer) restore(ctx context.Context, open func() (io.Reader, error), 
 		return err
 	}
 	if !r.running.TryLock() {
-		return fmt.Errorf("%w: another restore is under way", storage.ErrConflict)
+		return fmt.Errorf("%w: another restore is in progress", storage.ErrConflict)
 	}
 	defer r.running.Unlock()
 	if keep == nil {
@@ -86,7 +86,7 @@ func (r *restorer) staged(ctx context.Context, send func(id uint64) error) error
 // notChanged is err of an entry that changes nothing by itself.
 func notChanged(err error) error {
 	if errors.Is(err, storage.ErrUnknownOutcome) {
-		return fmt.Errorf("raftstore: the restore was given up and changed nothing: %w: %v", storage.ErrNotLeader, err)
+		return fmt.Errorf("raftstore: the restore was aborted and changed nothing: %w: %v", storage.ErrNotLeader, err)
 	}
 	return fmt.Errorf("raftstore: the restore changed nothing: %w", err)
 }
@@ -162,7 +162,7 @@ func (r *restorer) end(ctx context.Context, id, count uint64, keep func(string) 
 		return notChanged(err)
 	}
 	if _, err := r.proposals.submit(ctx, entry, maxInflight, nil); err != nil {
-		return fmt.Errorf("raftstore: end the restore: %w", err)
+		return fmt.Errorf("raftstore: finish the restore: %w", err)
 	}
 	return nil
 }
@@ -178,7 +178,7 @@ func (r *restorer) lastEntry(ctx context.Context, id, count uint64, keep func(st
 		}
 	}
 	if len(entry) > storage.MaxBatch {
-		return nil, fmt.Errorf("%w: the names of the keys to keep take %d bytes", storage.ErrTooLarge, len(entry))
+		return nil, fmt.Errorf("%w: the names of the keys to keep total %d bytes", storage.ErrTooLarge, len(entry))
 	}
 	return entry, nil
 }
@@ -187,7 +187,7 @@ func (r *restorer) lastEntry(ctx context.Context, id, count uint64, keep func(st
 func (r *restorer) abandon() {
 	if id := r.proposals.peer.fsm.staging.Load(); id != 0 {
 		if _, err := r.proposals.propose(context.Background(), encodeAbort(id), nil); err != nil && !r.proposals.peer.closing.Load() {
-			r.logger.Warn("cannot end the restore that another leader has left; the next leader will", "error", err)
+			r.logger.Warn("cannot clean up a restore that the previous leader left unfinished; the next leader will try again", "error", err)
 		}
 	}
 }

@@ -81,7 +81,7 @@ func decodeRestore(data []byte) (e restoreEntry, err error) {
 	case restoreMerge:
 		e.id, e.count = d.uvarint(), d.uvarint()
 		if e.batch, err = decodeEntry(d.bytes()); err != nil || slices.ContainsFunc(e.batch.Writes, func(w storage.Write) bool { return !w.Delete }) {
-			d.fail("malformed conditions of a merge")
+			d.fail("malformed merge conditions")
 		}
 		for d.err == nil && len(d.buf) > 0 {
 			e.empty = append(e.empty, string(d.bytes()))
@@ -89,7 +89,7 @@ func decodeRestore(data []byte) (e restoreEntry, err error) {
 	case restoreAbort:
 		e.id = d.uvarint()
 	default:
-		d.fail("unknown step of a restore")
+		d.fail("unknown restore step")
 	}
 	if d.err == nil && len(d.buf) > 0 {
 		d.fail("trailing bytes")

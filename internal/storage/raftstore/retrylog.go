@@ -97,15 +97,15 @@ func (l *retryLog) change(must bool, do func(checkedLog) error) error {
 		err := l.attempt(do)
 		switch {
 		case err == nil && try > 0:
-			l.logger.Info("the log is written again")
+			l.logger.Info("the log is writable again")
 			return nil
 		case err == nil, try > 0 && !must:
 			return err
 		case try == 0:
-			l.logger.Error("the log could not be written; what it was to take is written again to a new file", "error", err)
+			l.logger.Error("cannot write to the log; retrying in a new file", "error", err)
 			continue
 		case try%60 == 1:
-			l.logger.Error("the log cannot be written; this node waits until it can", "error", err)
+			l.logger.Error("cannot write to the log; this node is waiting until it is writable", "error", err)
 		}
 		select {
 		case <-time.After(pause):
@@ -138,21 +138,21 @@ func (l *retryLog) mend() error {
 	}
 	fresh, err := l.reopen()
 	if err != nil {
-		return fmt.Errorf("raftstore: open the log again: %w", err)
+		return fmt.Errorf("raftstore: reopen the log: %w", err)
 	}
 	last, err := fresh.LastIndex()
 	if err == nil && last > told {
 		err = checkedLog{fresh}.DeleteRange(told+1, last)
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("raftstore: cut off what was not stored: %w", err), fresh.Close())
+		return errors.Join(fmt.Errorf("raftstore: truncate entries that were not stored: %w", err), fresh.Close())
 	}
 	// A log that is shorter now is one whose end was cut off although the cut was
 	// reported as failed: then change is about to cut it off again.
 	l.now.Store(fresh)
 	l.broken = false
 	if err := old.Close(); err != nil {
-		l.logger.Warn("closing the log's old files", "error", err)
+		l.logger.Warn("cannot close the old log files", "error", err)
 	}
 	return nil
 }

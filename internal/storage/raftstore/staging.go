@@ -22,7 +22,7 @@ func (s staging) encode() []byte {
 func readStaging(r pebble.Reader) (staging, error) {
 	v, err := readMeta(r, stagingKey, 16)
 	if err != nil {
-		return staging{}, fmt.Errorf("raftstore: read the restore under way: %w", err)
+		return staging{}, fmt.Errorf("raftstore: read the restore in progress: %w", err)
 	}
 	if v == nil {
 		return staging{}, nil
@@ -53,7 +53,7 @@ func (f *fsm) restore(s *state, data []byte, index uint64) (out, err error) {
 		now = staging{id: index}
 		err = errors.Join(clearPrefix(batch, at.other()), batch.Set(stagingKey, now.encode(), nil))
 	case e.id != now.id || (e.kind == restoreEnd || e.kind == restoreMerge) && e.count != now.count:
-		out = fmt.Errorf("%w: the restore has been given up", storage.ErrConflict)
+		out = fmt.Errorf("%w: the restore was aborted", storage.ErrConflict)
 	case e.kind == restorePairs:
 		now.count += uint64(len(e.pairs))
 		err = stage(batch, at.other(), e.pairs)

@@ -69,11 +69,11 @@ func readPlace(r pebble.Reader) (place, error) {
 	v, err := readMeta(r, placeKey, 9)
 	switch {
 	case err != nil:
-		return place{}, fmt.Errorf("raftstore: read where the data lies: %w", err)
+		return place{}, fmt.Errorf("raftstore: read the data location: %w", err)
 	case v == nil:
 		return place{prefix: firstPrefix}, nil
 	case v[0] != firstPrefix && v[0] != secondPrefix:
-		return place{}, fmt.Errorf("raftstore: the data lies nowhere: %w", errCorrupt)
+		return place{}, fmt.Errorf("raftstore: the data location is invalid: %w", errCorrupt)
 	}
 	return place{v[0], binary.BigEndian.Uint64(v[1:])}, nil
 }
@@ -296,4 +296,4 @@ func (l pebbleLogger) Fatalf(format string, args ...any) {
 	panic("raftstore: " + text)
 }
 
-const fatalPrefix = "the process ends, as its state cannot go on: "
+const fatalPrefix = "exiting because of a fatal state store error: "

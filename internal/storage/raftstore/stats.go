@@ -142,13 +142,13 @@ func (s *Store) flushes() {
 		}
 		if now := s.fsm.applied.Load(); now != done {
 			if err := s.Flush(); err != nil {
-				s.logger.Warn("cannot make the state durable; the log keeps everything until that works", "error", err)
+				s.logger.Warn("cannot flush the state to disk; the log keeps all entries until a flush succeeds", "error", err)
 				continue
 			}
 			done = now
 		}
 		if err := s.limit.enforce(); err != nil {
-			s.logger.Warn("cannot cut the log, which takes more of the disk than it should", "error", err)
+			s.logger.Warn("cannot truncate the log, so it uses more disk space than it should", "error", err)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func (y yielding) AppendEntriesPipeline(id raft.ServerID, to raft.ServerAddress)
 func (y yielding) RequestPreVote(id raft.ServerID, to raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse) error {
 	asks, ok := y.Transport.(raft.WithPreVote)
 	if !ok {
-		return errors.New("raftstore: the transport knows no votes before the vote")
+		return errors.New("raftstore: the transport does not support pre-vote")
 	}
 	return asks.RequestPreVote(id, to, args, resp)
 }

@@ -66,7 +66,7 @@ func (a *localAttempt) store(ctx context.Context, _ *history, announce func(url 
 		return size, err
 	}
 	if err := a.check(ctx, tmp.Name()); err != nil {
-		return size, fmt.Errorf("what was written cannot be restored and was deleted: %w", err)
+		return size, fmt.Errorf("the written snapshot failed verification and was deleted: %w", err)
 	}
 	if err := os.Rename(tmp.Name(), file); err != nil {
 		return size, err
@@ -169,7 +169,7 @@ type allowance struct {
 
 func (a *allowance) Write(b []byte) (int, error) {
 	if int64(len(b)) > a.left {
-		return 0, fmt.Errorf("there is not enough space left of local_max_space, which is %d bytes: raise it, or keep fewer snapshots", a.limit)
+		return 0, fmt.Errorf("the snapshot does not fit within local_max_space (%d bytes): raise it, or keep fewer snapshots", a.limit)
 	}
 	n, err := a.to.Write(b)
 	a.left -= int64(n)

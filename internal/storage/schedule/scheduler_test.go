@@ -189,7 +189,7 @@ func TestScheduleFailures(t *testing.T) {
 		}
 		cluster.set(nil, true) // a torn file, which only reading it again tells
 		time.Sleep(time.Hour)
-		if st = status(); st.ConsecutiveErrors != 18 || !strings.Contains(st.LastError, "cannot be restored and was deleted") {
+		if st = status(); st.ConsecutiveErrors != 18 || !strings.Contains(st.LastError, "failed verification and was deleted") {
 			t.Fatalf("%+v", st)
 		}
 		if names := namesIn(t, dir); len(names) != 1 {

@@ -86,7 +86,7 @@ func (a *bucketAttempt) identify(ctx context.Context, h *history) error {
 	}
 	own := a.listing.Own(w.forPlan(clusterID, a.name))
 	if slices.ContainsFunc(own, func(s offsite.Snapshot) bool { return s.Index > w.Uploads[a.name] }) {
-		a.Logger.Warn("the bucket has later snapshots than this cluster remembers, as after a restore of its volumes; they will not be deleted", "name", a.name)
+		a.Logger.Warn("the bucket has snapshots that are newer than this cluster's records, for example after a volume restore; they will not be deleted", "name", a.name)
 		if w, err = ensureWriter(ctx, a.Store, w.ID); err != nil {
 			return err
 		}

@@ -124,7 +124,7 @@ func (w *worker) prune(ctx context.Context, a attempt) error {
 	}
 	w.Logger.Warn("old snapshots cannot be deleted", "name", w.name, "error", err)
 	return w.update(ctx, func(st *Status) {
-		st.LastError = "the snapshot is good, but older ones could not be deleted: " + err.Error()
+		st.LastError = "the snapshot was stored, but older snapshots could not be deleted: " + err.Error()
 	})
 }
 

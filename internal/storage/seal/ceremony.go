@@ -88,7 +88,7 @@ func (c *Ceremony) Add(share []byte, threshold int) (Key, error) {
 }
 
 // ErrRepeated: this share has been given already; nothing was changed.
-var ErrRepeated = errors.New("this key share has already been given: another holder's is needed")
+var ErrRepeated = errors.New("this key share has already been entered: enter a different share")
 
 // AddNew is Add for which a share given twice is ErrRepeated.
 func (c *Ceremony) AddNew(share []byte, threshold int) (Key, error) {

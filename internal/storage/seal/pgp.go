@@ -31,7 +31,7 @@ const (
 // ParsePGPKey reads one public key: base64 of its binary form, as Vault takes it, or armored text.
 func ParsePGPKey(text string) (PGPKey, error) {
 	if len(text) > maxPGPKey {
-		return PGPKey{}, fmt.Errorf("a PGP key is over %d bytes: export only the one key", maxPGPKey)
+		return PGPKey{}, fmt.Errorf("a PGP key exceeds %d bytes: export only a single key", maxPGPKey)
 	}
 	text = strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))
 	binary, err := base64.StdEncoding.DecodeString(text)
@@ -47,9 +47,9 @@ func ParsePGPKey(text string) (PGPKey, error) {
 	}
 	switch {
 	case err != nil:
-		return PGPKey{}, fmt.Errorf("a PGP key cannot be read (%w): give an exported public key, in base64 or armored", err)
+		return PGPKey{}, fmt.Errorf("a PGP key cannot be read (%w): provide an exported public key, in base64 or armored", err)
 	case len(keys) != 1:
-		return PGPKey{}, fmt.Errorf("a PGP key text holds %d keys: give exactly one", len(keys))
+		return PGPKey{}, fmt.Errorf("a PGP key entry contains %d keys: provide exactly one", len(keys))
 	}
 	k := PGPKey{keys[0]}
 	if _, err := k.Encrypt([]byte("test")); err != nil { // now, not when the shares exist

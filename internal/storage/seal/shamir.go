@@ -16,9 +16,9 @@ import (
 func Split(secret []byte, n, k int) ([][]byte, error) {
 	switch {
 	case len(secret) == 0:
-		return nil, errors.New("seal: nothing to share")
+		return nil, errors.New("seal: the secret to split is empty")
 	case k < 2 || n < k || n > 255:
-		return nil, fmt.Errorf("seal: cannot make %d shares with a threshold of %d: 2 ≤ threshold ≤ shares ≤ 255", n, k)
+		return nil, fmt.Errorf("seal: cannot create %d shares with a threshold of %d: the values must satisfy 2 ≤ threshold ≤ shares ≤ 255", n, k)
 	}
 	shares := make([][]byte, n)
 	for i := range shares {

@@ -38,11 +38,11 @@ type staticBox struct {
 func NewStatic(current StaticKey, previous *StaticKey) (*Static, error) {
 	for _, k := range []*StaticKey{&current, previous} {
 		if k != nil && (k.ID == "" || len(k.Key) != secret.KeySize) {
-			return nil, fmt.Errorf("seal: static: a key has a name and %d bytes", secret.KeySize)
+			return nil, fmt.Errorf("seal: static: a key must have a name and be %d bytes long", secret.KeySize)
 		}
 	}
 	if previous != nil && previous.ID == current.ID {
-		return nil, errors.New("current_key_id and previous_key_id are the same: give the new key a name of its own")
+		return nil, errors.New("current_key_id and previous_key_id are the same: give the new key a different ID")
 	}
 	return &Static{current: current, previous: previous}, nil
 }
@@ -64,7 +64,7 @@ func (s *Static) Check(context.Context) error {
 		defer next.previous.Key.Zero()
 	}
 	if subtle.ConstantTimeCompare(next.current.Key, s.current.Key) != 1 {
-		return fmt.Errorf("seal: static: current_key has changed since the start; before this node restarts, put the original key back, or configure it as previous_key: %w", secret.ErrOpen)
+		return fmt.Errorf("seal: static: current_key has changed since this node started; before this node restarts, put the original key back, or configure it as previous_key: %w", secret.ErrOpen)
 	}
 	return nil
 }
@@ -99,7 +99,7 @@ func (s *Static) Unwrap(_ context.Context, wrapped []byte) ([]byte, error) {
 		}
 		return key, nil
 	}
-	return nil, fmt.Errorf("seal: static: it was sealed with the key %q, which is neither current_key_id nor previous_key_id; add it as previous_key: %w", b.KeyID, secret.ErrOpen)
+	return nil, fmt.Errorf("seal: static: the data was sealed with the key %q, which is neither current_key_id nor previous_key_id; add it as previous_key: %w", b.KeyID, secret.ErrOpen)
 }
 
 // OpenForeign decrypts what OpenBao's static seal has encrypted with the key called id: AES-GCM without associated data.

@@ -49,9 +49,9 @@ func NewTransit(c TransitConfig) (*Transit, error) {
 	u, err := url.Parse(c.Address)
 	switch {
 	case c.Address == "" || len(c.Token) == 0 || c.KeyName == "" || c.MountPath == "":
-		return nil, errors.New("address, token, key_name and mount_path are needed (or VAULT_ADDR, VAULT_TOKEN, VAULT_TRANSIT_SEAL_KEY_NAME and VAULT_TRANSIT_SEAL_MOUNT_PATH)")
+		return nil, errors.New("address, token, key_name and mount_path are required (or VAULT_ADDR, VAULT_TOKEN, VAULT_TRANSIT_SEAL_KEY_NAME and VAULT_TRANSIT_SEAL_MOUNT_PATH)")
 	case err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Host == "":
-		return nil, errors.New("address: a full address is needed, such as https://vault.example.com:8200")
+		return nil, errors.New("address: must be a full URL, such as https://vault.example.com:8200")
 	}
 	c.Address, c.MountPath = strings.TrimSuffix(c.Address, "/"), strings.Trim(c.MountPath, "/")
 	transport := &http.Transport{TLSClientConfig: c.TLS, Proxy: http.ProxyFromEnvironment, MaxIdleConns: 1, IdleConnTimeout: time.Minute}

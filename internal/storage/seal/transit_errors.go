@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-var errRedirect = errors.New("the server redirects too often, or out of TLS")
+var errRedirect = errors.New("the server redirected too many times, or to a URL without TLS")
 
 // transitError is a response other than 200.
 type transitError struct {
@@ -48,7 +48,7 @@ func (e *transitError) explain() error {
 	kind, remedy := ErrRefused, "check key_name, and that the key's type can encrypt"
 	switch {
 	case e.status == http.StatusForbidden, e.status == http.StatusUnauthorized:
-		remedy = "the server refuses the token; check that it is valid, that its policy has update on the key's encrypt and decrypt paths, and that the key exists"
+		remedy = "the server rejected the token; check that it is valid, that its policy has update on the key's encrypt and decrypt paths, and that the key exists"
 	case e.status == http.StatusServiceUnavailable:
 		kind, remedy = ErrUnreachable, "the server is sealed or not ready; unseal it"
 	case e.status == http.StatusTooManyRequests, e.status == http.StatusPreconditionFailed, e.status >= 470:

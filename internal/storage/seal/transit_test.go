@@ -150,7 +150,7 @@ func TestTransitOutages(t *testing.T) {
 		"broken":        {func(s *transitServer) { s.status = 500 }, "status 500"},
 		"too many":      {func(s *transitServer) { s.status = 429 }, "status 429"},
 		"standby":       {func(s *transitServer) { s.status = 472 }, "status 472"},
-		"token revoked": {func(s *transitServer) { s.token = "another" }, "refuses the token"},
+		"token revoked": {func(s *transitServer) { s.token = "another" }, "rejected the token"},
 	} {
 		server, s := newTransit(t)
 		wrapped, err := s.Wrap(ctx, []byte("the unseal key"))

@@ -50,7 +50,7 @@ func CheckOther(r io.Reader) error {
 	}
 	var meta Meta
 	if err := json.Unmarshal(texts[metaName], &meta); err != nil || meta.ServerVersion != "" {
-		return damaged("%s is not what Vault or OpenBao write", metaName)
+		return damaged("%s is not in the format of Vault or OpenBao", metaName)
 	}
 	return nil
 }

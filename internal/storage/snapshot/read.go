@@ -112,10 +112,10 @@ func open(r io.Reader) (*archive, error) {
 	}
 	a.sum = sha256.Sum256(head)
 	if err := json.Unmarshal(head, &a.meta); err != nil {
-		return nil, damaged("%s is not what this server writes", metaName)
+		return nil, damaged("%s is not in the format that this server writes", metaName)
 	}
 	if a.meta.Version != Version {
-		return nil, damaged("it has version %d, and this release knows %d", a.meta.Version, Version)
+		return nil, damaged("it has version %d, but this release supports %d", a.meta.Version, Version)
 	}
 	size, err := a.next(stateName)
 	if err != nil {
@@ -141,7 +141,7 @@ func (a *archive) next(name string) (int64, error) {
 		return 0, a.classify(err)
 	}
 	if h.Name != name || h.Typeflag != tar.TypeReg {
-		return 0, damaged("it holds something else where %s should be", name)
+		return 0, damaged("it contains another file where %s should be", name)
 	}
 	for key := range h.PAXRecords {
 		if strings.HasPrefix(key, "GNU.sparse") { // it would be longer than what was written
@@ -168,7 +168,7 @@ func (a *archive) small(name string, limit int64) ([]byte, error) {
 func (a *archive) end() error {
 	switch _, err := a.tar.Next(); {
 	case err == nil:
-		return damaged("it holds more files than it should")
+		return damaged("it contains unexpected extra files")
 	case err != io.EOF:
 		return a.classify(err)
 	}
@@ -177,11 +177,11 @@ func (a *archive) end() error {
 		return a.classify(err)
 	}
 	if len(padding) > maxPadding || len(bytes.Trim(padding, "\x00")) > 0 {
-		return damaged("bytes follow the last file")
+		return damaged("there is extra data after the last file")
 	}
 	switch _, err := a.file.Peek(1); {
 	case err == nil:
-		return damaged("bytes follow the archive")
+		return damaged("there is extra data after the archive")
 	case err != io.EOF:
 		return a.classify(err)
 	}
@@ -212,7 +212,7 @@ func (a *archive) classify(err error) error {
 	case a.source.err != nil:
 		return a.source.err
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		return damaged("it is cut short")
+		return damaged("it is truncated")
 	}
 	return damaged("%v", err)
 }

@@ -49,7 +49,7 @@ type Meta struct {
 }
 
 // ErrDamaged: the file is no snapshot, is cut short, or was altered.
-var ErrDamaged = errors.New("snapshot: the file is damaged or is no snapshot")
+var ErrDamaged = errors.New("snapshot: the file is damaged or is not a snapshot")
 
 func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrDamaged}, args...)...)

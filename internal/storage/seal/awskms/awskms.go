@@ -55,9 +55,9 @@ var regionName = regexp.MustCompile(`^[a-z0-9]+(-[a-z0-9]+)+$`)
 func New(c Config) (*Seal, error) {
 	switch {
 	case c.KeyID == "":
-		return nil, errors.New("kms_key_id is needed (or VAULT_AWSKMS_SEAL_KEY_ID): the ID, ARN or alias of a symmetric KMS key")
+		return nil, errors.New("kms_key_id (or VAULT_AWSKMS_SEAL_KEY_ID) is required: set it to the ID, ARN or alias of a symmetric KMS key")
 	case (c.AccessKey == "") != (len(c.SecretKey) == 0):
-		return nil, errors.New("access_key and secret_key are needed together: set both, or neither to use the pod's identity")
+		return nil, errors.New("access_key and secret_key must be set together: set both, or neither to use the pod's identity")
 	case c.Region != "" && !regionName.MatchString(c.Region):
 		return nil, fmt.Errorf("region: %q is not an AWS region, such as eu-west-1", c.Region)
 	}
@@ -255,7 +255,7 @@ func (c *client) explainDecrypt(ctx context.Context, keyARN string, failure erro
 	current, err := c.resolveKey(ctx)
 	switch {
 	case err == nil && keyARN != "" && !sameKey(current, keyARN):
-		return fmt.Errorf("the data is under the key %s, but kms_key_id now means %s. The former key must stay enabled and permitted, in this region, "+
+		return fmt.Errorf("the data is encrypted with the key %s, but kms_key_id now refers to %s. The old key must stay enabled and accessible in this region "+
 			"until the data is rewrapped (%v): %w", sanitize(keyARN), current, failure, secret.ErrOpen)
 	case errors.Is(err, seal.ErrNoKey) && errors.Is(failure, seal.ErrRefused):
 		return err

@@ -134,7 +134,7 @@ func testChangedKey(f *fixture) {
 	}
 	f.Inject("Decrypt", mototest.Error(400, "DisabledException", f.keyARN+" is disabled."))
 	_, err := alias.Unwrap(f.Context(), old)
-	wantError(f, err, "wrong key", "the data is under the key "+f.keyARN+", but kms_key_id now means "+next)
+	wantError(f, err, "wrong key", "the data is encrypted with the key "+f.keyARN+", but kms_key_id now refers to "+next)
 }
 
 // moto cannot decrypt with a key whose ID starts with "mrk-", so the proxy plays the replica: it forwards to the first region.
@@ -188,8 +188,8 @@ func testFaults(f *fixture) {
 		"echoes":         {echo, "refused", "bad [redacted]"},
 		"disabled":       {mototest.Error(400, "DisabledException", ""), "key missing", "Enable the key"},
 		"to be deleted":  {mototest.Error(400, "KMSInvalidStateException", "pending deletion"), "key missing", "cancel its deletion"},
-		"not JSON":       {mototest.Respond(200, "<html>"), "bad response", "not that of AWS"},
-		"not found":      {mototest.Respond(404, "no such page"), "bad response", "not that of AWS"},
+		"not JSON":       {mototest.Respond(200, "<html>"), "bad response", "not an AWS response"},
+		"not found":      {mototest.Respond(404, "no such page"), "bad response", "not an AWS response"},
 		"empty":          {mototest.Respond(200, "{}"), "bad response", "Check the endpoint"},
 		"huge":           {mototest.Respond(200, `{"KeyId":"`+strings.Repeat("a", 2<<20)+`"}`), "bad response", "larger than 1 MiB"},
 		"redirects":      {http.RedirectHandler(elsewhere.URL, http.StatusTemporaryRedirect).ServeHTTP, "bad response", ""},
@@ -237,14 +237,14 @@ func testSlow(f *fixture) {
 	}
 	s.timeout = 50 * time.Millisecond
 	_, err := s.Unwrap(f.Context(), wrapped)
-	wantError(f, err, "timeout", "no response in time")
+	wantError(f, err, "timeout", "the request timed out")
 }
 
 func TestSettings(t *testing.T) {
 	const arn = "arn:aws:kms:eu-west-1:111122223333:key/mrk-1"
 	for want, c := range map[string]Config{
-		"kms_key_id is needed":          {},
-		"needed together":               {KeyID: arn, AccessKey: "A"},
+		"kms_key_id is required":          {},
+		"must be set together":               {KeyID: arn, AccessKey: "A"},
 		`"auto" is not an AWS region`:   {KeyID: "alias/a", Region: "auto"},
 		"name the replica in us-east-2": {KeyID: arn, Region: "us-east-2"},
 		"without credentials":           {KeyID: arn, Endpoint: "https://user:" + secretKey + "@kms.example.com"},

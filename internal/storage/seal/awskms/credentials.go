@@ -26,7 +26,7 @@ import (
 
 const (
 	sourceInstance  = "the EC2 instance's role"
-	sourceVariables = "AWS_ACCESS_KEY_ID, which a bucket for snapshots would read too"
+	sourceVariables = "AWS_ACCESS_KEY_ID, which snapshot buckets also use"
 )
 
 // findCredentials returns the first source that is configured. If that one fails, no other is tried:

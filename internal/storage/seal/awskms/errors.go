@@ -35,7 +35,7 @@ func classify(err error) (cause string, class error) {
 	case errors.Is(err, context.Canceled):
 		return "the call was canceled", context.Canceled
 	case errors.Is(err, context.DeadlineExceeded) || isNet && netErr.Timeout():
-		return "no response in time", seal.ErrTimeout
+		return "the request timed out", seal.ErrTimeout
 	case errors.Is(err, errTooLarge):
 		return errTooLarge.Error(), seal.ErrBadResponse
 	case isAPI && api.ErrorCode() != "" && api.ErrorCode() != "UnknownError":
@@ -46,7 +46,7 @@ func classify(err error) (cause string, class error) {
 	case status == http.StatusUnauthorized || status == http.StatusForbidden:
 		return fmt.Sprintf("HTTP status %d", status), seal.ErrRefused
 	case status != 0 || malformed || errors.Is(err, errNoKeys):
-		return "the response is not that of AWS", seal.ErrBadResponse
+		return "the response is not an AWS response", seal.ErrBadResponse
 	}
 	if request, ok := errors.AsType[*url.Error](err); ok {
 		if op, ok := errors.AsType[*net.OpError](err); ok && op.Op != "dial" { // without the local port
@@ -101,10 +101,10 @@ func (c *client) credentialsError(err error) error {
 		if os.Getenv("AWS_ACCESS_KEY_ID") != "" && BucketOwnsVariables(os.Getenv, c.config.Endpoint) {
 			ignored = "AWS_ACCESS_KEY_ID is ignored, because AWS_ENDPOINT_URL or a similar variable names a bucket outside AWS. "
 		}
-		return fmt.Errorf("no AWS credentials are configured, and the instance metadata service gave none (%s). "+
+		return fmt.Errorf("no AWS credentials are configured, and the instance metadata service returned none (%s). "+
 			"%sGive the pod an identity, or set access_key and secret_key: %w", c.redact(cause), ignored, seal.ErrRefused)
 	}
-	return fmt.Errorf("cannot get AWS credentials from %s (%s). Repair that source, because no other is tried: %w", c.source, c.redact(cause), class)
+	return fmt.Errorf("cannot get AWS credentials from %s (%s). Fix that source, because no other source is tried: %w", c.source, c.redact(cause), class)
 }
 
 // redact removes the credentials in use from text that another party wrote.

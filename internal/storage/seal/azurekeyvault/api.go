@@ -118,7 +118,7 @@ func explain(e *restkms.StatusError, operation string) error {
 	case e.Status == http.StatusNotFound && e.Code != "":
 		return e.Explain(errNotFound, "Check vault_name and key_name. If the key was deleted, recover it with 'az keyvault key recover'")
 	case e.Status == http.StatusUnauthorized:
-		return e.Explain(seal.ErrRefused, "Check that tenant_id is the vault's tenant, and that resource matches the kind of vault")
+		return e.Explain(seal.ErrRefused, "Check that tenant_id is the vault's tenant, and that resource matches the type of vault")
 	case e.Status == http.StatusForbidden:
 		return e.Explain(seal.ErrRefused, "Check that the server's identity and the key both allow "+operation+", and check the vault's firewall")
 	case e.Status == http.StatusBadRequest && e.Code == "BadParameter" && (operation == "unwrapkey" || operation == "verify"):

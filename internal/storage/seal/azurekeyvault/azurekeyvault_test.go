@@ -91,7 +91,7 @@ func TestIdentities(t *testing.T) {
 		{env: app + "AZURE_CLIENT_CERTIFICATE_PATH=" + cloud.TokenFile, failure: "must have a certificate"},
 		{env: password + "=" + cloudtest.ClientSecret, failure: "needs tenant_id and client_id"},
 		{env: app + "AZURE_TOKEN_CREDENTIALS=WorkloadIdentityCredential", failure: "needs " + token},
-		{env: app + "AZURE_TOKEN_CREDENTIALS=AzureCLICredential", failure: "runs no commands"},
+		{env: app + "AZURE_TOKEN_CREDENTIALS=AzureCLICredential", failure: "does not run commands"},
 	} {
 		env := map[string]string{"AZURE_AUTHORITY_HOST": cloud.URL}
 		for variable := range strings.FieldsSeq(test.env) {

@@ -69,7 +69,7 @@ func (c Credentials) WithEnvironment(getenv func(string) string) (Credentials, e
 	case "managedidentitycredential":
 		c.Method = managedIdentity
 	default:
-		return c, errors.New("the server runs no commands for credentials: AZURE_TOKEN_CREDENTIALS must be prod, EnvironmentCredential, WorkloadIdentityCredential or ManagedIdentityCredential")
+		return c, errors.New("the server does not run commands to get credentials: AZURE_TOKEN_CREDENTIALS must be prod, EnvironmentCredential, WorkloadIdentityCredential or ManagedIdentityCredential")
 	}
 	if getenv("AZURE_USERNAME") != "" && c.Method == "" && c.method() == managedIdentity {
 		return c, errors.New("AZURE_USERNAME is not supported: use a client secret, a certificate, workload identity or a managed identity")

@@ -137,9 +137,9 @@ func (f *credentialsFile) check() error {
 		case depth > 4:
 			return errors.New("source_credentials is nested too deeply")
 		case f.Source.Executable != nil:
-			return errors.New("the server runs no commands for credentials: replace credential_source.executable with a file or URL")
+			return errors.New("the server does not run commands to get credentials: replace credential_source.executable with a file or URL")
 		case f.Web != nil || f.Installed != nil:
-			return errors.New("the credentials are an OAuth client's, which need a browser: use a service account or workload identity federation")
+			return errors.New("these are OAuth client credentials, which need a browser: use a service account or workload identity federation")
 		}
 		switch f.Type {
 		case google.ServiceAccount, google.ExternalAccount, google.ImpersonatedServiceAccount, google.AuthorizedUser, google.ExternalAccountAuthorizedUser:

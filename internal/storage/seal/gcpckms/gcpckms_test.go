@@ -72,7 +72,7 @@ func TestBadCredentialsNeverFallBackToTheMachine(t *testing.T) {
 		cloud.ServiceAccount()[1:]:                               "cannot read the file",
 		`{"type":"api_key"}`:                                     "not supported",
 		strings.Replace(cloud.ServiceAccount(), "MII", "AAA", 1): "not an RSA key",
-		strings.Replace(federation, `{"file"`, `{"executable":{"command":"/x"},"file"`, 1): "runs no commands",
+		strings.Replace(federation, `{"file"`, `{"executable":{"command":"/x"},"file"`, 1): "does not run commands",
 		strings.Replace(federation, `{`, `{"universe_domain":"example.com",`, 1):           "GOOGLE_CLOUD_UNIVERSE_DOMAIN",
 		strings.Replace(federation, cloud.TokenFile, cloud.File("expired"), 1):             "invalid_grant",
 	} {

@@ -55,7 +55,7 @@ func Parse(p map[string]string) (Config, error) {
 	case c.Library == "":
 		return c, errors.New("lib is missing: set it to the path of the token's PKCS#11 library")
 	case p["slot"] == "" && c.TokenLabel == "" && c.Serial == "":
-		return c, errors.New("the token is not named: set token_label, slot or serial")
+		return c, errors.New("no token is specified: set token_label, slot or serial")
 	case c.PIN == "":
 		return c, errors.New("pin is missing: set it to the user PIN, file://PATH or env://NAME")
 	}
@@ -126,7 +126,7 @@ func ConfiguredKey(p map[string]string) (KeyName, error) {
 	case err != nil:
 		return KeyName{}, errors.New("key_id must be an even number of hexadecimal digits, such as \"0x01\"")
 	case p["key_label"] == "" && id == "":
-		return KeyName{}, errors.New("the key is not named: set key_label or key_id")
+		return KeyName{}, errors.New("no key is specified: set key_label or key_id")
 	}
 	return KeyName{p["key_label"], id}, nil
 }

@@ -19,7 +19,7 @@ import (
 
 const maxMessage = 600
 
-var errGarbage = errors.New("the plugin did not decrypt to what it had encrypted; check the plugin and its device or service")
+var errGarbage = errors.New("the plugin's decryption did not return the original plaintext; check the plugin and its device or service")
 
 // wrongPINCodes are the PKCS#11 errors of a login that may have counted towards the token's lockout.
 func wrongPINCodes() []string {
@@ -82,7 +82,7 @@ func connectionLost(err error) bool { return status.Code(err) == codes.Unavailab
 func describe(err error) string {
 	message := status.Convert(err).Message()
 	if connectionLost(err) {
-		return "the plugin exited or lost its connection, and is started again with the next attempt (" + message + ")"
+		return "the plugin exited or lost its connection, and will be restarted on the next attempt (" + message + ")"
 	}
 	return message
 }

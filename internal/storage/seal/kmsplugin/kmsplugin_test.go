@@ -215,7 +215,7 @@ func TestFaults(t *testing.T) {
 		{"crash", seal.ErrUnreachable, "panic: with [redacted]"},
 		{"exit at start", seal.ErrUnreachable, "cannot use [redacted]"},
 		{"no TLS", seal.ErrUnreachable, "handshake"},
-		{"garbage", seal.ErrBadResponse, "did not decrypt to what it had encrypted"},
+		{"garbage", seal.ErrBadResponse, "did not return the original plaintext"},
 		{"huge", seal.ErrBadResponse, "larger than max"},
 		{"refuse", seal.ErrRefused, "access denied for [redacted] and so on"},
 	} {

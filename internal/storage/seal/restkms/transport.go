@@ -53,7 +53,7 @@ func proxyForHTTPS(proxy func(*http.Request) (*url.URL, error)) func(*http.Reque
 func ParseEndpoint(address string) (string, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || strings.ContainsAny(address, "?#") {
-		return "", errors.New("an address of the form https://HOST or https://HOST:PORT is needed")
+		return "", errors.New("must be an address of the form https://HOST or https://HOST:PORT")
 	}
 	return "https://" + strings.ToLower(u.Host), nil
 }

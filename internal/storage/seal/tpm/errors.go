@@ -73,7 +73,7 @@ func (d device) openError(err error) error {
 	case errors.Is(err, fs.ErrPermission) && d.socket:
 		return failure(seal.ErrRefused, "user %d may not connect to it: set uid, gid or mode in swtpm's --server option", os.Getuid())
 	case errors.Is(err, syscall.EPERM):
-		return failure(seal.ErrRefused, "the device cgroup forbids it: a pod needs a device plugin or privileged mode, and a systemd unit DeviceAllow=%s", d.path)
+		return failure(seal.ErrRefused, "the device cgroup forbids it: a pod needs a device plugin or privileged mode, and a systemd unit needs DeviceAllow=%s", d.path)
 	case errors.Is(err, fs.ErrPermission):
 		return failure(seal.ErrRefused, "user %d may not open it: add the user to the device's group (usually tss), or that group's ID to the pod's supplementalGroups", os.Getuid())
 	case d.socket && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)):

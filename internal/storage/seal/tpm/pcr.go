@@ -96,7 +96,7 @@ func (c *conn) readPCR(index uint8) (pcr, error) {
 		return pcr{}, failure(seal.ErrRefused, "it has no PCR %d in its SHA-256 bank: enable that bank in the firmware's settings, or remove pcrs", index)
 	}
 	if len(digests) != 1 || len(digests[0].Buffer) != sha256.Size {
-		return pcr{}, fmt.Errorf("PCR %d is not one SHA-256 digest", index)
+		return pcr{}, fmt.Errorf("PCR %d is not a single SHA-256 digest", index)
 	}
 	return pcr{index, [sha256.Size]byte(digests[0].Buffer)}, nil
 }
