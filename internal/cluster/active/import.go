@@ -22,7 +22,7 @@ type Scratch interface {
 	io.Closer
 }
 
-// importer runs one import at a time.
+// importer holds what imports need, and ensures that only one runs at a time.
 type importer struct {
 	busy        atomic.Bool
 	openScratch func() (Scratch, error)
@@ -40,19 +40,19 @@ func (s *Session) Import(ctx context.Context, snapshot *foreign.Snapshot, o migr
 	return report, err
 }
 
-// loadLockouts locks out the users whom an imported server had locked out.
+// loadLockouts applies the user lockouts that were imported from the old server.
 func (i *importer) loadLockouts(ctx context.Context, store storage.Store) {
 	if err := i.lockouts.LoadImported(ctx, store); err != nil {
 		i.logger.Warn("cannot load the imported lockouts; the next active node loads them", "error", err)
 	}
 }
 
-// Place imports an export into the namespace that o names.
+// Place imports the records of an export into the namespace o.Namespace.
 func (s *Session) Place(ctx context.Context, records migrate.Records, o migrate.Options) (*takeover.Report, error) {
 	return s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Place(ctx, c, records, o) })
 }
 
-// runImport gives run a scratch store, unless another import is in progress.
+// runImport calls run with a new scratch store. It fails if another import is in progress.
 func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) (*takeover.Report, error) {
 	if !s.importer.busy.CompareAndSwap(false, true) {
 		return nil, engine.Errorf(engine.Unavailable, "another import is in progress: wait until it has finished")

@@ -39,13 +39,13 @@ func (s *Session) storageJobs(c Config, root call.Realm, consumers *consumer.Reg
 		"expire tokens and other due items": func(ctx context.Context) (int, error) {
 			return lease.Sweep(ctx, c.Store, map[string]lease.Expirer{token.LeaseKind: root.Tokens.Expire, gateway.DueKind: s.Expire})
 		},
-		"revoke the children of expired and revoked tokens":           func(ctx context.Context) (int, error) { return root.Tokens.SweepBroken(ctx, c.Store) },
-		"clean up after deleted groups":        func(ctx context.Context) (int, error) { return root.Identities.Sweep(ctx, c.Store) },
+		"revoke the children of expired and revoked tokens":   func(ctx context.Context) (int, error) { return root.Tokens.SweepBroken(ctx, c.Store) },
+		"clean up after deleted groups":                       func(ctx context.Context) (int, error) { return root.Identities.Sweep(ctx, c.Store) },
 		"delete the cubbyholes of expired and revoked tokens": s.SweepPersonal,
-		"count leases for quotas":              s.Recount,
-		"count encryptions and rotate the key": c.Node.TendKey,
-		"delete consumers that operators have not renewed":   consumers.Sweep,
-		"tidy tokens":                      func(ctx context.Context) (int, error) { return root.Tokens.Tidy(ctx, c.Store) },
+		"count leases for quotas":                             s.Recount,
+		"count encryptions and rotate the key":                c.Node.TendKey,
+		"delete consumers that operators have not renewed":    consumers.Sweep,
+		"tidy tokens": func(ctx context.Context) (int, error) { return root.Tokens.Tidy(ctx, c.Store) },
 	}
 }
 
@@ -54,10 +54,10 @@ func (s *Session) storageJobs(c Config, root call.Realm, consumers *consumer.Reg
 func leaseJobs(c Config, root call.Realm, leases *gateway.LeaseRevoker) map[string]lease.Job {
 	namespaces := gateway.NewNamespaceDeleter(c.Store, root.Tokens, leases, c.Logger)
 	return map[string]lease.Job{
-		"revoke expired leases":      leases.Sweep,
-		"revoke leases by prefix":   leases.SweepLater,
+		"revoke expired leases":              leases.Sweep,
+		"revoke leases by prefix":            leases.SweepLater,
 		"revoke the leases of moved mounts":  leases.SweepMoved,
-		"delete namespaces":            namespaces.Sweep,
+		"delete namespaces":                  namespaces.Sweep,
 		"delete the data of disabled mounts": func(ctx context.Context) (int, error) { return mount.Sweep(ctx, c.Store, leases.Settle) },
 	}
 }

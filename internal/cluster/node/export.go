@@ -16,9 +16,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
-// Export writes all that the cluster keeps to w, readable for the recipients: everything
-// that was acknowledged before the call, as of one moment. Only on the active node: else
-// storage.ErrNotLeader. After another error what was written is no export.
+// Export writes all cluster data to w, encrypted for recipients. The export is a consistent point-in-time copy that includes
+// every write acknowledged before the call. Export returns storage.ErrNotLeader unless this node is active. After any other
+// error, the output is incomplete and must be discarded.
 func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients plain.Recipients) error {
 	m, err := s.leading(ctx)
 	if err != nil {
@@ -65,10 +65,10 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients plain.Re
 	return errors.Join(out.Close(), encrypted.Close())
 }
 
-// mountDataPrefix is what the data of all mounts begin with.
+// mountDataPrefix is the common prefix of the storage keys of all mounts.
 const mountDataPrefix = "mount/"
 
-// mountUUIDOf is the UUID of the mount that keeps something at key, or "".
+// mountUUIDOf returns the UUID of the mount that owns key, or "" if key is not mount data.
 func mountUUIDOf(key string) string {
 	rest, ok := strings.CutPrefix(key, mountDataPrefix)
 	if !ok {
@@ -78,7 +78,7 @@ func mountUUIDOf(key string) string {
 	return uuid
 }
 
-// readableValue is the readable form of a value that is no text, or nil.
+// readableValue returns a JSON form of a value that the engine stores in binary, or nil if the engine provides none.
 func (s *Snapshots) readableValue(engineType, key string, value []byte) json.RawMessage {
 	if r := s.types[engineType].Readable; r != nil {
 		return r.Show(strings.TrimPrefix(key, mount.DataPrefix(mountUUIDOf(key))), value)
@@ -86,10 +86,10 @@ func (s *Snapshots) readableValue(engineType, key string, value []byte) json.Raw
 	return nil
 }
 
-// mountLabel is a mount, for people: path with the namespace before it, and type.
+// mountLabel describes a mount for human readers. Its path includes the namespace.
 type mountLabel struct{ path, engineType string }
 
-// loadMountLabels are the mounts of all namespaces by their UUIDs.
+// loadMountLabels returns the labels of the mounts in all namespaces, keyed by mount UUID.
 func loadMountLabels(ctx context.Context, store storage.Store) (map[string]mountLabel, error) {
 	tx := storage.Begin(store)
 	tree, err := namespace.Load(ctx, tx)

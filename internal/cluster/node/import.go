@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/plain"
 )
 
-// Import takes over what r holds: a snapshot of Vault or OpenBao, which keys open, or an export. It is received
-// whole and checked before anything changes. token is the caller's.
+// Import imports the content of r, which is either an export or a snapshot of Vault or OpenBao. keys decrypt the snapshot, and
+// token is the caller's token. The whole input is received and checked before any data changes.
 func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, keys foreign.Credentials, o migrate.Options) (*takeover.Report, error) {
 	if err := s.checkMembersCanMerge(ctx); err != nil {
 		return nil, err
@@ -37,8 +37,9 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 	return report, lost(asRequestError(err))
 }
 
-// checkMembersCanMerge refuses an import while a member runs an earlier release, which would stop at the Raft entry that commits it.
-// A member that is down cannot be asked. If it is such a release, it stops at that entry until it is upgraded.
+// checkMembersCanMerge returns an error if a member runs an earlier release, which would halt at the Raft entry that commits the
+// import. Members that are down cannot be checked. If such a member runs an earlier release, it halts at that entry until it is
+// upgraded.
 func (s *Snapshots) checkMembersCanMerge(ctx context.Context) error {
 	m := s.node.Member()
 	for _, peer := range m.Others() {
@@ -49,7 +50,8 @@ func (s *Snapshots) checkMembersCanMerge(ctx context.Context) error {
 	return nil
 }
 
-// asRequestError is err, as an error of the request where the snapshot or its keys are at fault.
+// asRequestError converts err to an invalid-request error if the uploaded file or its keys caused it. It returns other errors
+// unchanged.
 func asRequestError(err error) error {
 	for _, target := range []error{plain.ErrDamaged, foreign.ErrDamaged, foreign.ErrKeys, foreign.ErrSeal} {
 		if errors.Is(err, target) {

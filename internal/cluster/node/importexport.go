@@ -20,7 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
-// importExport takes over the export in r. On the disk it stands encrypted by this cluster's barrier meanwhile.
+// importExport imports the export in r. The temporary copy on disk is encrypted by this cluster's barrier.
 func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Reader, callerToken string, o migrate.Options) (*takeover.Report, error) {
 	m, err := s.leading(ctx)
 	if err != nil {
@@ -49,7 +49,7 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 	return report, lost(err)
 }
 
-// tempFile creates a file without a name, which is gone with the process.
+// tempFile creates an unlinked temporary file, so that nothing is left on disk when the process exits.
 func (s *Snapshots) tempFile() (*os.File, error) {
 	file, err := os.CreateTemp(s.files.Path(), ".import-*") // mode 0600
 	if err != nil {
@@ -61,7 +61,7 @@ func (s *Snapshots) tempFile() (*os.File, error) {
 	return file, nil
 }
 
-// decryptedRecords are the records that encrypt has written to file.
+// decryptedRecords returns an iterator that decrypts the records that encryptExport wrote to file.
 func decryptedRecords(m *member.Member, file *os.File) migrate.Records {
 	return func(visit func(key string, value []byte) error) error {
 		if _, err := file.Seek(0, io.SeekStart); err != nil {
@@ -78,8 +78,8 @@ func decryptedRecords(m *member.Member, file *os.File) migrate.Records {
 	}
 }
 
-// replaceData replaces the data of this new cluster with what encrypt has written to file, in one step. The cluster keeps its members,
-// its seal and its keys. If raw is a root token, it stays one.
+// replaceData atomically replaces the data of this new cluster with the records that encryptExport wrote to file. The cluster
+// keeps its members, its seal and its keys. If callerToken is a permanent root token, it remains valid afterwards.
 func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.File, callerToken string) error {
 	root, err := isPermanentRootToken(ctx, m.Barrier, callerToken)
 	if err != nil {
@@ -101,7 +101,7 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		return err
 	}
 	defer release()
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restoreLimit) // from here on it is finished; see Restore
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), restoreLimit) // from here on, the caller cannot cancel; see Restore
 	defer cancel()
 	open := func() (io.Reader, error) {
 		_, err := file.Seek(0, io.SeekStart)
@@ -109,7 +109,7 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 	}
 	err = s.node.restore(ctx, m, func() error {
 		s.logger.Warn("importing an export, which replaces the data of this new cluster")
-		if err := checkEmpty(ctx, m.Barrier); err != nil { // now that nobody writes any more
+		if err := checkEmpty(ctx, m.Barrier); err != nil { // check again, now that writes have stopped
 			return err
 		}
 		return m.Store.Restore(ctx, open, func(key string) bool { return !plain.Holds(key) })
@@ -120,7 +120,8 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 	return nil
 }
 
-// encryptExport writes the records of the export in r to w, as Store.Restore takes them, and counts them in report.
+// encryptExport encrypts the records of the export in r and writes them to w in the format that Store.Restore reads. It counts
+// the records in report.
 func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Reader, w io.Writer, report *takeover.Report) error {
 	reader, err := plain.NewReader(r)
 	if err != nil {
@@ -158,7 +159,7 @@ func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Re
 	return writer.Close()
 }
 
-// packRecord is the stored form of a record that an engine of that type has made readable.
+// packRecord converts the JSON form of a record back to the form that the engine stores. It is the inverse of readableValue.
 func (s *Snapshots) packRecord(engineType string, record json.RawMessage) ([]byte, error) {
 	if r := s.types[engineType].Readable; r != nil {
 		return r.Pack(record)
@@ -166,12 +167,12 @@ func (s *Snapshots) packRecord(engineType string, record json.RawMessage) ([]byt
 	return nil, fmt.Errorf("a %q mount does not support records in this format", engineType)
 }
 
-// initialKeyPrefixes are what a cluster has before anybody uses it.
+// initialKeyPrefixes returns the prefixes of the keys that exist in a new, unused cluster.
 func initialKeyPrefixes() []string {
 	return []string{"ns/root/mounts", "ns/root/audit/", "ns/root/token/key", "ns/root/token/id/", "ns/root/token/accessor/", "ns/root/token/tidy", "ns/root/token/broken/", "ns/root/policy/default", "ns/root/policy/response-wrapping"}
 }
 
-// checkEmpty refuses a cluster that holds something which an import would replace.
+// checkEmpty returns an error if the cluster has data that an import would replace.
 func checkEmpty(ctx context.Context, store storage.Store) error {
 	for _, prefix := range []string{"core/namespaces", mountDataPrefix, "ns/"} {
 	keys:
@@ -195,7 +196,7 @@ func checkEmpty(ctx context.Context, store storage.Store) error {
 	return nil
 }
 
-// recordCounter counts what an export has for the report.
+// recordCounter counts the records of an export for the import report.
 type recordCounter struct {
 	report  *takeover.Report
 	mounts  map[string]*takeover.Mount
@@ -207,7 +208,7 @@ func newRecordCounter(r *takeover.Report) *recordCounter {
 	return &recordCounter{report: r, mounts: map[string]*takeover.Mount{}, missing: map[string]bool{"ns/root/mounts": true, token.HashKey(namespace.RootID): true}}
 }
 
-// countedPrefixes says what records are called in the report, by the part of their keys behind the namespace.
+// countedPrefixes pairs each key prefix, relative to its namespace, with the name under which the report counts those records.
 var countedPrefixes = [][2]string{{"policy/", "policies"}, {"identity/entity/id/", "entities"}, {"identity/group/id/", "groups"}, {"token/id/", "tokens"}, {"token/role/", "token roles"}, {"lease/id/", "leases"}}
 
 func (t *recordCounter) add(r *plain.Record) {
@@ -215,7 +216,7 @@ func (t *recordCounter) add(r *plain.Record) {
 	if rest, ok := strings.CutPrefix(r.Key, "ns/"); ok {
 		_, rest, _ = strings.Cut(rest, "/")
 		for _, c := range countedPrefixes {
-			if strings.HasPrefix(rest, c[0]) && !r.Empty() { // the lease of a token is empty
+			if strings.HasPrefix(rest, c[0]) && !r.Empty() { // skip token leases, whose records are empty
 				t.report.Counts[c[1]]++
 			}
 		}
@@ -232,7 +233,7 @@ func (t *recordCounter) add(r *plain.Record) {
 	m.Records++
 }
 
-// finish ends the count, and refuses an export without what every server needs.
+// finish adds the mounts to the report. It returns an error if the export lacks a record that every server needs.
 func (t *recordCounter) finish() error {
 	for key := range t.missing {
 		return fmt.Errorf("%w: the required record %q is missing", plain.ErrDamaged, key)

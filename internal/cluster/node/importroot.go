@@ -15,27 +15,27 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
-// isPermanentRootToken reports whether raw is a root token that never expires.
+// isPermanentRootToken reports whether rawToken is a root token with no expiry and no use limit.
 func isPermanentRootToken(ctx context.Context, store storage.Store, rawToken string) (bool, error) {
 	tokens, err := token.Open(ctx, store, namespace.RootID)
 	if err != nil {
 		return false, err
 	}
 	t, err := tokens.Lookup(ctx, storage.Begin(store), rawToken, anyMount{})
-	if errors.Is(err, token.ErrInvalid) { // this request spent its last use
+	if errors.Is(err, token.ErrInvalid) { // this request consumed the token's last use
 		return false, nil
 	}
 	return err == nil && t.Root() && t.Expires == 0 && t.Uses == 0, err
 }
 
-// anyMount has all mounts: the authorization of the request has checked the token's.
+// anyMount reports that every mount exists. This is safe because the token's mount was checked when the request was authorized.
 type anyMount struct{}
 
 // Has implements token.Mounts.
 func (anyMount) Has(string) bool { return true }
 
-// addRootToken writes the records of an export to w, as Store.Restore takes them, with those of the root token raw among them.
-// One commit then has both, so no crash can lock the importing operator out.
+// addRootToken writes the records of export to w in the format that Store.Restore reads, and merges in the records of the root
+// token rawToken. A single commit then stores both, so a crash cannot lock out the operator who runs the import.
 func addRootToken(ctx context.Context, m *member.Member, export migrate.Records, rawToken string, w io.Writer) error {
 	added := storage.NewMem()
 	err := export(func(key string, value []byte) error {
@@ -58,7 +58,7 @@ func addRootToken(ctx context.Context, m *member.Member, export migrate.Records,
 		}
 		return writer.Put(key, ciphertext)
 	}
-	// writeAddedUpTo writes the added records that are due before key, or at it. With "" it writes all that are left.
+	// writeAddedUpTo writes the remaining added records whose keys sort at or before key. If key is "", it writes all of them.
 	writeAddedUpTo := func(key string) error {
 		for next, err := range added.Keys(ctx, "", lastKey) {
 			if err != nil || key != "" && next > key {

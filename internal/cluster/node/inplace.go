@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// InPlace founds a cluster from the data that Vault has left in this node's storage directory.
+// InPlace creates a cluster from the data that Vault left in this node's storage directory.
 type InPlace struct {
 	node   *Node
 	volume *inplace.Volume // may be nil
@@ -28,15 +28,16 @@ type InPlace struct {
 	stopPeers func() // nil unless the cluster port serves Vault's other nodes
 }
 
-// InPlaceRequest asks for an import in place.
+// InPlaceRequest holds the parameters of an in-place import.
 type InPlaceRequest struct {
-	Shares     [][]byte // of Vault's unseal key, or of its recovery key
-	LostNodes  []string // IDs of Vault's nodes that are lost for good
+	Shares     [][]byte // shares of Vault's unseal key or recovery key
+	LostNodes  []string // IDs of the Vault nodes that are permanently lost
 	DryRun     bool
 	FailOnLoss bool
 }
 
-// Notice says why this node does not serve Vault's data. It is nil if there is none, and once a cluster has invited the node.
+// Notice explains why this node is not serving Vault's data. It returns nil if there is no such data, or if the node belongs to a
+// cluster or has been invited to one.
 func (p *InPlace) Notice() *inplace.Notice {
 	if _, invited := p.node.Joiner.Invitation(); invited || p.node.Member() != nil {
 		return nil
@@ -44,7 +45,8 @@ func (p *InPlace) Notice() *inplace.Notice {
 	return p.volume.Notice()
 }
 
-// start logs what the node has found, and serves its peers. It reports whether the node waits with Vault's data.
+// start logs the notice and starts serving peers on the cluster port. It reports whether the node has Vault data that is waiting
+// to be imported.
 func (p *InPlace) start() (waiting bool, err error) {
 	notice := p.Notice()
 	if notice == nil {
@@ -80,7 +82,7 @@ func (p *InPlace) releasePort() {
 	}
 }
 
-// requestInvitation gets an invitation from the peer that has founded the cluster.
+// requestInvitation requests an invitation to join from the peer that created the cluster.
 func (p *InPlace) requestInvitation(ctx context.Context, apiAddr string) {
 	if p.node.Joiner.Look(ctx) || apiAddr == "" {
 		return
@@ -90,7 +92,8 @@ func (p *InPlace) requestInvitation(ctx context.Context, apiAddr string) {
 	}
 }
 
-// Import founds the cluster from the newest copy of Vault's data, and unseals this node. After an error, or a crash, the node is as it was.
+// Import creates the cluster from the newest copy of Vault's data, and unseals this node. An error or a crash leaves the node
+// unchanged.
 func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Report, error) {
 	source, report, err := p.importLocked(ctx, r)
 	switch {
@@ -121,8 +124,8 @@ var (
 	errInvited     = engine.Invalidf("nothing was imported: another node has already created the cluster. Run \"vault operator unseal\" here to join it")
 )
 
-// initialSeal returns the one seal that the imported cluster starts with. With enable_multiseal, that is the first of Vault's type,
-// and the others await "vault operator seals apply".
+// initialSeal returns the single seal that the imported cluster starts with. With enable_multiseal, this is the first seal of the
+// type that Vault used. The other seals are enrolled later, by "vault operator seals apply".
 func (p *InPlace) initialSeal() seal.Named {
 	seals := p.node.Unsealer.Seals()
 	enabled := seal.Enabled(seals.Configured)
@@ -133,10 +136,10 @@ func (p *InPlace) initialSeal() seal.Named {
 	if seals.Multi && !vaultSeal.Auto() {
 		return seal.Enabled(nil)[0]
 	}
-	return enabled[0] // Authorize refuses it
+	return enabled[0] // Authorize will reject this seal
 }
 
-// importLocked returns the source closed.
+// importLocked acquires the lock and runs the import. The source that it returns is already closed.
 func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.Source, *takeover.Report, error) {
 	n, initial := p.node, p.initialSeal()
 	keys := inplace.Keys{Shares: r.Shares, Auto: initial.Auto}
@@ -177,7 +180,8 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	return source, report, err
 }
 
-// foundCluster writes the import into a new cluster. Saving the identity commits it: until then, the node is not a member.
+// foundCluster creates a new cluster and writes the imported data to it. Saving the node's identity is the commit point: until
+// then, the node is not a member.
 func (p *InPlace) foundCluster(ctx context.Context, source *inplace.Source, initial seal.Named, r InPlaceRequest) (report *takeover.Report, err error) {
 	f := p.node.founder
 	created, err := f.bootstrap(ctx)
@@ -209,7 +213,7 @@ func (p *InPlace) foundCluster(ctx context.Context, source *inplace.Source, init
 	return report, nil
 }
 
-// cleanUp cleans up after an import. If the node is not a member now, it waits as before.
+// cleanUp removes what an import left behind. If the node did not become a member, it goes back to waiting for an import.
 func (p *InPlace) cleanUp() {
 	var err error
 	if p.node.Member() != nil {

@@ -268,11 +268,11 @@ func TestCommand(t *testing.T) {
 	for want, args := range maps.All(map[string][]string{
 		"-secret is required":                   {"ensure"},
 		"the only subcommand is \"tls ensure\"": {"remove"},
-		"list the names and addresses":                   {"ensure", "-secret=x"},
-		"\"x\" is not an IP address":               {"ensure", "-secret=x", "-ip-address=x"},
-		"-renew-before must be":                {"ensure", "-secret=x", "-dns-name=a", "-valid=1h", "-renew-before=2h"},
-		"unexpected argument":                  {"ensure", "-secret=x", "more"},
-		"\"tls ensure -h\" lists the options":  {"ensure", "-nonsense"},
+		"list the names and addresses":          {"ensure", "-secret=x"},
+		"\"x\" is not an IP address":            {"ensure", "-secret=x", "-ip-address=x"},
+		"-renew-before must be":                 {"ensure", "-secret=x", "-dns-name=a", "-valid=1h", "-renew-before=2h"},
+		"unexpected argument":                   {"ensure", "-secret=x", "more"},
+		"\"tls ensure -h\" lists the options":   {"ensure", "-nonsense"},
 	}) {
 		if code, out := run(args...); code != 1 || !strings.Contains(out, want) {
 			t.Errorf("%q: %d, %s", args, code, out)

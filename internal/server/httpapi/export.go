@@ -12,11 +12,11 @@ import (
 
 const exportPath = "sys/storage/export"
 
-// maxExportBody bounds the parameters of an export, in bytes: public keys.
+// maxExportBody is the maximum size of an export request in bytes. The body consists mainly of public keys.
 const maxExportBody = 1 << 20
 
-// export sends all that the cluster keeps, decrypted for those whom the request names. Once it has begun, a failure
-// breaks the connection: half an export must not look whole.
+// export streams all cluster data, decrypted from storage and encrypted for the recipients in the request. If it fails after the
+// response has started, it aborts the connection, so that a partial export does not look complete.
 func (s *snapshots) export(x *exchange, session node.Session) error {
 	if err := requireToken(x, session); err != nil {
 		return err

@@ -10,12 +10,12 @@ import (
 	"filippo.io/age"
 )
 
-// importExport sends an export to p.
+// importExport uploads an export to p, and returns the status code and the response body.
 func (p *peer) importExport(token, dryRun string, export []byte) (int, string) {
 	p.t.Helper()
 	var body bytes.Buffer
 	form := multipart.NewWriter(&body)
-	_ = form.WriteField("dry_run", dryRun) // a Buffer takes all
+	_ = form.WriteField("dry_run", dryRun) // writing to a Buffer cannot fail
 	part, err := form.CreateFormFile("snapshot", "all.json")
 	if err != nil {
 		p.t.Fatal(err)
@@ -26,7 +26,7 @@ func (p *peer) importExport(token, dryRun string, export []byte) (int, string) {
 	return code, string(response)
 }
 
-// What a cluster exports for an age key is the same cluster again elsewhere.
+// TestExport checks that an export encrypted for an age key reproduces the data when it is imported into another cluster.
 func TestExport(t *testing.T) {
 	t.Parallel()
 	old, fresh := cluster(t, 1)[0], cluster(t, 1)[0]
@@ -85,7 +85,7 @@ func TestExport(t *testing.T) {
 	}
 }
 
-// withoutRequestID is an answer without the ID of its request.
+// withoutRequestID removes the request ID from the start of a response.
 func withoutRequestID(response string) string {
 	_, rest, _ := strings.Cut(response, `"lease_id"`)
 	return rest

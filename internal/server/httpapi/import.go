@@ -16,17 +16,18 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// An import arrives as a form (multipart/form-data): the unseal keys and options first, the snapshot or export last, so that it is never held in memory.
+// An import request is multipart/form-data. The unseal keys and options come first. The snapshot or export comes last, so that it
+// can be streamed and is never held in memory.
 
 const snapshotImportPath = "sys/storage/raft/snapshot-import"
 
-// maxImportKeys and maxImportField bound the fields before the snapshot.
+// maxImportKeys and maxImportField limit the number of keys and the size of each field before the snapshot.
 const (
 	maxImportKeys  = 255
 	maxImportField = 4 << 10 // bytes
 )
 
-// importResponse is the answer to an import. It has the members that all answers have.
+// importResponse is the response to an import request. It has the standard fields of an API response.
 type importResponse struct {
 	RequestID     string           `json:"request_id"`
 	LeaseID       string           `json:"lease_id"`
@@ -39,11 +40,11 @@ type importResponse struct {
 	MountType     string           `json:"mount_type"`
 }
 
-// importForm has the fields before the snapshot.
+// importForm holds the form fields that precede the snapshot.
 type importForm struct {
 	keys    foreign.Credentials
 	options migrate.Options
-	fields  map[string]any // as policies and the audit log see them
+	fields  map[string]any // the request data that policies and the audit log see
 }
 
 // importSnapshot imports a snapshot of Vault or OpenBao, or an export.
@@ -89,7 +90,7 @@ func (f *importForm) readFields(r *http.Request) (io.Reader, error) {
 	}
 }
 
-// readField takes one field.
+// readField parses one form field into f.
 func (f *importForm) readField(part *multipart.Part) error {
 	value, err := io.ReadAll(io.LimitReader(part, maxImportField+1))
 	defer clear(value)

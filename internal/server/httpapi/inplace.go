@@ -16,7 +16,7 @@ const (
 	maxInPlaceBody = 64 << 10 // enough for 255 key shares
 )
 
-// inPlaceRequest is the body of an import in place.
+// inPlaceRequest is the body of an in-place import request.
 type inPlaceRequest struct {
 	Keys       []string `json:"keys"`
 	LostNodes  []string `json:"lost_nodes"`
@@ -24,8 +24,8 @@ type inPlaceRequest struct {
 	FailOnLoss bool     `json:"fail_on_loss"`
 }
 
-// importInPlace imports the data that Vault has left in this node's storage directory. Vault's keys authorize it.
-// It takes as long as the data needs, so the listener's limit on a request's duration does not apply.
+// importInPlace imports the data that Vault left in this node's storage directory. Vault's key shares authorize the request. A
+// large import can take a long time, so the listener's max_request_duration does not apply.
 func (h *Handler) importInPlace(x *exchange) {
 	switch {
 	case !isWrite(x.r.Method):
@@ -65,8 +65,8 @@ func (h *Handler) importInPlace(x *exchange) {
 	writeJSON(x.w, http.StatusOK, importResponse{RequestID: x.id, Data: report, MountType: "system"})
 }
 
-// decodeStrictly refuses unknown fields, so that a misspelled dry_run does not import. It reads the body to its end:
-// only then does net/http notice a client that disconnects.
+// decodeStrictly decodes the body into out and rejects unknown fields, so that a misspelled dry_run cannot start a real import.
+// It reads the whole body, because net/http detects a client disconnect only after that.
 func decodeStrictly(w http.ResponseWriter, r *http.Request, out *inPlaceRequest) bool {
 	body, err := io.ReadAll(r.Body)
 	defer clear(body)

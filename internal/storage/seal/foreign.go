@@ -2,7 +2,7 @@ package seal
 
 import "context"
 
-// Blob is a value that a seal of Vault or OpenBao has encrypted, with the fields of go-kms-wrapping's BlobInfo.
+// Blob is a value encrypted by a seal of Vault or OpenBao. Its fields mirror go-kms-wrapping's BlobInfo.
 type Blob struct {
 	Ciphertext []byte
 	IV         []byte
@@ -12,8 +12,8 @@ type Blob struct {
 	Encoded    []byte // the whole BlobInfo message
 }
 
-// Foreign is a seal that can also decrypt what the same seal of Vault or OpenBao has encrypted.
+// Foreign is a seal that can also decrypt values that Vault or OpenBao encrypted with the same seal.
 type Foreign interface {
-	// UnwrapForeign returns the plaintext of b.WrappedKey if there is one, and otherwise that of b.Ciphertext.
+	// UnwrapForeign decrypts b.WrappedKey if it is set, and b.Ciphertext otherwise.
 	UnwrapForeign(ctx context.Context, b Blob) ([]byte, error)
 }
