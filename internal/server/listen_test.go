@@ -280,7 +280,7 @@ func TestAServerFollowsItsFiles(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, devCertFile), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	failed := func() int { return strings.Count(log.String(), "cannot be used") }
+	failed := func() int { return strings.Count(log.String(), "cannot use the new certificate") }
 	eventually(t, "a bad certificate is not logged", func() bool { return failed() == 1 && strings.Contains(log.String(), devCertFile) })
 	if err := syscall.Kill(os.Getpid(), syscall.SIGHUP); err != nil {
 		t.Fatal(err)
@@ -298,7 +298,7 @@ func TestSIGHUPWhileStarting(t *testing.T) {
 	go func() {
 		done <- run(ctx, []string{"-dev", "-dev-tls", "-dev-tls-cert-dir", t.TempDir(), "-dev-listen-address=127.0.0.1:0", "-dev-no-store-token"}, &hangup{t: t}, &log)
 	}()
-	eventually(t, "SIGHUP was not heeded", func() bool { return strings.Contains(log.String(), "the certificate of a listener was read again") })
+	eventually(t, "SIGHUP was not heeded", func() bool { return strings.Contains(log.String(), "reloaded the certificate of a listener") })
 	end()
 	if err := <-done; err != nil {
 		t.Error(err)
