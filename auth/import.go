@@ -14,15 +14,15 @@ import (
 func ImportToken(r takeover.Record, legacy ...string) takeover.Record {
 	for pair := range slices.Chunk(legacy, 2) {
 		stored, name, current := pair[0], pair[1], "token_"+pair[1]
-		if r.Blank(stored) {
+		if r.IsBlank(stored) {
 			r.Drop(stored)
 			continue
 		}
-		if r.Rename(stored, name); r.Blank(current) {
+		if r.Rename(stored, name); r.IsBlank(current) {
 			r.Drop(current)
 		} else {
 			r.Rename(current, name)
 		}
 	}
-	return r.Token()
+	return r.ConvertTokenFields()
 }

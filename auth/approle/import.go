@@ -45,19 +45,19 @@ type vaultSecretID struct {
 }
 
 // Import implements takeover.Importer.
-func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	spellings, err := mixedCaseNames(ctx, from)
 	if err != nil {
 		return err
 	}
-	err = takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
+	err = takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
 		key, idPrefix, nameToHash := r.Text("hmac_key"), cmp.Or(r.Text("secret_id_prefix"), "secret_id/"), name
-		if r.Blank("lower_case_role_name") {
+		if r.IsBlank("lower_case_role_name") {
 			nameToHash = cmp.Or(spellings[name], name)
 		}
 		r.Set("local_secret_ids", idPrefix == "secret_id_local/").Drop("hmac_key", "secret_id_prefix", "lower_case_role_name", "name")
 		// secret_id_bound_cidrs has two legacy forms: a list, and an even older comma-separated string.
-		r.Token("bound_cidr_list_list", "secret_id_bound_cidrs", "bound_cidr_list", "secret_id_bound_cidrs")
+		r.ConvertTokenFields("bound_cidr_list_list", "secret_id_bound_cidrs", "bound_cidr_list", "secret_id_bound_cidrs")
 		if stored, err := into.TryWrite(ctx, "role/"+name, auth.ImportToken(r, "policies", "policies", "period", "period")); err != nil || !stored {
 			return err
 		}
@@ -69,7 +69,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	// Skip the indexes, which are rebuilt. Any remaining secret IDs belong to roles that were deleted, or that were already
 	// reported as not imported.
 	for _, prefix := range []string{"accessor/", "accessor_local/", "role_id/", "salt", "secret_id/", "secret_id_local/"} {
-		if err := from.Pass(prefix); err != nil {
+		if err := from.Skip(prefix); err != nil {
 			return err
 		}
 	}
@@ -78,9 +78,9 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 
 // mixedCaseNames returns the role names that contain uppercase letters, keyed by their lowercase form.
 // Roles created before Vault 0.9.1 hash the original spelling.
-func mixedCaseNames(ctx context.Context, from takeover.Foreign) (map[string]string, error) {
+func mixedCaseNames(ctx context.Context, from takeover.Source) (map[string]string, error) {
 	names := map[string]string{}
-	return names, takeover.Each(ctx, from, "role_id/", func(_ string, r takeover.Record) error {
+	return names, takeover.EachRecord(ctx, from, "role_id/", func(_ string, r takeover.Record) error {
 		if name := r.Text("name"); name != strings.ToLower(name) {
 			names[strings.ToLower(name)] = name
 		}
@@ -89,7 +89,7 @@ func mixedCaseNames(ctx context.Context, from takeover.Foreign) (map[string]stri
 }
 
 // importSecretIDs imports a role's secret IDs, which Vault stores under prefix.
-func (m *Method) importSecretIDs(ctx context.Context, from takeover.Foreign, into takeover.Target, name, hmacKey, prefix string) error {
+func (m *Method) importSecretIDs(ctx context.Context, from takeover.Source, into takeover.Target, name, hmacKey, prefix string) error {
 	err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		r, err := m.roles.Load(ctx, req, name)
 		if err != nil {

@@ -14,10 +14,10 @@ import (
 )
 
 // Import implements takeover.Importer.
-func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
-		if !r.Blank("enable_metadata_on_failures") {
-			into.Lost("config", "enable_metadata_on_failures is not supported: failed logins do not show the certificate's metadata")
+		if !r.IsBlank("enable_metadata_on_failures") {
+			into.ReportLoss("config", "enable_metadata_on_failures is not supported: failed logins do not show the certificate's metadata")
 		}
 		return r.Drop("enable_metadata_on_failures")
 	}); err != nil {
@@ -27,7 +27,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 	if err != nil {
 		return err
 	}
-	return takeover.Each(ctx, from, "cert/", func(name string, r takeover.Record) error {
+	return takeover.EachRecord(ctx, from, "cert/", func(name string, r takeover.Record) error {
 		if !complete { // every CRL applies to every role
 			into.Alert("certs/"+name, "not imported: a CRL of this auth method cannot be fully imported, so the role would accept revoked certificates. Write the CRL, then the role")
 			return nil
@@ -49,7 +49,7 @@ func convertRole(r takeover.Record) takeover.Record {
 
 // importCRLs imports the revoked serial numbers, which are the only part of a CRL that Vault stores.
 // It reports whether the imported CRLs will reject every certificate that they would have rejected in Vault.
-func importCRLs(ctx context.Context, from takeover.Foreign, into takeover.Target) (complete bool, err error) {
+func importCRLs(ctx context.Context, from takeover.Source, into takeover.Target) (complete bool, err error) {
 	complete = true
 	for key, err := range from.Keys("crls/") {
 		if err != nil {

@@ -10,10 +10,10 @@ import (
 )
 
 // Import implements takeover.Importer. It never calls GitHub.
-func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	complete := true
 	for _, s := range []mappings{m.teams, m.users} {
-		err := takeover.Each(ctx, from, "struct/"+s.path()+"/", func(name string, r takeover.Record) error {
+		err := takeover.EachRecord(ctx, from, "struct/"+s.path()+"/", func(name string, r takeover.Record) error {
 			// Vault stores the whole request, but uses only its "value" field, and only if that is a string.
 			if key := r.Text("key"); strings.EqualFold(key, name) {
 				name = key
@@ -36,7 +36,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 		return err
 	case !complete: // the missing policies might contain deny rules
 		into.Alert("config", "not imported, so nobody can log in: a team or user could not be imported, and logins would lack its policies. Write that team or user first, then the configuration")
-	case r.Blank("organization_id"):
+	case r.IsBlank("organization_id"):
 		into.Alert("config", "not imported, so nobody can log in: it has no organization_id, and the name may have a new owner. Check the name, and write the configuration again")
 	default:
 		return into.Write(ctx, "config", auth.ImportToken(r, "ttl", "ttl", "max_ttl", "max_ttl"))

@@ -12,17 +12,17 @@ import (
 )
 
 // Import implements takeover.Importer.
-func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := importConfig(ctx, from, into); err != nil {
 		return err
 	}
-	return takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
-		r.Seconds("clock_skew_leeway", "expiration_leeway", "not_before_leeway")
+	return takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
+		r.ConvertToSeconds("clock_skew_leeway", "expiration_leeway", "not_before_leeway")
 		if r.Text("callback_mode") != "direct" {
 			r.Drop("poll_interval")
 		}
 		for field, oldDefault := range map[string]string{"role_type": typeJWT, "bound_claims_type": "string"} { // for roles that predate these fields
-			if r.Blank(field) {
+			if r.IsBlank(field) {
 				r.Set(field, oldDefault)
 			}
 		}
@@ -32,7 +32,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 }
 
 // importConfig stores the configuration without contacting the provider, which may not be reachable from this server yet.
-func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func importConfig(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	value, err := from.Get(configKey)
 	if err != nil || value == nil {
 		return err
@@ -41,15 +41,15 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	if err != nil {
 		return err
 	}
-	if r.Blank("provider_config") {
+	if r.IsBlank("provider_config") {
 		r.Drop("provider_config")
 	}
-	if !r.Blank("unsupported_critical_cert_extensions") { // safe to drop, because it only relaxes a check
-		into.Lost("config", "unsupported_critical_cert_extensions is not supported: logins fail if the provider's certificate has such an extension")
+	if !r.IsBlank("unsupported_critical_cert_extensions") { // safe to drop, because it only relaxes a check
+		into.ReportLoss("config", "unsupported_critical_cert_extensions is not supported: logins fail if the provider's certificate has such an extension")
 		r.Drop("unsupported_critical_cert_extensions")
 	}
 	fields := param.Fields[config]()
-	body, unknown := r.Fill(fields)
+	body, unknown := r.RequestBody(fields)
 	if len(unknown) > 0 {
 		into.Alert("config", takeover.UnknownParameters(unknown))
 		return nil
@@ -60,7 +60,7 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	}
 	c, err := given(d)
 	if configErr, ok := errors.AsType[*engine.Error](err); ok {
-		into.Lost("config", "not imported, so nobody can log in: "+configErr.Error())
+		into.ReportLoss("config", "not imported, so nobody can log in: "+configErr.Error())
 		return nil
 	}
 	if err != nil {

@@ -8,20 +8,20 @@ import (
 )
 
 // Import implements takeover.Importer.
-func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
-		if r.Blank("disable_iss_validation") { // Vault before 1.4 lacks the field and checked the issuer, unlike the API's default
+		if r.IsBlank("disable_iss_validation") { // Vault before 1.4 lacks the field and checked the issuer, unlike the API's default
 			r.Set("disable_iss_validation", false)
 		}
-		if !r.Blank("use_annotations_as_alias_metadata") {
-			into.Lost("config", "use_annotations_as_alias_metadata has no effect here: check the policy templates that use these annotations")
+		if !r.IsBlank("use_annotations_as_alias_metadata") {
+			into.ReportLoss("config", "use_annotations_as_alias_metadata has no effect here: check the policy templates that use these annotations")
 		}
 		return r.Rename("host", "kubernetes_host", "ca_cert", "kubernetes_ca_cert")
 	}); err != nil {
 		return err
 	}
-	return takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
-		if r.Blank("alias_name_source") {
+	return takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
+		if r.IsBlank("alias_name_source") {
 			r.Set("alias_name_source", aliasByUID)
 		}
 		return into.Write(ctx, "role/"+name, auth.ImportToken(r, "policies", "policies", "num_uses", "num_uses", "ttl", "ttl", "max_ttl", "max_ttl",

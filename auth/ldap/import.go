@@ -10,11 +10,11 @@ import (
 )
 
 // Import implements takeover.Importer.
-func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	caseSensitive := false
 	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
 		r = convertConfig(r, into)
-		caseSensitive = !r.Blank("case_sensitive_names")
+		caseSensitive = !r.IsBlank("case_sensitive_names")
 		return r
 	}); err != nil {
 		return err
@@ -44,7 +44,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeove
 }
 
 // importEntry imports a group or a user. It reports whether the entry grants the same policies as it did in Vault.
-func importEntry(ctx context.Context, from takeover.Foreign, into takeover.Target, key string, caseSensitive bool) (bool, error) {
+func importEntry(ctx context.Context, from takeover.Source, into takeover.Target, key string, caseSensitive bool) (bool, error) {
 	value, err := from.Get(key)
 	if err != nil {
 		return false, err
@@ -69,14 +69,14 @@ func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 	}
 	dropRotationSettings(r, into, "password_policy", "rotation_url", "rotation_schedule", "rotation_window", "rotation_period", "rotation_policy")
 	return ldapconn.ImportServer(r).Drop("disable_automated_rotation").Rename("CaseSensitiveNames", "case_sensitive_names",
-		"EnableSamaccountnameLogin", "enable_samaccountname_login").Token()
+		"EnableSamaccountnameLogin", "enable_samaccountname_login").ConvertTokenFields()
 }
 
 // dropRotationSettings drops settings that affect only the rotation of bindpass, not logins. It reports those that were set.
 func dropRotationSettings(r takeover.Record, into takeover.Target, names ...string) {
 	for _, name := range names {
-		if !r.Blank(name) {
-			into.Lost("config", name+" is not supported. Logins work; check that config/rotate-root suits your directory before you call it")
+		if !r.IsBlank(name) {
+			into.ReportLoss("config", name+" is not supported. Logins work; check that config/rotate-root suits your directory before you call it")
 		}
 		r.Drop(name)
 	}

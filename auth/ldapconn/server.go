@@ -79,7 +79,7 @@ func (s *Server) Warnings() []string {
 // ImportServer converts the members of Vault's stored configuration that belong to Server into parameters.
 func ImportServer(r takeover.Record) takeover.Record {
 	for _, name := range []string{"request_timeout", "connection_timeout"} { // seconds there too
-		if r.Blank(name) {
+		if r.IsBlank(name) {
 			r.Drop(name)
 		} else {
 			r.Set(name, string(r[name])+"s")

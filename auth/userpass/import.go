@@ -8,12 +8,12 @@ import (
 )
 
 // Import implements takeover.Importer. Vault also stores passwords as bcrypt hashes, so the hashes are imported unchanged.
-func (m *Method) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	return takeover.Each(ctx, from, "user/", func(name string, r takeover.Record) error {
+func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+	return takeover.EachRecord(ctx, from, "user/", func(name string, r takeover.Record) error {
 		if hash := r.Bytes("PasswordHash"); len(hash) > 0 {
 			r.Set("password_hash", string(hash))
-		} else if r.Blank("Password") { // the plaintext field of Vault versions that did not hash passwords
-			into.Lost("users/"+name, "the user has no password")
+		} else if r.IsBlank("Password") { // the plaintext field of Vault versions that did not hash passwords
+			into.ReportLoss("users/"+name, "the user has no password")
 			return nil
 		}
 		r.Rename("Password", "password").Drop("PasswordHash")

@@ -19,9 +19,9 @@ type importer struct {
 var credentialTypes = []string{"password", "rsa_private_key", "client_certificate"}
 
 // Import implements takeover.Importer. It does not connect to any database.
-func (i importer) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (i importer) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	refused := map[string]*connection{} // the connections that were not imported, with only their plugin and allowed roles
-	if err := takeover.Each(ctx, from, "config/", func(name string, r takeover.Record) error {
+	if err := takeover.EachRecord(ctx, from, "config/", func(name string, r takeover.Record) error {
 		stored, err := i.importConnection(ctx, into, name, r)
 		if !stored {
 			refused[name] = &connection{Plugin: r.Text("plugin_name")}
@@ -31,12 +31,12 @@ func (i importer) Import(ctx context.Context, from takeover.Foreign, into takeov
 	}); err != nil {
 		return err
 	}
-	if err := takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
+	if err := takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
 		if refused[r.Text("db_name")] != nil {
-			into.Lost("roles/"+name, "not imported, because its connection was not imported")
+			into.ReportLoss("roles/"+name, "not imported, because its connection was not imported")
 			return nil
 		}
-		return into.Write(ctx, "roles/"+name, convertCredentialType(r.Lift("statements").Rename("creation", "creation_statements", "revocation", "revocation_statements",
+		return into.Write(ctx, "roles/"+name, convertCredentialType(r.Flatten("statements").Rename("creation", "creation_statements", "revocation", "revocation_statements",
 			"rollback", "rollback_statements", "renewal", "renew_statements")).Drop("static_account", "skip_import_rotation"))
 	}); err != nil {
 		return err
@@ -55,9 +55,9 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 	if external {
 		r.Drop("connection_details")
 	}
-	r.Lift("connection_details").Rename("root_credentials_rotate_statements", "root_rotation_statements")
-	verify := !r.Blank("verify_connection")
-	scheduled := r.Blank("disable_automated_rotation") && !(r.Blank("rotation_period") && r.Blank("rotation_schedule") && r.Blank("rotation_policy"))
+	r.Flatten("connection_details").Rename("root_credentials_rotate_statements", "root_rotation_statements")
+	verify := !r.IsBlank("verify_connection")
+	scheduled := r.IsBlank("disable_automated_rotation") && !(r.IsBlank("rotation_period") && r.IsBlank("rotation_schedule") && r.IsBlank("rotation_policy"))
 	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "skip_static_role_import_rotation")
 	r.Drop("backend", "name") // Vault stores whatever a client sends, and clients send these
 	if strings.Contains(r.Text("plugin_version"), "+builtin") {
@@ -112,8 +112,8 @@ func convertCredentialType(r takeover.Record) takeover.Record {
 	return r
 }
 
-// Lent implements takeover.Lender.
-func (importer) Lent(internal takeover.Record) ([]byte, error) {
+// ImportRevocation implements takeover.RevocationImporter.
+func (importer) ImportRevocation(internal takeover.Record) ([]byte, error) {
 	l := lent{Connection: internal.Text("db_name"), Role: internal.Text("role"), Name: internal.Text("username")}
 	_ = json.Unmarshal(internal["revocation_statements"], &l.Revocation) // older servers did not store these
 	if l.Connection == "" || l.Name == "" {

@@ -14,7 +14,7 @@ import (
 // the plugin. r contains the server's parameters, and details contains the plugin's.
 func (i importer) importPluginConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage) (stored bool, err error) {
 	path, plugin := "config/"+name, r.Text("plugin_name")
-	body, unknown := r.Fill(commonFields())
+	body, unknown := r.RequestBody(commonFields())
 	if len(unknown) > 0 {
 		into.Alert(path, takeover.UnknownParameters(unknown))
 		return false, nil
@@ -25,7 +25,7 @@ func (i importer) importPluginConnection(ctx context.Context, into takeover.Targ
 		err = c.takePlugin(ctx, i.plugins, d)
 	}
 	if engine.KindOf(err) == engine.Invalid && err != nil {
-		into.Lost(path, fmt.Sprintf("not imported: %v. Without %s, the connection's roles are not imported either, and its leases cannot be revoked", err, describePlugin(plugin, r.Text("plugin_version"))))
+		into.ReportLoss(path, fmt.Sprintf("not imported: %v. Without %s, the connection's roles are not imported either, and its leases cannot be revoked", err, describePlugin(plugin, r.Text("plugin_version"))))
 		return false, nil
 	}
 	if err != nil {

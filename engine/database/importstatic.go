@@ -33,9 +33,9 @@ type oldStatic struct {
 
 // importStaticRoles imports the static roles. If a role's connection was not imported, the role still keeps its password,
 // provided that the connection allowed the role and can be recreated on this server.
-func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover.Target, refused map[string]*connection) error {
+func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.Target, refused map[string]*connection) error {
 	var all []*oldStatic
-	if err := takeover.Each(ctx, from, "static-role/", func(name string, r takeover.Record) error {
+	if err := takeover.EachRecord(ctx, from, "static-role/", func(name string, r takeover.Record) error {
 		old := &oldStatic{name: name, Record: convertCredentialType(r)}
 		if json.Unmarshal(r["static_account"], &old.account) != nil {
 			return takeover.Malformed("the stored static role %s", name)
@@ -44,10 +44,10 @@ func importStaticRoles(ctx context.Context, from takeover.Foreign, into takeover
 		path, c := "static-roles/"+name, refused[r.Text("db_name")]
 		switch {
 		case c != nil && (kinds()[c.Plugin].open == nil || !c.allows(name)):
-			into.Lost(path, "not imported, because its connection was not imported"+advice)
+			into.ReportLoss(path, "not imported, because its connection was not imported"+advice)
 			return nil
-		case !old.Blank("credential_type") && old.Text("credential_type") != "password" || old.account.SelfManaged != "":
-			into.Lost(path, "not imported, because static roles support only passwords that the connection's user rotates"+advice)
+		case !old.IsBlank("credential_type") && old.Text("credential_type") != "password" || old.account.SelfManaged != "":
+			into.ReportLoss(path, "not imported, because static roles support only passwords that the connection's user rotates"+advice)
 			return nil
 		case c != nil:
 			into.Alert(path, "imported with its password, which is not rotated until you write its connection again")
@@ -78,7 +78,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	s.Schedule = schedule{Period: int64(a.Period / time.Second), Cron: a.Cron, Window: int64(a.Window / time.Second)}
 	if _, err := parseCron(a.Cron); err != nil && (a.Cron != "" || a.Period < rotation.MinPeriod) {
 		s.Schedule = schedule{Period: int64(max(a.Next.Sub(a.Last), 24*time.Hour) / time.Second)}
-		into.Lost("static-roles/"+old.name, "imported with a rotation_period, because its rotation_schedule is not supported: write the schedule again")
+		into.ReportLoss("static-roles/"+old.name, "imported with a rotation_period, because its rotation_schedule is not supported: write the schedule again")
 	}
 	var statements struct {
 		Rotation []string `json:"rotation"`
@@ -98,7 +98,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	s.PasswordPolicy = config.Policy
 	err := s.keep(ctx, req)
 	if _, ok := errors.AsType[*engine.Error](err); ok {
-		into.Lost("static-roles/"+old.name, duplicateReason(plugin))
+		into.ReportLoss("static-roles/"+old.name, duplicateReason(plugin))
 		return nil
 	}
 	if err != nil {
@@ -138,12 +138,12 @@ type oldRotation struct {
 }
 
 // importRotations resumes the latest in-flight rotation of each role or connection. It skips rotations that have finished.
-func importRotations(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func importRotations(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	var all []*oldRotation
-	if err := takeover.Each(ctx, from, "wal/", func(id string, r takeover.Record) error {
+	if err := takeover.EachRecord(ctx, from, "wal/", func(id string, r takeover.Record) error {
 		old := &oldRotation{}
 		if json.Unmarshal(r["data"], old) != nil || json.Unmarshal(r["created_at"], &old.created) != nil || old.Role == "" && old.Connection == "" {
-			return from.Return("wal/" + id)
+			return from.MarkUnread("wal/" + id)
 		}
 		all = append(all, old)
 		return nil

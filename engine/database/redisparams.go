@@ -153,7 +153,7 @@ func takeRedisRole(r *role, d engine.Data) (warnings []string, err error) {
 func importRedis(r takeover.Record) {
 	r.Set("single_node", true)                                              // the old server never checked for other nodes
 	r.Drop("username_template", "tls_ca", "tls_certificate", "private_key") // it stored these, and ignored them
-	if r.Blank("host") {
+	if r.IsBlank("host") {
 		return
 	}
 	r.Drop("connection_url")

@@ -21,7 +21,7 @@ const (
 )
 
 // Import implements takeover.Importer. It sends nothing to Kubernetes.
-func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record { return r }); err != nil {
 		return err
 	}
@@ -29,7 +29,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 		return err
 	}
 	generates := false
-	if err := takeover.Each(ctx, from, "roles/", func(name string, r takeover.Record) error {
+	if err := takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
 		old := role{ServiceAccount: r.Text("service_account_name"), RoleType: r.Text("kubernetes_role_type")}
 		_ = json.Unmarshal(r[namespacesParam], &old.Namespaces) // the route refuses a malformed list
 		generates = generates || old.ServiceAccount == ""
@@ -44,9 +44,9 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 	if generates {
 		into.Note("config", "grant the engine's service account the \"get\" verb on the service accounts, roles and bindings that it creates. Vault did not need this permission")
 	}
-	return takeover.Each(ctx, from, "wal/", func(_ string, r takeover.Record) error {
-		r.Lift("data")
-		into.Lost("creds/", "Vault has an unfinished operation on the "+r.Text("type")+" "+r.Text("Namespace")+"/"+r.Text("Name")+": delete it in Kubernetes if no lease uses it")
+	return takeover.EachRecord(ctx, from, "wal/", func(_ string, r takeover.Record) error {
+		r.Flatten("data")
+		into.ReportLoss("creds/", "Vault has an unfinished operation on the "+r.Text("type")+" "+r.Text("Namespace")+"/"+r.Text("Name")+": delete it in Kubernetes if no lease uses it")
 		return nil
 	})
 }
@@ -80,16 +80,16 @@ func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Targe
 	return err
 }
 
-// Lent implements takeover.Lender.
-func (*backend) Lent(internal takeover.Record) ([]byte, error) {
+// ImportRevocation implements takeover.RevocationImporter.
+func (*backend) ImportRevocation(internal takeover.Record) ([]byte, error) {
 	namespace, roleType := internal.Text("service_account_namespace"), internal.Text("created_role_type")
-	if namespace == "" || !internal.Blank("created_role") && roleType != kube.Role && roleType != kube.ClusterRole {
+	if namespace == "" || !internal.IsBlank("created_role") && roleType != kube.Role && roleType != kube.ClusterRole {
 		return nil, errors.New("the lease does not identify its Kubernetes objects")
 	}
 	objects := slices.DeleteFunc([]kube.Ref{
 		kube.NewRef(roleType, namespace, internal.Text("created_role")),
 		kube.NewRef(kube.ServiceAccount, namespace, internal.Text("created_service_account")),
-		kube.NewRef(bindingKind(!internal.Blank("cluster_role_binding")), namespace, internal.Text("created_role_binding")),
+		kube.NewRef(bindingKind(!internal.IsBlank("cluster_role_binding")), namespace, internal.Text("created_role_binding")),
 	}, func(ref kube.Ref) bool { return ref.Name == "" })
 	return json.Marshal(leaseRecord{Objects: objects, Imported: true})
 }

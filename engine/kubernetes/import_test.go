@@ -24,7 +24,7 @@ func TestImportFromVault(t *testing.T) {
 	var leases [][]byte
 	recorded.Run(t, func(t *testing.T, s *activetest.Server) {
 		report := recorded.Import(t, s)
-		if notes := fmt.Sprint(report.Notes); !report.Whole() || !strings.Contains(notes, "roles/wide") || !strings.Contains(notes, `the "get" verb`) {
+		if notes := fmt.Sprint(report.Notes); !report.Complete() || !strings.Contains(notes, "roles/wide") || !strings.Contains(notes, `the "get" verb`) {
 			t.Errorf("lost %v, notes %s", report.Lost, notes)
 		}
 		for _, want := range roles {

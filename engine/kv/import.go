@@ -28,12 +28,12 @@ func compactData(data []byte) ([]byte, error) {
 }
 
 // Import implements takeover.Importer. Each record contains a secret's data, and its key is the secret's path.
-func (plain) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (plain) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	return importPlain(ctx, from, into, func(string) bool { return false })
 }
 
 // importPlain imports the version 1 secrets, except those for which skip returns true.
-func importPlain(ctx context.Context, from takeover.Foreign, into takeover.Target, skip func(key string) bool) error {
+func importPlain(ctx context.Context, from takeover.Source, into takeover.Target, skip func(key string) bool) error {
 	for path, err := range from.Keys("") {
 		if err != nil {
 			return err
@@ -50,7 +50,7 @@ func importPlain(ctx context.Context, from takeover.Foreign, into takeover.Targe
 			err = checkPath(path)
 		}
 		if err != nil {
-			into.Lost(path, err.Error())
+			into.ReportLoss(path, err.Error())
 			continue
 		}
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
@@ -65,14 +65,14 @@ func importPlain(ctx context.Context, from takeover.Foreign, into takeover.Targe
 
 // Import implements takeover.Importer. A secret's metadata is one record, which has an encrypted key but contains the secret's
 // path. Each version's data is a separate record, stored under a hash of the path and version.
-func (versioned) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	prefix := from.Backend() + "/"
+func (versioned) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+	prefix := from.BackendUUID() + "/"
 	salt, err := from.Get(prefix + "salt")
 	if err != nil {
 		return err
 	}
 	for _, known := range []string{"policy/metadata", "archive/metadata"} {
-		if err := from.Pass(prefix + known); err != nil {
+		if err := from.Skip(prefix + known); err != nil {
 			return err
 		}
 	}
@@ -103,18 +103,18 @@ func (versioned) Import(ctx context.Context, from takeover.Foreign, into takeove
 			return err
 		}
 	}
-	return from.Pass(prefix + "versions/") // data without metadata was unreadable in Vault too
+	return from.Skip(prefix + "versions/") // data without metadata was unreadable in Vault too
 }
 
 // importUnconverted imports the secrets that an unfinished upgrade to version 2 has not converted. If a secret also has a
 // converted copy, that copy overwrites it later.
-func importUnconverted(ctx context.Context, from takeover.Foreign, into takeover.Target, prefix string) error {
+func importUnconverted(ctx context.Context, from takeover.Source, into takeover.Target, prefix string) error {
 	value, err := from.Get(prefix + "upgrading")
 	if err != nil {
 		return err
 	}
 	done := false
-	if err := takeover.Message(value, func(f takeover.Field) error {
+	if err := takeover.EachField(value, func(f takeover.Field) error {
 		done = done || f.ID == 2 && f.Number != 0
 		return nil
 	}); err != nil || done {
@@ -123,13 +123,13 @@ func importUnconverted(ctx context.Context, from takeover.Foreign, into takeover
 	return importPlain(ctx, from, into, func(key string) bool { return strings.HasPrefix(key, prefix) })
 }
 
-func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Target, key string) error {
+func importConfig(ctx context.Context, from takeover.Source, into takeover.Target, key string) error {
 	value, err := from.Get(key)
 	if err != nil || value == nil {
 		return err
 	}
 	var c config
-	err = takeover.Message(value, func(f takeover.Field) (err error) {
+	err = takeover.EachField(value, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
 			c.MaxVersions = uint32(min(f.Number, mostVersions))
@@ -162,7 +162,7 @@ type oldSecret struct {
 // parseOldSecret parses a secret's metadata record.
 func parseOldSecret(b []byte) (*oldSecret, error) {
 	s, custom := &oldSecret{versions: map[uint64]version{}}, map[string]string{}
-	err := takeover.Message(b, func(f takeover.Field) (err error) {
+	err := takeover.EachField(b, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
 			s.path = string(f.Bytes)
@@ -189,7 +189,7 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 			s.deleteAfter = time.Duration(after)
 		case 10:
 			var name, value string
-			name, value, err = f.Pair()
+			name, value, err = f.MapEntry()
 			custom[name] = value
 		case 11: // OpenBao stores a number in this field
 			s.lastAuthor, err = readAuthor(f.Bytes)
@@ -206,7 +206,7 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 func readAuthor(b []byte) ([]byte, error) {
 	var a Author
 	fields := []*string{&a.Actor, &a.Operation, &a.EntityID, &a.ClientID}
-	err := takeover.Message(b, func(f takeover.Field) error {
+	err := takeover.EachField(b, func(f takeover.Field) error {
 		if f.ID <= len(fields) {
 			*fields[f.ID-1] = string(f.Bytes)
 		}
@@ -221,12 +221,12 @@ func readAuthor(b []byte) ([]byte, error) {
 // readVersion reads an entry of the map from numbers to versions, and collects its authors.
 func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	var creator, deleter []byte
-	err = takeover.Message(b, func(f takeover.Field) error {
+	err = takeover.EachField(b, func(f takeover.Field) error {
 		if f.ID == 1 {
 			n = f.Number
 			return nil
 		}
-		return takeover.Message(f.Bytes, func(f takeover.Field) (err error) {
+		return takeover.EachField(f.Bytes, func(f takeover.Field) (err error) {
 			switch f.ID {
 			case 1:
 				v.created, err = f.Nanoseconds()
@@ -252,9 +252,9 @@ func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 }
 
 // store writes the secret and the data of its versions to the mount.
-func (s *oldSecret) store(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := checkPath(s.path); err != nil {
-		into.Lost("data/"+s.path, err.Error())
+		into.ReportLoss("data/"+s.path, err.Error())
 		return s.skipVersions(from)
 	}
 	first := s.current + 1
@@ -265,14 +265,14 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Foreign, into takeo
 	}
 	for n := range s.versions {
 		if n < first || n > s.current {
-			into.Lost("data/"+s.path+"?version="+strconv.FormatUint(n, 10), "versions are missing between this version and the current one")
+			into.ReportLoss("data/"+s.path+"?version="+strconv.FormatUint(n, 10), "versions are missing between this version and the current one")
 		}
 	}
 	for n := first; n <= s.current; n++ {
 		v := s.versions[n]
 		data, err := s.loadVersionData(from, n, &v)
 		if err != nil {
-			into.Lost("data/"+s.path+"?version="+strconv.FormatUint(n, 10), err.Error())
+			into.ReportLoss("data/"+s.path+"?version="+strconv.FormatUint(n, 10), err.Error())
 			v.destroyed = true
 		}
 		s.history = v.append(s.history)
@@ -313,7 +313,7 @@ func (s *oldSecret) allAuthors() authors {
 }
 
 // loadVersionData returns the data of version n, or nil if that version is destroyed.
-func (s *oldSecret) loadVersionData(from takeover.Foreign, n uint64, v *version) (data []byte, err error) {
+func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) (data []byte, err error) {
 	value, err := from.Get(s.versionKey(n))
 	if err != nil || v.destroyed {
 		return nil, err
@@ -321,7 +321,7 @@ func (s *oldSecret) loadVersionData(from takeover.Foreign, n uint64, v *version)
 	if value == nil {
 		return nil, engine.Invalidf("its data is not in the snapshot")
 	}
-	if err := takeover.Message(value, func(f takeover.Field) error {
+	if err := takeover.EachField(value, func(f takeover.Field) error {
 		if f.ID == 1 {
 			data = f.Bytes
 		}
@@ -336,9 +336,9 @@ func (s *oldSecret) loadVersionData(from takeover.Foreign, n uint64, v *version)
 }
 
 // skipVersions marks the secret's version records as handled, so that they are not also reported as lost.
-func (s *oldSecret) skipVersions(from takeover.Foreign) error {
+func (s *oldSecret) skipVersions(from takeover.Source) error {
 	for n := range s.versions {
-		if err := from.Pass(s.versionKey(n)); err != nil {
+		if err := from.Skip(s.versionKey(n)); err != nil {
 			return err
 		}
 	}

@@ -17,8 +17,8 @@ import (
 )
 
 // Import implements takeover.Importer. It does not connect to the directory.
-// The engine is not a takeover.Lender, so each lease of a dynamic role or a check-out gets an alert.
-func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+// The engine is not a takeover.RevocationImporter, so each lease of a dynamic role or a check-out gets an alert.
+func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := importConfig(ctx, from, into); err != nil {
 		return err
 	}
@@ -28,22 +28,22 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 	if err := importPending(ctx, from, into); err != nil {
 		return err
 	}
-	if err := takeover.Each(ctx, from, "role/", func(name string, _ takeover.Record) error {
-		into.Lost("role/"+name, "not imported: dynamic roles are not supported. Revoke the role's leases on the old server before the switch")
+	if err := takeover.EachRecord(ctx, from, "role/", func(name string, _ takeover.Record) error {
+		into.ReportLoss("role/"+name, "not imported: dynamic roles are not supported. Revoke the role's leases on the old server before the switch")
 		return nil
 	}); err != nil {
 		return err
 	}
-	if err := takeover.Each(ctx, from, "library/", func(name string, _ takeover.Record) error {
-		into.Lost("library/"+name, "not imported: service account libraries are not supported. Check in the library's accounts before the switch, then create a static role for each")
+	if err := takeover.EachRecord(ctx, from, "library/", func(name string, _ takeover.Record) error {
+		into.ReportLoss("library/"+name, "not imported: service account libraries are not supported. Check in the library's accounts before the switch, then create a static role for each")
 		return nil
 	}); err != nil {
 		return err
 	}
-	return cmp.Or(from.Pass("checkout/"), from.Pass("password/"))
+	return cmp.Or(from.Skip("checkout/"), from.Skip("password/"))
 }
 
-func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func importConfig(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	value, err := from.Get(configKey)
 	if err != nil || value == nil {
 		return err
@@ -52,8 +52,8 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	if err != nil {
 		return err
 	}
-	r = ldapconn.ImportServer(r.Lift("LDAP"))
-	if r.Blank("disable_automated_rotation") && !(r.Blank("rotation_period") && r.Blank("rotation_schedule") && r.Blank("rotation_policy")) {
+	r = ldapconn.ImportServer(r.Flatten("LDAP"))
+	if r.IsBlank("disable_automated_rotation") && !(r.IsBlank("rotation_period") && r.IsBlank("rotation_schedule") && r.IsBlank("rotation_policy")) {
 		into.Alert(configKey, "imported without the scheduled rotation of bindpass: write to rotate-root on your own schedule")
 	}
 	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "last_bind_password", "last_bind_password_rotation")
@@ -61,7 +61,7 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	r.Drop("anonymous_group_search", "groupdn", "groupfilter", "groupattr", "username_as_alias", "userfilter", "deny_null_bind", "discoverdn", "use_token_groups",
 		"use_pre111_group_cn_behavior", "dereference_aliases", "max_page_size", "CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
 	r.Set("url", serverURLs(r.Text("url")))
-	old := config{Server: ldapconn.Server{URL: r.Text("url"), StartTLS: !r.Blank("starttls"), Certificate: r.Text("certificate"), ClientCert: r.Text("client_tls_cert")}}
+	old := config{Server: ldapconn.Server{URL: r.Text("url"), StartTLS: !r.IsBlank("starttls"), Certificate: r.Text("certificate"), ClientCert: r.Text("client_tls_cert")}}
 	if old.ignoresCertificates() { // rejecting the config would lose the only copy of bindpass
 		r.Set("starttls", true)
 		into.Alert(configKey, "imported with starttls=true, because it has a certificate and an ldap:// URL: check that the directory supports StartTLS")
@@ -98,16 +98,16 @@ type vaultRole struct {
 	Period       time.Duration `json:"rotation_period"`
 }
 
-func importRoles(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func importRoles(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	var all []*vaultRole
-	if err := takeover.Each(ctx, from, "static-role/", func(name string, r takeover.Record) error {
+	if err := takeover.EachRecord(ctx, from, "static-role/", func(name string, r takeover.Record) error {
 		old := &vaultRole{name: name}
 		unknown, err := takeover.Decode(r["static_account"], old)
 		if err != nil {
-			return from.Return("static-role/" + name)
+			return from.MarkUnread("static-role/" + name)
 		}
 		if len(unknown) > 0 || old.Period < rotation.MinPeriod {
-			into.Lost("static-role/"+name, "not imported: a static role must be rotated by binddn and have a rotation_period. Read its credentials on the old server before the switch")
+			into.ReportLoss("static-role/"+name, "not imported: a static role must be rotated by binddn and have a rotation_period. Read its credentials on the old server before the switch")
 			return nil
 		}
 		all = append(all, old)
@@ -145,7 +145,7 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 		return nil
 	}
 	if err := r.claim(ctx, req); engine.KindOf(err) == engine.Invalid {
-		into.Lost("static-role/"+old.name, "not imported: another static role rotated the same entry's password more recently. Read that role's credentials instead")
+		into.ReportLoss("static-role/"+old.name, "not imported: another static role rotated the same entry's password more recently. Read that role's credentials instead")
 		return nil
 	} else if err != nil {
 		return err
@@ -164,12 +164,12 @@ type vaultPending struct {
 }
 
 // importPending resumes the latest unfinished rotation of each role.
-func importPending(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func importPending(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	var all []*vaultPending
-	if err := takeover.Each(ctx, from, "wal/", func(id string, r takeover.Record) error {
+	if err := takeover.EachRecord(ctx, from, "wal/", func(id string, r takeover.Record) error {
 		old := &vaultPending{}
 		if json.Unmarshal(r["data"], old) != nil || json.Unmarshal(r["created_at"], &old.created) != nil || old.Role == "" {
-			return from.Return("wal/" + id)
+			return from.MarkUnread("wal/" + id)
 		}
 		all = append(all, old)
 		return nil

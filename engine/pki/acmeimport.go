@@ -45,14 +45,14 @@ type oldOrder struct {
 
 // importACME imports the settings, EAB keys, accounts and completed orders. It must run after roles and issuers are imported,
 // because the settings refer to them. If the settings are rejected, ACME stays disabled.
-func importACME(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func importACME(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := takeover.Write(ctx, from, into, "config/acme", "config/acme", func(r takeover.Record) takeover.Record {
 		return r.Rename("allowed_issuers=", "allowed_issuers", "eab_policy_name", "eab_policy") // Vault's record really has this trailing =
 	}); err != nil {
 		return err
 	}
 	for _, prefix := range []string{"acme/account-thumbprints/", "acme/validations/"} {
-		if err := from.Pass(prefix); err != nil {
+		if err := from.Skip(prefix); err != nil {
 			return err
 		}
 	}
@@ -70,7 +70,7 @@ func importACME(ctx context.Context, from takeover.Foreign, into takeover.Target
 		case len(parts) == 5 && parts[1] == "accounts" && parts[3] == "orders":
 			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldOrder) error { return old.store(req, parts[2], parts[4]) })
 		case len(parts) == 5 && parts[1] == "accounts": // skip the order index and the authorizations; clients validate again
-			err = from.Pass(key)
+			err = from.Skip(key)
 		}
 		if err != nil {
 			return err
@@ -80,14 +80,14 @@ func importACME(ctx context.Context, from takeover.Foreign, into takeover.Target
 }
 
 // importRecord decodes the JSON at key and passes it to store. A record that cannot be decoded is reported as lost.
-func importRecord[T any](ctx context.Context, from takeover.Foreign, into takeover.Target, key string, store func(*engine.Request, *T) error) error {
+func importRecord[T any](ctx context.Context, from takeover.Source, into takeover.Target, key string, store func(*engine.Request, *T) error) error {
 	value, err := from.Get(key)
 	if err != nil {
 		return err
 	}
 	old := new(T)
 	if json.Unmarshal(value, old) != nil {
-		return from.Return(key)
+		return from.MarkUnread(key)
 	}
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error { return store(req, old) })
 }
@@ -104,7 +104,7 @@ func (old *oldAccount) store(req *engine.Request, into takeover.Target, id strin
 	}
 	k, err := a.key()
 	if err != nil || uuid.Validate(id) != nil {
-		into.Lost("acme/mgmt/account/keyid/"+id, "not imported: this server does not accept the ACME account's key. The client must register again")
+		into.ReportLoss("acme/mgmt/account/keyid/"+id, "not imported: this server does not accept the ACME account's key. The client must register again")
 		return nil
 	}
 	req.Storage.Put(accountKeyPrefix+k.thumbprint+"/"+a.Directory, []byte(id))

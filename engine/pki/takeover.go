@@ -36,10 +36,10 @@ type oldIssuer struct {
 }
 
 // Import implements takeover.Importer.
-func (m importer) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (m importer) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	// Skip Vault's bookkeeping, and the data that this server rebuilds.
 	for _, prefix := range []string{"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/", "tidy-status", "config/auto-tidy-last-run", "config/legacyMigrationBundleLog"} {
-		if err := from.Pass(prefix); err != nil {
+		if err := from.Skip(prefix); err != nil {
 			return err
 		}
 	}
@@ -58,9 +58,9 @@ func (m importer) Import(ctx context.Context, from takeover.Foreign, into takeov
 	if err := takeover.Write(ctx, from, into, "config/auto-tidy", "config/auto-tidy", convertAutoTidy); err != nil {
 		return err
 	}
-	if err := takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
-		if !r.Blank("allow_token_displayname") {
-			into.Lost("roles/"+name, "allow_token_displayname is not supported, so the role rejects the names that it allowed: use allowed_domains_template")
+	if err := takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
+		if !r.IsBlank("allow_token_displayname") {
+			into.ReportLoss("roles/"+name, "allow_token_displayname is not supported, so the role rejects the names that it allowed: use allowed_domains_template")
 		}
 		return into.Write(ctx, "roles/"+name, convertRole(r.Drop("allow_token_displayname")))
 	}); err != nil {
@@ -74,7 +74,7 @@ func (m importer) Import(ctx context.Context, from takeover.Foreign, into takeov
 
 // checkMigrated withholds the mount if its CA exists only in the format that Vault used before 1.11. Later versions keep that
 // record after they migrate it to an issuer.
-func checkMigrated(from takeover.Foreign) error {
+func checkMigrated(from takeover.Source) error {
 	bundle, err := from.Get("config/ca_bundle")
 	if err != nil {
 		return err
@@ -87,16 +87,16 @@ func checkMigrated(from takeover.Foreign) error {
 	if bundle != nil && log == nil {
 		return takeover.WithholdMount("its CA is stored in the format that Vault used before 1.11: upgrade the old server first")
 	}
-	return from.Pass("config/ca_bundle")
+	return from.Skip("config/ca_bundle")
 }
 
 // convertAutoTidy converts the auto-tidy settings. It drops the settings that only affect Vault's startup and metrics.
 func convertAutoTidy(r takeover.Record) takeover.Record {
-	if r.Blank("tidy_cert_store") && r.Blank("tidy_revoked_certs") && r.Blank("tidy_expired_issuers") {
+	if r.IsBlank("tidy_cert_store") && r.IsBlank("tidy_revoked_certs") && r.IsBlank("tidy_expired_issuers") {
 		r.Set("enabled", false) // the other tidy options have no effect on this server
 	}
 	for _, name := range []string{"safety_buffer", "issuer_safety_buffer", "interval_duration"} {
-		if r.Blank(name) { // the record predates this setting
+		if r.IsBlank(name) { // the record predates this setting
 			r.Drop(name)
 		}
 	}
@@ -110,14 +110,14 @@ func convertRole(r takeover.Record) takeover.Record {
 			r.Drop(bound)
 		}
 	}
-	if !r.Blank("ttl_duration") {
+	if !r.IsBlank("ttl_duration") {
 		r.Drop("ttl")
 	}
-	if !r.Blank("max_ttl_duration") {
+	if !r.IsBlank("max_ttl_duration") {
 		r.Drop("max_ttl")
 	}
 	for _, name := range []string{"ttl", "max_ttl", "not_after"} {
-		if r.Blank(name) {
+		if r.IsBlank(name) {
 			r.Drop(name)
 		}
 	}
@@ -147,16 +147,16 @@ func (all importedCAs) issuersOf(chain []string) (ids []string) {
 }
 
 // importKeys imports the private keys, and adds them to c.
-func (c *config) importKeys(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	return takeover.Each(ctx, from, "config/key/", func(id string, r takeover.Record) error {
+func (c *config) importKeys(ctx context.Context, from takeover.Source, into takeover.Target) error {
+	return takeover.EachRecord(ctx, from, "config/key/", func(id string, r takeover.Record) error {
 		block, _ := pem.Decode([]byte(r.Text("private_key")))
 		if block == nil {
-			into.Lost("key/"+id, "not imported: this is a managed key, which stays in its external device or service. Issuers that use it cannot sign")
+			into.ReportLoss("key/"+id, "not imported: this is a managed key, which stays in its external device or service. Issuers that use it cannot sign")
 			return nil
 		}
 		signer, err := parsePrivate(block.Bytes)
 		if err != nil {
-			into.Lost("key/"+id, err.Error())
+			into.ReportLoss("key/"+id, err.Error())
 			return nil
 		}
 		public, err := fingerprint(signer.Public())
@@ -176,7 +176,7 @@ func (c *config) importKeys(ctx context.Context, from takeover.Foreign, into tak
 }
 
 // importIssuers imports the keys, the issuers, and the default key and issuer.
-func (m importer) importIssuers(ctx context.Context, from takeover.Foreign, into takeover.Target) (all importedCAs, err error) {
+func (m importer) importIssuers(ctx context.Context, from takeover.Source, into takeover.Target) (all importedCAs, err error) {
 	c := &config{}
 	if err := c.importKeys(ctx, from, into); err != nil {
 		return nil, err
@@ -195,7 +195,7 @@ func (m importer) importIssuers(ctx context.Context, from takeover.Foreign, into
 		}
 		e, r, err := old.convert(c)
 		if err != nil {
-			into.Lost("issuer/"+old.ID, err.Error())
+			into.ReportLoss("issuer/"+old.ID, err.Error())
 			continue
 		}
 		if len(old.ManualChain) > 0 {
@@ -255,7 +255,7 @@ func (old *oldIssuer) convert(c *config) (issuerEntry, *issuerRecord, error) {
 }
 
 // importDefaults reads which issuer and key are the defaults.
-func (c *config) importDefaults(from takeover.Foreign) error {
+func (c *config) importDefaults(from takeover.Source) error {
 	for key, to := range map[string]*string{"config/issuers": &c.DefaultIssuer, "config/keys": &c.DefaultKey} {
 		value, err := from.Get(key)
 		if err != nil {
@@ -287,7 +287,7 @@ func (all importedCAs) authorityOf(cert *x509.Certificate) string {
 }
 
 // importCertificates imports the issued certificates and their revocations.
-func (all importedCAs) importCertificates(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (all importedCAs) importCertificates(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	for key, err := range from.Keys("certs/") {
 		if err != nil {
 			return err
@@ -298,7 +298,7 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.For
 		}
 		cert, err := x509.ParseCertificate(value)
 		if err != nil {
-			into.Lost("cert/"+strings.TrimPrefix(key, "certs/"), "not imported: this server cannot parse the certificate, so it cannot list or revoke it")
+			into.ReportLoss("cert/"+strings.TrimPrefix(key, "certs/"), "not imported: this server cannot parse the certificate, so it cannot list or revoke it")
 			continue
 		}
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
@@ -324,7 +324,7 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.For
 
 // importRevocation adds a revoked certificate to the CRL, even if this server cannot parse or verify it, as with SHA-1
 // signatures. If the record is unreadable, it withholds the mount, because the next CRL would make the certificate valid again.
-func (all importedCAs) importRevocation(ctx context.Context, from takeover.Foreign, into takeover.Target, key string, crlNumber int64) error {
+func (all importedCAs) importRevocation(ctx context.Context, from takeover.Source, into takeover.Target, key string, crlNumber int64) error {
 	value, err := from.Get(key)
 	if err != nil {
 		return err
@@ -353,7 +353,7 @@ func (all importedCAs) importRevocation(ctx context.Context, from takeover.Forei
 
 // importCRLNumbers continues the CRL numbers of all CAs above the highest number that the old server used, because clients reject
 // a lower number. It returns the new number.
-func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Foreign, into takeover.Target) (last int64, err error) {
+func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Source, into takeover.Target) (last int64, err error) {
 	value, err := from.Get("crls/config")
 	if err != nil {
 		return 0, err
@@ -368,7 +368,7 @@ func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Forei
 		last = max(last, n)
 	}
 	last++
-	if err := from.Pass("crls/"); err != nil {
+	if err := from.Skip("crls/"); err != nil {
 		return 0, err
 	}
 	var names []string
@@ -393,8 +393,8 @@ func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Forei
 	})
 }
 
-// Lent implements takeover.Lender.
-func (importer) Lent(internal takeover.Record) ([]byte, error) {
+// ImportRevocation implements takeover.RevocationImporter.
+func (importer) ImportRevocation(internal takeover.Record) ([]byte, error) {
 	digits := serialDigits(internal.Text("serial_number"))
 	if digits == "" {
 		return nil, engine.Invalidf("the lease does not identify its certificate")

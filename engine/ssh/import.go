@@ -19,9 +19,9 @@ type foreignIssuer struct {
 
 // Import implements takeover.Importer. Newer source servers can have several named CAs in a mount. Only the default CA is
 // imported.
-func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	for _, known := range []string{"salt", "config/legacyMigrationInfo"} {
-		if err := from.Pass(known); err != nil {
+		if err := from.Skip(known); err != nil {
 			return err
 		}
 	}
@@ -30,9 +30,9 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 		return err
 	}
 	var passwordRoles []string
-	if err := takeover.Each(ctx, from, "roles/", func(name string, r takeover.Record) error {
+	if err := takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
 		if issuerRef := r.Text("issuer_ref"); issuerRef != "" && issuerRef != "default" && issuerRef != defaultCA.id && issuerRef != defaultCA.name {
-			into.Lost("roles/"+name, fmt.Sprintf("the role uses the issuer %q, but Strongroom supports only one CA per mount", issuerRef))
+			into.ReportLoss("roles/"+name, fmt.Sprintf("the role uses the issuer %q, but Strongroom supports only one CA per mount", issuerRef))
 			return nil
 		}
 		if r.Text("key_type") == typeOTP {
@@ -45,14 +45,14 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 	if err := importZeroAddress(ctx, from, into, passwordRoles); err != nil {
 		return err
 	}
-	return takeover.Each(ctx, from, "otp/", func(_ string, r takeover.Record) error {
-		into.Lost("creds/"+r.Text("role_name"), "an unused one-time password is not imported: request a new one")
+	return takeover.EachRecord(ctx, from, "otp/", func(_ string, r takeover.Record) error {
+		into.ReportLoss("creds/"+r.Text("role_name"), "an unused one-time password is not imported: request a new one")
 		return nil
 	})
 }
 
 // importDefaultCA imports the default CA and returns it.
-func importDefaultCA(ctx context.Context, from takeover.Foreign, into takeover.Target) (defaultCA foreignIssuer, err error) {
+func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Target) (defaultCA foreignIssuer, err error) {
 	if defaultCA, err = readLegacyCA(from); err != nil { // newer servers keep the legacy CA next to its migrated copy
 		return defaultCA, err
 	}
@@ -66,9 +66,9 @@ func importDefaultCA(ctx context.Context, from takeover.Foreign, into takeover.T
 		}
 		defaultID, defaultCA = r.Text("default"), foreignIssuer{}
 	}
-	if err := takeover.Each(ctx, from, "config/issuer/", func(id string, r takeover.Record) error {
+	if err := takeover.EachRecord(ctx, from, "config/issuer/", func(id string, r takeover.Record) error {
 		if id != defaultID {
-			into.Lost("issuer/"+id, "only the default issuer is imported, because Strongroom supports only one CA per mount")
+			into.ReportLoss("issuer/"+id, "only the default issuer is imported, because Strongroom supports only one CA per mount")
 			return nil
 		}
 		defaultCA = foreignIssuer{id, r.Text("name"), r.Text("private_key"), r.Text("public_key")}
@@ -80,7 +80,7 @@ func importDefaultCA(ctx context.Context, from takeover.Foreign, into takeover.T
 }
 
 // readLegacyCA reads the CA of a server that supports only one per mount. The oldest versions store it as plain text.
-func readLegacyCA(from takeover.Foreign) (foreignIssuer, error) {
+func readLegacyCA(from takeover.Source) (foreignIssuer, error) {
 	var found foreignIssuer
 	for _, half := range []struct {
 		to         *string
@@ -114,13 +114,13 @@ func convertRole(r takeover.Record) takeover.Record {
 		r.Drop("not_before_duration") // added in version 3
 	}
 	r.Drop("role_version", "issuer_ref")
-	if r.Blank("allowed_user_key_types_lengths") {
+	if r.IsBlank("allowed_user_key_types_lengths") {
 		r.Drop("allowed_user_key_types_lengths")
 	} else {
 		r.Rename("allowed_user_key_types_lengths", "allowed_user_key_lengths")
 	}
 	for name := range r {
-		if r.Blank(name) && name != "not_before_duration" {
+		if r.IsBlank(name) && name != "not_before_duration" {
 			r.Drop(name)
 		}
 	}
@@ -128,19 +128,19 @@ func convertRole(r takeover.Record) takeover.Record {
 }
 
 // importZeroAddress imports config/zeroaddress, keeping only the OTP roles that were imported.
-func importZeroAddress(ctx context.Context, from takeover.Foreign, into takeover.Target, roles []string) error {
+func importZeroAddress(ctx context.Context, from takeover.Source, into takeover.Target, roles []string) error {
 	value, err := from.Get("config/zeroaddress")
 	if err != nil || value == nil {
 		return err
 	}
 	var config rolesOf
 	if err := json.Unmarshal(value, &config); err != nil {
-		return from.Return("config/zeroaddress")
+		return from.MarkUnread("config/zeroaddress")
 	}
 	config.Roles = slices.DeleteFunc(config.Roles, func(name string) bool {
 		missing := !slices.Contains(roles, name)
 		if missing {
-			into.Lost("config/zeroaddress", fmt.Sprintf("the role %q is left out of the list: it was not imported, or is not an OTP role", name))
+			into.ReportLoss("config/zeroaddress", fmt.Sprintf("the role %q is left out of the list: it was not imported, or is not an OTP role", name))
 		}
 		return missing
 	})

@@ -19,7 +19,7 @@ func Decode[T any](value []byte, into *T, harmless ...string) (unknown []string,
 		delete(r, name)
 	}
 	for name := range r.Drop(harmless...) {
-		if !r.Blank(name) {
+		if !r.IsBlank(name) {
 			unknown = append(unknown, name)
 		}
 	}

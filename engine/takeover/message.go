@@ -17,9 +17,9 @@ type Field struct {
 	Bytes  []byte
 }
 
-// Message calls visit for each field of a Protocol Buffers message, in order. It skips fixed-width fields, because none of the
+// EachField calls visit for each field of a Protocol Buffers message, in order. It skips fixed-width fields, because none of the
 // records that an import reads has any.
-func Message(b []byte, visit func(f Field) error) error {
+func EachField(b []byte, visit func(f Field) error) error {
 	for len(b) > 0 {
 		id, wireType, n := protowire.ConsumeTag(b)
 		if n < 0 {
@@ -54,7 +54,7 @@ func Message(b []byte, visit func(f Field) error) error {
 // becomes math.MaxInt64.
 func (f Field) Nanoseconds() (int64, error) {
 	var seconds, nanos int64
-	err := Message(f.Bytes, func(f Field) error {
+	err := EachField(f.Bytes, func(f Field) error {
 		switch f.ID {
 		case 1:
 			seconds = int64(f.Number)
@@ -70,9 +70,9 @@ func (f Field) Nanoseconds() (int64, error) {
 	return seconds*int64(time.Second) + nanos, err
 }
 
-// Pair decodes an entry of a map<string, string> field.
-func (f Field) Pair() (key, value string, err error) {
-	err = Message(f.Bytes, func(f Field) error {
+// MapEntry decodes an entry of a map<string, string> field.
+func (f Field) MapEntry() (key, value string, err error) {
+	err = EachField(f.Bytes, func(f Field) error {
 		switch f.ID {
 		case 1:
 			key = string(f.Bytes)

@@ -64,8 +64,8 @@ func (r Record) Bytes(name string) []byte {
 	return b
 }
 
-// Blank reports whether a field is absent or has the zero value of its type.
-func (r Record) Blank(name string) bool {
+// IsBlank reports whether a field is absent or has the zero value of its type.
+func (r Record) IsBlank(name string) bool {
 	switch strings.TrimSpace(string(r[name])) {
 	case "", "null", "false", "0", `""`, "[]", "{}", `"0001-01-01T00:00:00Z"`:
 		return true
@@ -73,8 +73,8 @@ func (r Record) Blank(name string) bool {
 	return false
 }
 
-// Seconds converts fields from nanoseconds to whole seconds. Use it for API parameters that take an integer or may be negative.
-func (r Record) Seconds(names ...string) Record {
+// ConvertToSeconds converts fields from nanoseconds to whole seconds. Use it for API parameters that take an integer or may be negative.
+func (r Record) ConvertToSeconds(names ...string) Record {
 	for _, name := range names {
 		var d time.Duration
 		if json.Unmarshal(r[name], &d) == nil {
@@ -84,13 +84,13 @@ func (r Record) Seconds(names ...string) Record {
 	return r
 }
 
-// Lift replaces a nested object with its fields. Fields of r that are not blank take precedence.
-func (r Record) Lift(name string) Record {
+// Flatten replaces a nested object with its fields. Fields of r that are not blank take precedence.
+func (r Record) Flatten(name string) Record {
 	var inner Record
 	_ = json.Unmarshal(r[name], &inner) // null has no fields, and a value that is not an object is dropped
 	delete(r, name)
 	for name, value := range inner {
-		if r.Blank(name) {
+		if r.IsBlank(name) {
 			r[name] = value
 		}
 	}
@@ -100,11 +100,11 @@ func (r Record) Lift(name string) Record {
 // tokenTypes lists the token types, indexed by their stored numbers.
 var tokenTypes = []string{"default", "service", "batch", "default-service", "default-batch"}
 
-// Token converts the token settings that all auth methods share to API parameters. The aliases are pairs of a legacy name and a
+// ConvertTokenFields converts the token settings that all auth methods share to API parameters. The aliases are pairs of a legacy name and a
 // current name. The legacy field is used if the current one is blank.
-func (r Record) Token(aliases ...string) Record {
+func (r Record) ConvertTokenFields(aliases ...string) Record {
 	for pair := range slices.Chunk(aliases, 2) {
-		if r.Blank(pair[1]) && !r.Blank(pair[0]) {
+		if r.IsBlank(pair[1]) && !r.IsBlank(pair[0]) {
 			r[pair[1]] = r[pair[0]]
 		}
 		delete(r, pair[0])
@@ -116,14 +116,14 @@ func (r Record) Token(aliases ...string) Record {
 	return r
 }
 
-// Fill builds the request body for a route with the given fields. It also returns the names of the non-blank fields of r that the
+// RequestBody builds the request body for a route with the given fields. It also returns the names of the non-blank fields of r that the
 // route does not accept. Stored durations are nanoseconds.
-func (r Record) Fill(fields []engine.Field) (body []byte, unknown []string) {
+func (r Record) RequestBody(fields []engine.Field) (body []byte, unknown []string) {
 	out := map[string]json.RawMessage{}
 	for name, value := range r {
 		i := slices.IndexFunc(fields, func(f engine.Field) bool { return f.Name == name })
 		if i < 0 {
-			if !r.Blank(name) {
+			if !r.IsBlank(name) {
 				unknown = append(unknown, name)
 			}
 			continue
@@ -141,7 +141,7 @@ func (r Record) Fill(fields []engine.Field) (body []byte, unknown []string) {
 
 // Write reads the record at key, converts it with edit, and writes it to the API path in the target. It does nothing if the record
 // does not exist.
-func Write(ctx context.Context, from Foreign, into Target, key, path string, edit func(Record) Record) error {
+func Write(ctx context.Context, from Source, into Target, key, path string, edit func(Record) Record) error {
 	value, err := from.Get(key)
 	if err != nil || value == nil {
 		return err
@@ -153,9 +153,9 @@ func Write(ctx context.Context, from Foreign, into Target, key, path string, edi
 	return into.Write(ctx, path, edit(r))
 }
 
-// Each calls store for every record below prefix, with the rest of its key as the name. A record that cannot be parsed is reported
+// EachRecord calls store for every record below prefix, with the rest of its key as the name. A record that cannot be parsed is reported
 // as lost.
-func Each(ctx context.Context, from Foreign, prefix string, store func(name string, r Record) error) error {
+func EachRecord(ctx context.Context, from Source, prefix string, store func(name string, r Record) error) error {
 	for key, err := range from.Keys(prefix) {
 		if err != nil {
 			return err
@@ -166,7 +166,7 @@ func Each(ctx context.Context, from Foreign, prefix string, store func(name stri
 		}
 		r, err := Parse(key, value)
 		if err != nil {
-			if err := from.Return(key); err != nil {
+			if err := from.MarkUnread(key); err != nil {
 				return err
 			}
 			continue

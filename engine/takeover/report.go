@@ -48,8 +48,8 @@ type Note struct {
 // maxEntries limits the number of losses, and the number of notes, in a report. Further losses are only counted.
 const maxEntries = 50_000
 
-// Lose reports an ordinary loss.
-func (r *Report) Lose(path, reason string) {
+// AddLoss reports an ordinary loss.
+func (r *Report) AddLoss(path, reason string) {
 	if len(r.Lost) >= maxEntries {
 		r.More++
 		return
@@ -79,18 +79,18 @@ func (r *Report) Dangerous() []Loss {
 	return r.Lost[:sort.Search(len(r.Lost), func(i int) bool { return !r.Lost[i].Dangerous })]
 }
 
-// Whole reports whether everything was imported.
-func (r *Report) Whole() bool { return len(r.Lost) == 0 }
+// Complete reports whether everything was imported.
+func (r *Report) Complete() bool { return len(r.Lost) == 0 }
 
-// Losses formats the losses in at most limit lines, followed by a line that counts the rest.
-func (r *Report) Losses(limit int) string { return List(r.Lost, limit, r.More) }
+// FormatLosses formats the losses in at most limit lines, followed by a line that counts the rest.
+func (r *Report) FormatLosses(limit int) string { return FormatLossList(r.Lost, limit, r.More) }
 
 // foldedPaths is the number of paths that are shown when losses are folded into one line.
 const foldedPaths = 3
 
-// List formats losses in at most limit lines. Many losses with the same reason are folded into one line. A final line counts the
+// FormatLossList formats losses in at most limit lines. Many losses with the same reason are folded into one line. A final line counts the
 // losses that did not fit, with the argument more added to that count.
-func List(losses []Loss, limit, more int) string {
+func FormatLossList(losses []Loss, limit, more int) string {
 	paths := map[string][]string{}
 	for _, l := range losses {
 		paths[l.Reason] = append(paths[l.Reason], l.Path)

@@ -17,22 +17,22 @@ type Importer interface {
 	// Import copies the mount's data from the old server to the target. The mount serves no requests until the import has
 	// finished. Data that cannot be imported is reported to the target, and is not an error. An error from WithholdMount or
 	// Malformed skips the mount. Any other error fails the whole import.
-	Import(ctx context.Context, from Foreign, into Target) error
+	Import(ctx context.Context, from Source, into Target) error
 }
 
-// Foreign gives access to the records that the old server stored for the mount. Records that are neither read nor skipped are
+// Source gives access to the records that the old server stored for the mount. Records that are neither read nor skipped are
 // reported as lost.
-type Foreign interface {
+type Source interface {
 	// Keys yields the keys that begin with prefix, in sorted order.
 	Keys(prefix string) iter.Seq2[string, error]
 	// Get returns the value of key, or nil if there is none.
 	Get(key string) ([]byte, error)
-	// Pass marks the records that begin with prefix as known and not needed.
-	Pass(prefix string) error
-	// Return marks the record at key as unread, so that it is reported as lost. Use it for a record that cannot be parsed.
-	Return(key string) error
-	// Backend returns the backend UUID, which some engines use as a storage prefix.
-	Backend() string
+	// Skip marks the records that begin with prefix as known and not needed.
+	Skip(prefix string) error
+	// MarkUnread marks the record at key as unread, so that it is reported as lost. Use it for a record that cannot be parsed.
+	MarkUnread(key string) error
+	// BackendUUID returns the backend UUID, which some engines use as a storage prefix.
+	BackendUUID() string
 }
 
 // Target is the mount that an Importer writes to.
@@ -45,8 +45,8 @@ type Target interface {
 	Write(ctx context.Context, path string, r Record) error
 	// TryWrite is like Write, but also returns whether r was stored.
 	TryWrite(ctx context.Context, path string, r Record) (stored bool, err error)
-	// Lost reports an ordinary loss at path, which is relative to the mount.
-	Lost(path, reason string)
+	// ReportLoss reports an ordinary loss at path, which is relative to the mount.
+	ReportLoss(path, reason string)
 	// Alert reports a dangerous loss (see Report.Alert).
 	Alert(path, reason string)
 	// Note adds a remark or a next step, which is not a loss.
@@ -60,10 +60,10 @@ type ProofImporter interface {
 	ImportProof(ctx context.Context, req *engine.Request, internal Record) (string, error)
 }
 
-// Lender is implemented by an Importer whose secrets must be revoked when their leases expire.
-type Lender interface {
-	// Lent converts the internal data of a lease on the old server to the engine.Lease.Revoke of the imported lease.
-	Lent(internal Record) (revoke []byte, err error)
+// RevocationImporter is implemented by an Importer whose secrets must be revoked when their leases expire.
+type RevocationImporter interface {
+	// ImportRevocation converts the internal data of a lease on the old server to the engine.Lease.Revoke of the imported lease.
+	ImportRevocation(internal Record) (revoke []byte, err error)
 }
 
 // LeaseImporter is implemented by plugins, which need more details of a lease than built-in engines do.

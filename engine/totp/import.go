@@ -12,11 +12,11 @@ import (
 var algorithms = []string{"SHA1", "SHA256", "SHA512"}
 
 // Import implements takeover.Importer.
-func (backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	return takeover.Each(ctx, from, "key/", func(name string, r takeover.Record) error {
+func (backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+	return takeover.EachRecord(ctx, from, "key/", func(name string, r takeover.Record) error {
 		var algorithm, period int
 		if json.Unmarshal(r["algorithm"], &algorithm) != nil || algorithm < 0 || algorithm >= len(algorithms) || json.Unmarshal(r["period"], &period) != nil {
-			into.Lost("keys/"+name, "the key's algorithm or period is not supported")
+			into.ReportLoss("keys/"+name, "the key's algorithm or period is not supported")
 			return nil
 		}
 		return into.Write(ctx, "keys/"+name, r.Set("algorithm", algorithms[algorithm]).Set("period", fmt.Sprint(period, "s")))

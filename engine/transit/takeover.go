@@ -12,7 +12,7 @@ import (
 )
 
 // Import implements takeover.Importer. The old server stores each key in the backup format, split into two records.
-func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := importUpsert(ctx, from, into); err != nil {
 		return err
 	}
@@ -31,7 +31,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 			err := in.storeImported(ctx, req, name)
 			if refused, ok := errors.AsType[*engine.Error](err); ok {
-				into.Lost("keys/"+name, "not imported, so its ciphertexts and signatures cannot be used here: "+refused.Error())
+				into.ReportLoss("keys/"+name, "not imported, so its ciphertexts and signatures cannot be used here: "+refused.Error())
 				return nil
 			}
 			return err
@@ -44,7 +44,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 
 // importUpsert imports config/keys. If that fails, it withholds the mount: without disable_upsert, a caller who may encrypt could
 // create keys.
-func importUpsert(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func importUpsert(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	value, err := from.Get("config/keys")
 	if err != nil || value == nil {
 		return err
@@ -61,7 +61,7 @@ func importUpsert(ctx context.Context, from takeover.Foreign, into takeover.Targ
 }
 
 // readOldKey reads the two records of a key.
-func readOldKey(from takeover.Foreign, name string) (*backup, error) {
+func readOldKey(from takeover.Source, name string) (*backup, error) {
 	in := new(backup)
 	for _, part := range []struct {
 		key string

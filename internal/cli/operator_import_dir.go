@@ -53,8 +53,8 @@ func readDataDir(name string) (*foreign.Dir, error) {
 	switch {
 	case filepath.Base(name) == "vault.db" || bytes.HasSuffix(head, []byte(boltMagic)):
 		return foreign.ReadDir(name)
-	case foreign.IsPacked(io.NewSectionReader(file, 0, stat.Size())):
-		return foreign.ReadPacked(file, "")
+	case foreign.IsDirArchive(io.NewSectionReader(file, 0, stat.Size())):
+		return foreign.ReadDirArchive(file, "")
 	}
 	return nil, nil
 }

@@ -63,5 +63,5 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 	} else {
 		fmt.Fprintln(c.Stderr, "Copying the old server, then syncing its changes. Interrupt this command once writes to the old server have stopped and a sync finds no changes.")
 	}
-	return mirror.New(mirror.Config{From: from, To: to, Interval: interval, Say: func(text string) { fmt.Fprintln(c.Stderr, text) }}).Run(ctx)
+	return mirror.New(mirror.Config{From: from, To: to, Interval: interval, Progress: func(text string) { fmt.Fprintln(c.Stderr, text) }}).Run(ctx)
 }

@@ -18,7 +18,7 @@ func describeImport(r *takeover.Report) string {
 	var parts []string
 	dangerous := r.Dangerous()
 	if len(dangerous) > 0 {
-		parts = append(parts, "Read this first. These losses affect security:\n"+takeover.List(dangerous, len(dangerous), 0))
+		parts = append(parts, "Read this first. These losses affect security:\n"+takeover.FormatLossList(dangerous, len(dangerous), 0))
 	}
 	rows := []string{row("Path", "Type", "Records")}
 	for _, m := range r.Mounts {
@@ -33,17 +33,17 @@ func describeImport(r *takeover.Report) string {
 		parts = append(parts, strings.Join(counts, "\n"))
 	}
 	switch ordinary := r.Lost[len(dangerous):]; {
-	case r.Whole():
+	case r.Complete():
 		parts = append(parts, "Nothing is lost.")
 	case len(ordinary)+r.More > 0:
-		parts = append(parts, "Lost:\n"+takeover.List(ordinary, len(ordinary), r.More))
+		parts = append(parts, "Lost:\n"+takeover.FormatLossList(ordinary, len(ordinary), r.More))
 	}
 	if len(r.Notes) > 0 {
 		notes := make([]takeover.Loss, len(r.Notes))
 		for i, n := range r.Notes {
 			notes[i] = takeover.Loss{Path: n.Path, Reason: n.Text}
 		}
-		parts = append(parts, "Notes and next steps:\n"+takeover.List(notes, len(notes), 0))
+		parts = append(parts, "Notes and next steps:\n"+takeover.FormatLossList(notes, len(notes), 0))
 	}
 	if len(dangerous) > 0 {
 		parts = append(parts, fmt.Sprintf("Losses that affect security: %d. They are at the top of this report.", len(dangerous)))

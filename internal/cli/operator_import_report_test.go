@@ -18,10 +18,10 @@ func TestImportReportText(t *testing.T) {
 		t.Errorf("without losses:\n%s", got)
 	}
 	for i := range 100 {
-		r.Lose(fmt.Sprint("kv/", i), "gone")
+		r.AddLoss(fmt.Sprint("kv/", i), "gone")
 	}
 	r.Alert("auth/a/", "withheld")
-	r.Lose("nomad/", "no such engine")
+	r.AddLoss("nomad/", "no such engine")
 	r.Alert("auth/b/", "withheld")
 	want := "Read this first. These losses affect security:\n  auth/a/: withheld\n  auth/b/: withheld\n\n" + imported +
 		"Lost:\n  kv/0, kv/1, kv/2 and 97 more: gone\n  nomad/: no such engine\n\n" + notes + "Losses that affect security: 2. They are at the top of this report.\n\n" + dry

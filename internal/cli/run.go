@@ -187,7 +187,7 @@ func (r *runner) run(ctx context.Context) error {
 	for {
 		select {
 		case s := <-signals:
-			if !child.Heard(s) {
+			if !child.SentByTerminal(s) {
 				process.Signal(s)
 			}
 		case <-process.Done():

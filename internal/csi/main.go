@@ -147,7 +147,7 @@ Options:
 			}
 			p := provider.New(provider.Options{
 				Defaults: o.spec, Version: version, Kube: client, MaxVolumes: cacheSize, Logger: logger,
-				Seal: &provider.Seal{Kube: client, Secret: cmp.Or(secret, "vault-csi-provider-hmac-key"), Logger: logger},
+				Versioner: &provider.Versioner{Kube: client, Secret: cmp.Or(secret, "vault-csi-provider-hmac-key"), Logger: logger},
 			})
 			return runAll(ctx,
 				func(ctx context.Context) error { p.Run(ctx); return nil },

@@ -31,7 +31,7 @@ func testProviderEvent(c control, s secretServer) {
 	logger := hclog.New(&hclog.LoggerOptions{Output: c.Output()})
 	p := provider.New(provider.Options{
 		Defaults: volume.Spec{Server: config.Server{Address: s.root.Address()}, Mount: "auth/kubernetes"},
-		Kube:     client, Logger: logger, Seal: &provider.Seal{Logger: logger},
+		Kube:     client, Logger: logger, Versioner: &provider.Versioner{Logger: logger},
 	})
 	attributes, err := json.Marshal(map[string]string{
 		"csi.storage.k8s.io/pod.name": "plain", "csi.storage.k8s.io/pod.namespace": "default", "csi.storage.k8s.io/serviceAccount.name": "default",

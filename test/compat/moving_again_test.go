@@ -48,7 +48,7 @@ func (m mirrored) alerts(report *takeover.Report, want ...string) {
 		got = append(got, l.Path)
 	}
 	if !slices.Equal(slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want))) {
-		m.Errorf("want alerts for %v:\n%s", want, takeover.List(report.Dangerous(), 100, 0))
+		m.Errorf("want alerts for %v:\n%s", want, takeover.FormatLossList(report.Dangerous(), 100, 0))
 	}
 }
 
@@ -140,7 +140,7 @@ func TestMirrorReportsLeftovers(t *testing.T) {
 	})
 	report := m.copyOnce()
 	m.alerts(report, want...)
-	if lines := takeover.List(report.Dangerous(), 100, 0); strings.Contains(lines, "\n") {
+	if lines := takeover.FormatLossList(report.Dangerous(), 100, 0); strings.Contains(lines, "\n") {
 		t.Errorf("the alerts are not folded:\n%s", lines)
 	}
 }
@@ -180,7 +180,7 @@ func TestMirrorReportsReplacedPolicies(t *testing.T) {
 			stop()
 		}
 	}
-	m.alerts(must[*takeover.Report](t)(mirror.New(mirror.Config{From: m.from, To: m.to, Interval: time.Millisecond, Say: say}).Run(ctx)), "sys/policies/acl/mine")
+	m.alerts(must[*takeover.Report](t)(mirror.New(mirror.Config{From: m.from, To: m.to, Interval: time.Millisecond, Progress: say}).Run(ctx)), "sys/policies/acl/mine")
 	allow(m.to, "default", "other")
 	m.alerts(m.copyOnce(), "sys/policies/acl/default")
 }

@@ -120,7 +120,7 @@ func TestMirrorWithholds(t *testing.T) {
 		t.Errorf("the role is not copied with its alias_metadata: %v", got)
 	}
 	for _, at := range []string{"database/roles/mysql"} {
-		if v.copied(at) != nil || !strings.Contains(report.Losses(100), strings.TrimPrefix(at, "sys/mounts/")) {
+		if v.copied(at) != nil || !strings.Contains(report.FormatLosses(100), strings.TrimPrefix(at, "sys/mounts/")) {
 			t.Errorf("%s is copied, or not reported", at)
 		}
 	}
@@ -144,8 +144,8 @@ func TestMirrorWithholds(t *testing.T) {
 	withheld("identity/entity/name/held-by-group")
 	group := v.responses["identity/mfa/login-enforcement/held"]["identity_group_ids"].([]any)[0]
 	enforce("identity_group_ids", v.copied(fmt.Sprint("identity/group/name/", v.responses[fmt.Sprint("identity/group/id/", group)]["name"]))["id"])
-	if v.copied("identity/entity/name/held-by-id")["disabled"] != false || v.copied("identity/entity/name/held-by-group")["disabled"] != false || strings.Contains(report.Losses(100), "enforcement") {
-		t.Errorf("logins stay withheld although the new server's enforcement covers them:\n%s", report.Losses(100))
+	if v.copied("identity/entity/name/held-by-id")["disabled"] != false || v.copied("identity/entity/name/held-by-group")["disabled"] != false || strings.Contains(report.FormatLosses(100), "enforcement") {
+		t.Errorf("logins stay withheld although the new server's enforcement covers them:\n%s", report.FormatLosses(100))
 	}
 
 	// A restriction that comes later removes the earlier copy.

@@ -46,7 +46,7 @@ func Report(t testing.TB, m *enginetest.Mounted, records map[string]string) *tak
 	}
 	for _, key := range slices.Sorted(maps.Keys(records)) {
 		if !from.read[key] {
-			into.Lost(key, "not read")
+			into.ReportLoss(key, "not read")
 		}
 	}
 	return into.Report
@@ -77,15 +77,15 @@ func (f fakeSource) Get(key string) ([]byte, error) {
 	return []byte(value), nil
 }
 
-func (f fakeSource) Pass(prefix string) error {
+func (f fakeSource) Skip(prefix string) error {
 	for key := range f.Keys(prefix) {
 		f.read[key] = true
 	}
 	return nil
 }
 
-func (f fakeSource) Return(key string) error { f.read[key] = false; return nil }
-func (f fakeSource) Backend() string         { return "" }
+func (f fakeSource) MarkUnread(key string) error { f.read[key] = false; return nil }
+func (f fakeSource) BackendUUID() string         { return "" }
 
 // fakeTarget is the mount that receives the records.
 type fakeTarget struct {
@@ -98,7 +98,7 @@ func (t *fakeTarget) Do(ctx context.Context, do func(ctx context.Context, req *e
 	return t.m.Committer().Commit(ctx, do)
 }
 
-func (t *fakeTarget) Lost(path, reason string) { t.Lose(path, reason) }
+func (t *fakeTarget) ReportLoss(path, reason string) { t.AddLoss(path, reason) }
 
 func (t *fakeTarget) Write(ctx context.Context, path string, r takeover.Record) error {
 	_, err := t.TryWrite(ctx, path, r)
@@ -108,10 +108,10 @@ func (t *fakeTarget) Write(ctx context.Context, path string, r takeover.Record) 
 func (t *fakeTarget) TryWrite(_ context.Context, path string, r takeover.Record) (bool, error) {
 	route, _, ok := t.router.Match(engine.Update, path)
 	if !ok {
-		t.Lost(path, "no such path")
+		t.ReportLoss(path, "no such path")
 		return false, nil
 	}
-	body, unknown := r.Fill(route.Fields)
+	body, unknown := r.RequestBody(route.Fields)
 	for _, name := range unknown {
 		t.Alert(path, "no parameter "+name)
 	}
@@ -120,7 +120,7 @@ func (t *fakeTarget) TryWrite(_ context.Context, path string, r takeover.Record)
 	}
 	_, err := t.m.Do(engine.Update, path, json.RawMessage(body))
 	if err != nil {
-		t.Lost(path, err.Error())
+		t.ReportLoss(path, err.Error())
 	}
 	return err == nil, nil
 }

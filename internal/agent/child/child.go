@@ -111,7 +111,7 @@ func (p *Process) Forward(s os.Signal) {
 		p.signalled, p.signalledAt = newTree(p.cmd.Process.Pid, p.grouped), time.Now()
 	}
 	switch {
-	case !p.grouped && Heard(s):
+	case !p.grouped && SentByTerminal(s):
 		p.treeSignalled = p.treeSignalled || p.shell && s == syscall.SIGINT
 	case (s == syscall.SIGHUP || s == syscall.SIGUSR1 || s == syscall.SIGUSR2) && p.isShell():
 		// These signals ask an application to reload. Sent to the whole tree, they would kill the shell and the workers.
@@ -178,8 +178,8 @@ func Signals() (signals <-chan os.Signal, release func()) {
 	return received, func() { signal.Stop(received) }
 }
 
-// Heard reports whether the child has already received s from the terminal, which signals all its foreground processes.
-func Heard(s os.Signal) bool {
+// SentByTerminal reports whether the child has already received s from the terminal, which signals all its foreground processes.
+func SentByTerminal(s os.Signal) bool {
 	return (s == syscall.SIGINT || s == syscall.SIGQUIT || s == syscall.SIGWINCH) && inForeground()
 }
 

@@ -112,7 +112,7 @@ func (m *Mirror) handleEvent(ctx context.Context, apiPath string) {
 		r := &namespaceCopy{Mirror: m, from: m.From, to: m.To}
 		kvMount := &mount{namespaceCopy: r, path: name, v2: asString(asMap(asMap(v)["options"])["version"]) == "2"}
 		if err := kvMount.syncSecret(ctx, relPath); err != nil && ctx.Err() == nil {
-			m.Say(apiPath + ": " + summarizeError(err) + "; retrying at the next full sync")
+			m.Progress(apiPath + ": " + summarizeError(err) + "; retrying at the next full sync")
 		}
 		return
 	}

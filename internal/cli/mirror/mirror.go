@@ -28,7 +28,7 @@ import (
 type Config struct {
 	From, To *api.Client
 	Interval time.Duration     // time between full syncs; 0 syncs only once
-	Say      func(text string) // prints a progress message
+	Progress func(text string) // prints a progress message
 }
 
 // Mirror is a running copy from one server to another.
@@ -81,9 +81,9 @@ func (m *Mirror) Run(ctx context.Context) (*takeover.Report, error) {
 		case m.Interval == 0:
 			return report, nil
 		case err != nil:
-			m.Say(fmt.Sprintf("%s: sync failed and will be retried: %s", start.Format(time.TimeOnly), summarizeError(err)))
+			m.Progress(fmt.Sprintf("%s: sync failed and will be retried: %s", start.Format(time.TimeOnly), summarizeError(err)))
 		default:
-			m.Say(fmt.Sprintf("%s: %s", start.Format(time.TimeOnly), m.summarizeSync(last == nil)))
+			m.Progress(fmt.Sprintf("%s: %s", start.Format(time.TimeOnly), m.summarizeSync(last == nil)))
 			last = report
 		}
 		if m.followEvents(ctx); ctx.Err() != nil {
@@ -196,7 +196,7 @@ func (m *Mirror) reportOnce(add func(r *takeover.Report, apiPath, text string), 
 }
 
 func (m *Mirror) reportLoss(apiPath, reason string) {
-	m.reportOnce((*takeover.Report).Lose, apiPath, reason)
+	m.reportOnce((*takeover.Report).AddLoss, apiPath, reason)
 }
 func (r *namespaceCopy) reportLoss(apiPath, reason string) {
 	r.Mirror.reportLoss(r.path+apiPath, reason)

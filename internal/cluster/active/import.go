@@ -49,7 +49,7 @@ func (i *importer) loadLockouts(ctx context.Context, store storage.Store) {
 
 // Place imports the records of an export into the namespace o.Namespace.
 func (s *Session) Place(ctx context.Context, records migrate.Records, o migrate.Options) (*takeover.Report, error) {
-	return s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Place(ctx, c, records, o) })
+	return s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.FromExport(ctx, c, records, o) })
 }
 
 // runImport calls run with a new scratch store. It fails if another import is in progress.

@@ -99,10 +99,10 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys
 	return seal.Key(combined), err
 }
 
-// Find polls the other members of Vault's cluster to find the newest data. The lost argument lists the IDs of nodes that are
+// FindNewest polls the other members of Vault's cluster to find the newest data. The lost argument lists the IDs of nodes that are
 // permanently lost. Until the Source is closed, this node reports to its peers that it is importing. It sets that state before it
 // polls them, so at most one of two concurrent imports proceeds.
-func (v *Volume) Find(ctx context.Context, self Self, lost []string) (*Source, error) {
+func (v *Volume) FindNewest(ctx context.Context, self Self, lost []string) (*Source, error) {
 	v.importing.Store(true)
 	s := &Source{volume: v, survey: v.pollMembers(ctx, self)}
 	if err := s.survey.check(lost); err != nil {

@@ -173,9 +173,9 @@ func (v *Volume) Notice() *Notice {
 		"When every node runs Strongroom, run \"vault operator import -in-place\" on one of them, with Vault's %s keys.", v.root, v.data.storage, v.data.keyType())}
 }
 
-// MayJoin returns an error unless a cluster with this origin has all the Vault data that this node has. Otherwise, joining would
+// CheckJoin returns an error unless a cluster with this origin has all the Vault data that this node has. Otherwise, joining would
 // hide that data.
-func (v *Volume) MayJoin(origin *member.Origin) error {
+func (v *Volume) CheckJoin(origin *member.Origin) error {
 	var text string
 	switch {
 	case !v.hasVaultData():

@@ -277,7 +277,7 @@ func (j *Joiner) ask(ctx context.Context, t Target) (*invitation, error) {
 	if err := callAPI(ctx, t, "sys/storage/raft/bootstrap/challenge", map[string]string{"server_id": j.config.Files.NodeID}, &inv.Challenge); err != nil {
 		return nil, err
 	}
-	if err := j.config.Volume.MayJoin(inv.Origin); err != nil {
+	if err := j.config.Volume.CheckJoin(inv.Origin); err != nil {
 		text := err.Error()
 		if last := j.refused.Swap(&text); last == nil || *last != text {
 			j.config.Logger.Warn(text, "leader_api_addr", t.LeaderAPIAddr)

@@ -48,7 +48,7 @@ func (s *Snapshots) Export(ctx context.Context, w io.Writer, recipients plain.Re
 		return err
 	}
 	err = raftstore.ReadPairs(whileAlive{ctx, stream}, func(key string, ciphertext []byte) error {
-		if !plain.Holds(key) {
+		if !plain.IncludesKey(key) {
 			return nil
 		}
 		value, err := m.Barrier.Decrypt(key, ciphertext)

@@ -112,7 +112,7 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		if err := checkEmpty(ctx, m.Barrier); err != nil { // check again, now that writes have stopped
 			return err
 		}
-		return m.Store.Restore(ctx, open, func(key string) bool { return !plain.Holds(key) })
+		return m.Store.Restore(ctx, open, func(key string) bool { return !plain.IncludesKey(key) })
 	})
 	if err != nil {
 		return fmt.Errorf("node: import: %w", err)

@@ -160,7 +160,7 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	if n.Joiner.Look(ctx) {
 		return nil, nil, errInvited
 	}
-	source, err := p.volume.Find(ctx, p.self(), r.LostNodes)
+	source, err := p.volume.FindNewest(ctx, p.self(), r.LostNodes)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -28,7 +28,7 @@ const maxLoginAge = 15 * time.Minute
 var errAdminEnrols = engine.Errorf(engine.Denied, "this MFA method does not allow self-enrolment: ask an administrator to set up or replace your authenticator app")
 
 // ProposeSecret generates a secret for the TOTP method m, and does not store it.
-func (p Person) ProposeSecret(ctx context.Context, m Known) (*Enrolment, error) {
+func (p Person) ProposeSecret(ctx context.Context, m Method) (*Enrolment, error) {
 	if !m.SelfEnrol {
 		return nil, errAdminEnrols
 	}
@@ -45,7 +45,7 @@ func (p Person) ProposeSecret(ctx context.Context, m Known) (*Enrolment, error) 
 }
 
 // SetUpAuthenticator stores the user's secret for the TOTP method m, replacing any existing secret.
-func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup Setup) error {
+func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Method, setup Setup) error {
 	if !m.SelfEnrol {
 		return errAdminEnrols
 	}
@@ -75,7 +75,7 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Known, setup
 
 // verifyCurrentCode checks the code from an existing app. Replacing an app requires a code from that same app, because two
 // enforcements may require two separate factors.
-func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Known, setup Setup) (proved bool, _ error) {
+func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Method, setup Setup) (proved bool, _ error) {
 	factors, err := p.factors(ctx)
 	if err != nil {
 		return false, err

@@ -13,8 +13,8 @@ func (c Codes) Add(method, code string) {
 	c[method] = strings.TrimPrefix(strings.TrimSpace(code), "passcode=")
 }
 
-// HeaderCodes parses X-Vault-MFA. Its values are "method:code", repeated or separated by commas.
-func HeaderCodes(h http.Header) Codes {
+// ParseHeaderCodes parses X-Vault-MFA. Its values are "method:code", repeated or separated by commas.
+func ParseHeaderCodes(h http.Header) Codes {
 	codes := Codes{}
 	for _, value := range h.Values("X-Vault-MFA") {
 		for entry := range strings.SplitSeq(value, ",") {
@@ -26,7 +26,7 @@ func HeaderCodes(h http.Header) Codes {
 	return codes
 }
 
-func (c Codes) forMethod(m Known) (code string, ok bool) {
+func (c Codes) forMethod(m Method) (code string, ok bool) {
 	if code, ok = c[m.ID]; !ok && m.Name != "" {
 		code, ok = c[m.Name]
 	}

@@ -13,7 +13,7 @@ import (
 func TestStored(t *testing.T) {
 	const id, method = "0f1e2d3c-4b5a-4978-8695-a4b3c2d1e0f0", "4c6b1968-b385-4c46-ac5e-9b74e7b206be"
 	storagetest.Vectors(t, "../../../docs/format/mfa.md",
-		&Method{Name: "app", Issuer: "Strongroom", Period: 30, KeySize: 20, QRSize: 200, Algorithm: "SHA1", Digits: 6, Skew: 1, MaxAttempts: 5},
+		&TOTPConfig{Name: "app", Issuer: "Strongroom", Period: 30, KeySize: 20, QRSize: 200, Algorithm: "SHA1", Digits: 6, Skew: 1, MaxAttempts: 5},
 		&enforcements{[]Enforcement{{ID: id, Name: "people", Methods: []string{method}, Accessors: []string{}, Types: []string{"userpass"}, Groups: []string{}, Entities: []string{}}}},
 		&secret{Key: "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", Algorithm: "SHA1", Digits: 6, Period: 30, Skew: 1, LastStep: 37037036},
 		&Pending{Mount: id, Path: "auth/userpass/login/ada", Entity: "8d6a45e5-572f-8f13-d226-cd0d1ec57297", Expires: 1750000300,

@@ -8,9 +8,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Usable returns an error if codes cannot be verified with these settings. It is more lenient than Validate, because imported
+// CheckSupported returns an error if codes cannot be verified with these settings. It is more lenient than Validate, because imported
 // methods may have settings that other servers allow.
-func (m *Method) Usable() error {
+func (m *TOTPConfig) CheckSupported() error {
 	_, known := algorithms[m.Algorithm]
 	if !known || m.Period < 1 || m.Digits != 6 && m.Digits != 8 || m.Skew != 0 && m.Skew != 1 ||
 		m.KeySize < 1 || m.KeySize > 1024 || m.QRSize < 0 || m.QRSize > 4096 || m.MaxAttempts < 1 {
@@ -19,10 +19,10 @@ func (m *Method) Usable() error {
 	return nil
 }
 
-// AdoptSecret stores the base32 secret that another server generated for an entity and the TOTP method m. settings are the
+// ImportSecret stores the base32 secret that another server generated for an entity and the TOTP method m. settings are the
 // method's settings from the time when the secret was generated.
-func AdoptSecret(tx *storage.Tx, m Known, entity, encodedKey string, settings *Method) error {
-	if err := settings.Usable(); err != nil {
+func ImportSecret(tx *storage.Tx, m Method, entity, encodedKey string, settings *TOTPConfig) error {
+	if err := settings.CheckSupported(); err != nil {
 		return err
 	}
 	if key, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(strings.TrimRight(encodedKey, "=")); err != nil || len(key) == 0 {

@@ -13,7 +13,7 @@ import (
 // Login is a caller who has passed the first factor.
 type Login struct {
 	Accessor, Type string           // accessor and type of the auth method
-	Who            *identity.Caller // nil if the auth method does not identify callers
+	Caller         *identity.Caller // nil if the auth method does not identify callers
 }
 
 // appliesTo reports whether l matches one of e's lists. An entity's ID still matches after a merge into another entity.
@@ -22,19 +22,19 @@ func (e *Enforcement) appliesTo(l Login) bool {
 		return true
 	}
 	listed := func(id string) bool { return slices.Contains(e.Entities, id) }
-	return l.Who != nil && (listed(l.Who.Entity.ID) || slices.ContainsFunc(l.Who.Entity.Merged, listed) ||
-		slices.ContainsFunc(l.Who.Groups, func(g *identity.Group) bool { return slices.Contains(e.Groups, g.ID) }))
+	return l.Caller != nil && (listed(l.Caller.Entity.ID) || slices.ContainsFunc(l.Caller.Entity.Merged, listed) ||
+		slices.ContainsFunc(l.Caller.Groups, func(g *identity.Group) bool { return slices.Contains(e.Groups, g.ID) }))
 }
 
-// Need is an MFA constraint on a login. Passing any one of its options satisfies it.
-type Need struct {
+// Constraint is an MFA constraint on a login. Passing any one of its options satisfies it.
+type Constraint struct {
 	Name, Namespace string   // name and namespace of the enforcement
 	Options         []Option // options that the user can use come first
 }
 
-// Option is a method that can satisfy a Need.
+// Option is a method that can satisfy a Constraint.
 type Option struct {
-	Known
+	Method
 	Enrolled bool // the user has a factor for the method
 	CanEnrol bool // the user can enrol in the method during this login
 }
@@ -43,18 +43,18 @@ type Option struct {
 // enforcement's name, which never contains a space.
 const existingFactor = "existing factor"
 
-func (n Need) option(method string) *Option {
+func (n Constraint) option(method string) *Option {
 	if i := slices.IndexFunc(n.Options, func(o Option) bool { return o.ID == method }); i >= 0 {
 		return &n.Options[i]
 	}
 	return nil
 }
 
-func (n Need) enrolled() bool {
+func (n Constraint) enrolled() bool {
 	return slices.ContainsFunc(n.Options, func(o Option) bool { return o.Enrolled })
 }
 
-func (n Need) canEnrol() bool {
+func (n Constraint) canEnrol() bool {
 	return slices.ContainsFunc(n.Options, func(o Option) bool { return o.CanEnrol })
 }
 
@@ -69,10 +69,10 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
-// Needs returns the constraints on l. namespaces holds the IDs of the login's namespace and its ancestors, whose enforcements
+// Constraints returns the constraints on l. namespaces holds the IDs of the login's namespace and its ancestors, whose enforcements
 // also apply. Constraints that the user can satisfy with an existing factor come first.
-func (g *Guard) Needs(ctx context.Context, tx *storage.Tx, namespaces []string, l Login) ([]Need, error) {
-	var needs []Need
+func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []string, l Login) ([]Constraint, error) {
+	var needs []Constraint
 	for _, ns := range namespaces {
 		all, err := g.Enforcements(ctx, tx, ns)
 		if err != nil {
@@ -82,38 +82,38 @@ func (g *Guard) Needs(ctx context.Context, tx *storage.Tx, namespaces []string, 
 			if !e.appliesTo(l) {
 				continue
 			}
-			if l.Who == nil {
+			if l.Caller == nil {
 				return nil, engine.Errorf(engine.Denied, "login MFA: the enforcement %q requires a second factor, but the auth method does not identify the user", e.Name)
 			}
-			n, err := Person{tx, namespaces, l.Who.Entity}.need(ctx, ns, e)
+			n, err := Person{tx, namespaces, l.Caller.Entity}.need(ctx, ns, e)
 			if err != nil {
 				return nil, err
 			}
 			needs = append(needs, n) // a constraint without options can never be satisfied
 		}
 	}
-	slices.SortStableFunc(needs, func(a, b Need) int { return trueFirst(a.enrolled(), b.enrolled()) })
-	if slices.ContainsFunc(needs, Need.enrolled) || !slices.ContainsFunc(needs, Need.canEnrol) {
+	slices.SortStableFunc(needs, func(a, b Constraint) int { return trueFirst(a.enrolled(), b.enrolled()) })
+	if slices.ContainsFunc(needs, Constraint.enrolled) || !slices.ContainsFunc(needs, Constraint.canEnrol) {
 		return needs, nil
 	}
 	// The user has to enrol. mayEnrol then requires proof of an existing factor, even if no enforcement uses that factor. Add a
 	// constraint, so that clients prompt for it.
-	enrolled, err := Person{tx, namespaces, l.Who.Entity}.EnrolledMethods(ctx)
+	enrolled, err := Person{tx, namespaces, l.Caller.Entity}.EnrolledMethods(ctx)
 	if err != nil || len(enrolled) == 0 {
 		return needs, err
 	}
-	existing := Need{Name: existingFactor}
+	existing := Constraint{Name: existingFactor}
 	for _, m := range enrolled {
-		existing.Options = append(existing.Options, Option{Known: m, Enrolled: true})
+		existing.Options = append(existing.Options, Option{Method: m, Enrolled: true})
 	}
 	return slices.Insert(needs, 0, existing), nil
 }
 
 // need returns the constraint that enforcement e of namespace ns puts on the user.
-func (p Person) need(ctx context.Context, ns string, e Enforcement) (Need, error) {
-	n := Need{Name: e.Name, Namespace: ns}
+func (p Person) need(ctx context.Context, ns string, e Enforcement) (Constraint, error) {
+	n := Constraint{Name: e.Name, Namespace: ns}
 	for _, id := range e.Methods {
-		m, err := FindMethod(ctx, p.Tx, p.Line, id)
+		m, err := FindMethod(ctx, p.Tx, p.Namespaces, id)
 		if err != nil {
 			return n, err
 		}
@@ -124,10 +124,10 @@ func (p Person) need(ctx context.Context, ns string, e Enforcement) (Need, error
 		if err != nil {
 			return n, err
 		}
-		n.Options = append(n.Options, Option{Known: *m, Enrolled: has})
+		n.Options = append(n.Options, Option{Method: *m, Enrolled: has})
 	}
 	for i, o := range n.Options {
-		err := p.mayBeginEnrolment(ctx, o.Known, n)
+		err := p.mayBeginEnrolment(ctx, o.Method, n)
 		if err != nil && engine.KindOf(err) != engine.Denied {
 			return n, err
 		}
@@ -139,19 +139,19 @@ func (p Person) need(ctx context.Context, ns string, e Enforcement) (Need, error
 	return n, nil
 }
 
-// Check returns nil if codes satisfy all needs, which must come from Needs in the same transaction. It marks accepted codes as
+// Check returns nil if codes satisfy all constraints, which must come from Constraints in the same transaction. It marks accepted codes as
 // used, and completes the enrolments that they confirm. pending is nil if the codes were sent with the first factor. After an
 // error, the caller must discard the transaction.
-func (g *Guard) Check(ctx context.Context, p Person, needs []Need, codes Codes, pending *Pending) error {
+func (g *Guard) Check(ctx context.Context, p Person, needs []Constraint, codes Codes, pending *Pending) error {
 	pending = cmp.Or(pending, &Pending{})
 	passed := map[string]bool{}
 	for _, n := range needs {
 		if slices.ContainsFunc(n.Options, func(o Option) bool { return passed[o.ID] }) {
 			continue
 		}
-		// Needs puts existing factors first, so they are verified before any enrolment completes.
+		// Constraints puts existing factors first, so they are verified before any enrolment completes.
 		requester := enroller{login: true, needs: needs, proved: len(passed) > 0}
-		id, err := satisfy(n, codes, func(m Known, code string) error {
+		id, err := satisfy(n, codes, func(m Method, code string) error {
 			if m.Passkeys != nil {
 				return g.verifyLoginPasskey(ctx, p, m, code, pending, requester)
 			}
@@ -167,14 +167,14 @@ func (g *Guard) Check(ctx context.Context, p Person, needs []Need, codes Codes, 
 
 // satisfy calls verify for each option of n that has a code, and returns the ID of the first accepted option. If no code is
 // accepted, it returns the first denial.
-func satisfy(n Need, codes Codes, verify func(m Known, code string) error) (string, error) {
+func satisfy(n Constraint, codes Codes, verify func(m Method, code string) error) (string, error) {
 	var denial error
 	for _, o := range n.Options {
-		code, ok := codes.forMethod(o.Known)
+		code, ok := codes.forMethod(o.Method)
 		if !ok {
 			continue
 		}
-		err := verify(o.Known, code)
+		err := verify(o.Method, code)
 		if err == nil || engine.KindOf(err) != engine.Denied {
 			return o.ID, err
 		}

@@ -16,14 +16,14 @@ const (
 	WebAuthn = "webauthn"
 )
 
-// Known is a stored MFA method of either type, with its ID and namespace.
-type Known struct {
+// Method is a stored MFA method of either type, with its ID and namespace.
+type Method struct {
 	ID, Namespace string
 	Name          string // logins may use it instead of the ID
 	SelfEnrol     bool   // users may enrol while they log in
 
 	// One of these is set.
-	TOTP     *Method
+	TOTP     *TOTPConfig
 	Passkeys *PasskeyConfig
 }
 
@@ -35,7 +35,7 @@ func checkName(name string) error {
 }
 
 // Type returns TOTP or WebAuthn.
-func (m *Known) Type() string {
+func (m *Method) Type() string {
 	if m.Passkeys != nil {
 		return WebAuthn
 	}
@@ -43,20 +43,20 @@ func (m *Known) Type() string {
 }
 
 // LoadMethod returns the method with the given ID in namespace ns, or nil if it does not exist.
-func LoadMethod(ctx context.Context, tx *storage.Tx, ns, id string) (*Known, error) {
-	totpConfig := new(Method)
+func LoadMethod(ctx context.Context, tx *storage.Tx, ns, id string) (*Method, error) {
+	totpConfig := new(TOTPConfig)
 	if found, err := storage.GetJSON(ctx, namespaceView(tx, ns), totpMethodPrefix+id, totpConfig); err != nil || found {
-		return &Known{ID: id, Namespace: ns, Name: totpConfig.Name, SelfEnrol: totpConfig.SelfEnrol, TOTP: totpConfig}, err
+		return &Method{ID: id, Namespace: ns, Name: totpConfig.Name, SelfEnrol: totpConfig.SelfEnrol, TOTP: totpConfig}, err
 	}
 	passkeyConfig := new(PasskeyConfig)
 	if found, err := storage.GetJSON(ctx, namespaceView(tx, ns), passkeyMethodPrefix+id, passkeyConfig); err != nil || found {
-		return &Known{ID: id, Namespace: ns, Name: passkeyConfig.Name, SelfEnrol: passkeyConfig.SelfEnrol, Passkeys: passkeyConfig}, err
+		return &Method{ID: id, Namespace: ns, Name: passkeyConfig.Name, SelfEnrol: passkeyConfig.SelfEnrol, Passkeys: passkeyConfig}, err
 	}
 	return nil, nil
 }
 
 // FindMethod looks up a method by ID in each of the namespaces. It returns nil if none has the method.
-func FindMethod(ctx context.Context, tx *storage.Tx, namespaces []string, id string) (*Known, error) {
+func FindMethod(ctx context.Context, tx *storage.Tx, namespaces []string, id string) (*Method, error) {
 	for _, ns := range namespaces {
 		if m, err := LoadMethod(ctx, tx, ns, id); err != nil || m != nil {
 			return m, err
@@ -66,8 +66,8 @@ func FindMethod(ctx context.Context, tx *storage.Tx, namespaces []string, id str
 }
 
 // Methods returns all MFA methods in the given namespaces.
-func Methods(ctx context.Context, tx *storage.Tx, namespaces ...string) ([]Known, error) {
-	var all []Known
+func Methods(ctx context.Context, tx *storage.Tx, namespaces ...string) ([]Method, error) {
+	var all []Method
 	for _, ns := range namespaces {
 		for _, prefix := range []string{totpMethodPrefix, passkeyMethodPrefix} {
 			ids, err := namespaceView(tx, ns).List(ctx, prefix, "", 0)
@@ -89,7 +89,7 @@ func Methods(ctx context.Context, tx *storage.Tx, namespaces ...string) ([]Known
 }
 
 // Put stores m.
-func (m *Known) Put(tx *storage.Tx) error {
+func (m *Method) Put(tx *storage.Tx) error {
 	if m.Passkeys != nil {
 		return storage.PutJSON(namespaceView(tx, m.Namespace), passkeyMethodPrefix+m.ID, m.Passkeys)
 	}

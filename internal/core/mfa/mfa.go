@@ -71,8 +71,8 @@ func (g *Guard) Enforcements(ctx context.Context, tx *storage.Tx, ns string) ([]
 	return e.All, nil
 }
 
-// Any reports whether at least one of the namespaces has an enforcement.
-func (g *Guard) Any(ctx context.Context, tx *storage.Tx, namespaces []string) (bool, error) {
+// HasEnforcements reports whether at least one of the namespaces has an enforcement.
+func (g *Guard) HasEnforcements(ctx context.Context, tx *storage.Tx, namespaces []string) (bool, error) {
 	for _, ns := range namespaces {
 		if all, err := g.Enforcements(ctx, tx, ns); err != nil || len(all) > 0 {
 			return true, err
@@ -83,8 +83,8 @@ func (g *Guard) Any(ctx context.Context, tx *storage.Tx, namespaces []string) (b
 
 const maxEnforcements = 1000
 
-// Enforce creates or replaces the named enforcement. If e is nil, it deletes the enforcement.
-func (g *Guard) Enforce(ctx context.Context, tx *storage.Tx, ns, name string, e *Enforcement) error {
+// SetEnforcement creates or replaces the named enforcement. If e is nil, it deletes the enforcement.
+func (g *Guard) SetEnforcement(ctx context.Context, tx *storage.Tx, ns, name string, e *Enforcement) error {
 	existing, err := g.Enforcements(ctx, tx, ns)
 	if err != nil {
 		return err

@@ -24,7 +24,7 @@ type addChallenge struct {
 
 // OwnedPasskey is a user's passkey, with the method that it belongs to.
 type OwnedPasskey struct {
-	Method Known
+	Method Method
 	passkey.Key
 }
 
@@ -48,7 +48,7 @@ func (p Person) ListPasskeys(ctx context.Context) ([]OwnedPasskey, error) {
 // AddPasskey adds a passkey called name for a signed-in user. The browser first uses an existing passkey, then creates the new
 // one. response is the browser's response to the last challenge, or "" in the first call. AddPasskey returns the next challenge,
 // or nil once the passkey is stored.
-func (g *Guard) AddPasskey(ctx context.Context, p Person, m Known, response, name string) (*passkey.Options, error) {
+func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, name string) (*passkey.Options, error) {
 	if len(name) > 64 || strings.ContainsFunc(name, unicode.IsControl) {
 		return nil, engine.Invalidf("the name of a passkey must be at most 64 bytes, without line breaks or other control characters")
 	}
@@ -83,7 +83,7 @@ func (p Person) issueAddChallenge(f *factor, create bool) (*passkey.Options, err
 	if err != nil {
 		return nil, err
 	}
-	f.ring.AddChallenge = &addChallenge{*challenge, time.Now().Add(PendingLife).Unix()}
+	f.ring.AddChallenge = &addChallenge{*challenge, time.Now().Add(PendingTTL).Unix()}
 	return options, f.save(p.Tx)
 }
 

@@ -42,7 +42,7 @@ type keyring struct {
 const maxPasskeys = 20
 
 // passkeys returns the user's factor for the passkey method m. The factor has no keys if the user has not enrolled.
-func (p Person) passkeys(ctx context.Context, m Known) (*factor, error) {
+func (p Person) passkeys(ctx context.Context, m Method) (*factor, error) {
 	f, err := p.factor(ctx, m)
 	return cmp.Or(f, &factor{method: m, owner: p.Entity.ID, ring: new(keyring)}), err
 }
@@ -63,12 +63,12 @@ func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *pass
 
 // Challenge returns a challenge to use a passkey for method m, or to create one. It replaces the method's previous challenge in
 // the pending login, which the caller must store.
-func (p Person) Challenge(ctx context.Context, m Known, needs []Need, pending *Pending, create bool) (*passkey.Options, error) {
+func (p Person) Challenge(ctx context.Context, m Method, needs []Constraint, pending *Pending, create bool) (*passkey.Options, error) {
 	if create {
 		if err := p.mayBeginEnrolment(ctx, m, needs...); err != nil {
 			return nil, err
 		}
-	} else if !slices.ContainsFunc(needs, func(n Need) bool { return n.option(m.ID) != nil }) {
+	} else if !slices.ContainsFunc(needs, func(n Constraint) bool { return n.option(m.ID) != nil }) {
 		return nil, engine.Invalidf("this login does not require a passkey for method %q", m.ID)
 	}
 	f, err := p.passkeys(ctx, m)
@@ -116,7 +116,7 @@ var errTooManyPasskeys = engine.Invalidf("a user can have at most %d passkeys pe
 var errTooManyPasskeyFailures = engine.Errorf(engine.Denied, "login MFA: too many failed passkey attempts: try again in 15 minutes")
 
 // verifyLoginPasskey checks the browser's response to the login's last challenge for m.
-func (g *Guard) verifyLoginPasskey(ctx context.Context, p Person, m Known, response string, pending *Pending, requester enroller) error {
+func (g *Guard) verifyLoginPasskey(ctx context.Context, p Person, m Method, response string, pending *Pending, requester enroller) error {
 	challenge, ok := pending.Challenges[m.ID]
 	if !ok || !strings.HasPrefix(strings.TrimSpace(response), "{") {
 		return engine.Errorf(engine.Denied, "login MFA: method %s needs a passkey, not a code: sign in to the web UI, or run vault login, which opens a browser", m.ID)

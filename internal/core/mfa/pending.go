@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// PendingLife is how long a login waits for its second factor.
-const PendingLife = 5 * time.Minute
+// PendingTTL is how long a login waits for its second factor.
+const PendingTTL = 5 * time.Minute
 
 // Pending is a login that has passed its first factor. It gets its token once it passes the second.
 type Pending struct {

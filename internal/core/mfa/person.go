@@ -13,14 +13,14 @@ import (
 // Person gives access to a user's second factors within one transaction. It includes the factors of entities that were merged
 // into the user's entity.
 type Person struct {
-	Tx     *storage.Tx
-	Line   []string // IDs of the entity's namespace and its ancestors; the user can enrol in the methods of each
-	Entity *identity.Entity
+	Tx         *storage.Tx
+	Namespaces []string // IDs of the entity's namespace and its ancestors; the user can enrol in the methods of each
+	Entity     *identity.Entity
 }
 
 // factor is a user's TOTP secret or passkeys for one method.
 type factor struct {
-	method Known
+	method Method
 	// owner is the ID of the entity that enrolled. The record is stored under this ID. A merge does not change it, because a
 	// device stores the ID with a passkey and returns it on every use.
 	owner string
@@ -30,10 +30,10 @@ type factor struct {
 	ring   *keyring
 }
 
-func factorKey(m Known, owner string) string { return factorPrefix + m.ID + "/" + owner }
+func factorKey(m Method, owner string) string { return factorPrefix + m.ID + "/" + owner }
 
 // loadFactor returns owner's factor for m, or nil if owner has not enrolled.
-func loadFactor(ctx context.Context, tx *storage.Tx, m Known, owner string) (*factor, error) {
+func loadFactor(ctx context.Context, tx *storage.Tx, m Method, owner string) (*factor, error) {
 	v, key := namespaceView(tx, m.Namespace), factorKey(m, owner)
 	if m.Passkeys != nil {
 		ring := new(keyring)
@@ -71,7 +71,7 @@ func (f *factor) mergedFlag() *bool {
 
 // factor returns the user's factor for m, or nil. A merged entity's record is valid only if its Merged flag is set. Earlier
 // releases left unflagged records behind, even after an administrator had reset the user.
-func (p Person) factor(ctx context.Context, m Known) (*factor, error) {
+func (p Person) factor(ctx context.Context, m Method) (*factor, error) {
 	for _, id := range p.ids() {
 		if f, err := loadFactor(ctx, p.Tx, m, id); err != nil || f != nil && (id == p.Entity.ID || *f.mergedFlag()) {
 			return f, err
@@ -82,7 +82,7 @@ func (p Person) factor(ctx context.Context, m Known) (*factor, error) {
 
 // factors returns the user's factors for all methods, including methods that no enforcement uses.
 func (p Person) factors(ctx context.Context) ([]*factor, error) {
-	methods, err := Methods(ctx, p.Tx, p.Line...)
+	methods, err := Methods(ctx, p.Tx, p.Namespaces...)
 	if err != nil {
 		return nil, err
 	}
@@ -100,9 +100,9 @@ func (p Person) factors(ctx context.Context) ([]*factor, error) {
 }
 
 // EnrolledMethods returns the methods for which the user has a factor.
-func (p Person) EnrolledMethods(ctx context.Context) ([]Known, error) {
+func (p Person) EnrolledMethods(ctx context.Context) ([]Method, error) {
 	factors, err := p.factors(ctx)
-	var methods []Known
+	var methods []Method
 	for _, f := range factors {
 		methods = append(methods, f.method)
 	}
@@ -110,13 +110,13 @@ func (p Person) EnrolledMethods(ctx context.Context) ([]Known, error) {
 }
 
 // HasFactor reports whether the user has a factor for m.
-func (p Person) HasFactor(ctx context.Context, m Known) (bool, error) {
+func (p Person) HasFactor(ctx context.Context, m Method) (bool, error) {
 	f, err := p.factor(ctx, m)
 	return f != nil, err
 }
 
 // Reset deletes the user's secrets and passkeys for the given methods.
-func (p Person) Reset(methods ...Known) {
+func (p Person) Reset(methods ...Method) {
 	for _, m := range methods {
 		for _, id := range p.ids() {
 			namespaceView(p.Tx, m.Namespace).Delete(factorKey(m, id))
@@ -128,15 +128,15 @@ func (p Person) Reset(methods ...Known) {
 // entities have a factor for the same method, it rejects the merge. With force, it keeps the first factor instead, starting with
 // p's.
 func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force bool) error {
-	methods, err := Methods(ctx, p.Tx, p.Line...)
+	methods, err := Methods(ctx, p.Tx, p.Namespaces...)
 	if err != nil {
 		return err
 	}
-	var conflicts []Known
+	var conflicts []Method
 	for _, m := range methods {
 		holders := 0
 		for _, e := range slices.Concat([]*identity.Entity{p.Entity}, from) {
-			other := Person{p.Tx, p.Line, e}
+			other := Person{p.Tx, p.Namespaces, e}
 			f, err := other.factor(ctx, m)
 			if err != nil {
 				return err
@@ -171,14 +171,14 @@ func (p Person) CheckAliasMove(ctx context.Context, to *identity.Entity) error {
 	if err != nil || len(sourceMethods) == 0 {
 		return err
 	}
-	if targetMethods, err := (Person{p.Tx, p.Line, to}).EnrolledMethods(ctx); err != nil || len(targetMethods) > 0 {
+	if targetMethods, err := (Person{p.Tx, p.Namespaces, to}).EnrolledMethods(ctx); err != nil || len(targetMethods) > 0 {
 		return err
 	}
 	return engine.Invalidf("the alias would lose its second factor: entity %s has one for MFA method %s, but entity %s has none. "+
 		"Merge the two with identity/entity/merge. If they are different people, delete the alias and create it again", p.Entity.ID, methodIDs(sourceMethods), to.ID)
 }
 
-func methodIDs(methods []Known) string {
+func methodIDs(methods []Method) string {
 	ids := make([]string, len(methods))
 	for i, m := range methods {
 		ids[i] = m.ID

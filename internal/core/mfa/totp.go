@@ -18,8 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/core/lockout"
 )
 
-// Method is the stored configuration of a TOTP method.
-type Method struct {
+// TOTPConfig is the stored configuration of a TOTP method.
+type TOTPConfig struct {
 	Name        string `json:"name,omitempty" param:"method_name" help:"Name that logins can use instead of the method's ID."`
 	Issuer      string `json:"issuer" help:"Name that authenticator apps show for this server."`
 	Period      int64  `json:"period" param:",seconds" default:"30" help:"How long a code is valid." answer:"Seconds."`
@@ -33,7 +33,7 @@ type Method struct {
 }
 
 // Validate rejects settings that are invalid or would produce weak codes.
-func (m *Method) Validate() error {
+func (m *TOTPConfig) Validate() error {
 	if err := checkName(m.Name); err != nil {
 		return err
 	}
@@ -80,13 +80,13 @@ type Enrolment struct {
 }
 
 // AdminGenerate generates the user's secret for the TOTP method m, on behalf of an administrator.
-func (p Person) AdminGenerate(ctx context.Context, m Known) (*Enrolment, error) {
+func (p Person) AdminGenerate(ctx context.Context, m Method) (*Enrolment, error) {
 	return p.generate(ctx, m, enroller{admin: true})
 }
 
 // Generate generates the user's secret for the TOTP method m, at the user's own request. If the user already has a factor, codes
 // must contain a valid code for it, because the token may come from a login without MFA.
-func (g *Guard) Generate(ctx context.Context, p Person, m Known, codes Codes) (*Enrolment, error) {
+func (g *Guard) Generate(ctx context.Context, p Person, m Method, codes Codes) (*Enrolment, error) {
 	factors, err := p.factors(ctx)
 	if err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func (g *Guard) Generate(ctx context.Context, p Person, m Known, codes Codes) (*
 	return p.generate(ctx, m, enroller{})
 }
 
-func (p Person) generate(ctx context.Context, m Known, requester enroller) (*Enrolment, error) {
+func (p Person) generate(ctx context.Context, m Method, requester enroller) (*Enrolment, error) {
 	s, out, err := newSecret(m, p.Entity.Name)
 	if err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func (p Person) generate(ctx context.Context, m Known, requester enroller) (*Enr
 
 // BeginTOTP generates a secret for the TOTP method m and adds it to the pending login, which the caller must store. The secret
 // becomes the user's factor when that login sends a valid code.
-func (p Person) BeginTOTP(ctx context.Context, m Known, needs []Need, pending *Pending) (*Enrolment, error) {
+func (p Person) BeginTOTP(ctx context.Context, m Method, needs []Constraint, pending *Pending) (*Enrolment, error) {
 	if err := p.mayBeginEnrolment(ctx, m, needs...); err != nil {
 		return nil, err
 	}
@@ -131,7 +131,7 @@ func (p Person) BeginTOTP(ctx context.Context, m Known, needs []Need, pending *P
 }
 
 // newSecret generates a secret for the TOTP method m. The app shows it under name.
-func newSecret(m Known, name string) (*secret, *Enrolment, error) {
+func newSecret(m Method, name string) (*secret, *Enrolment, error) {
 	key, err := totp.Generate(totp.GenerateOpts{Issuer: m.TOTP.Issuer, AccountName: name, Period: uint(m.TOTP.Period), SecretSize: uint(m.TOTP.KeySize), Digits: otp.Digits(m.TOTP.Digits), Algorithm: algorithms[m.TOTP.Algorithm]})
 	if err != nil {
 		return nil, nil, fmt.Errorf("mfa: generate a secret: %w", err)
@@ -152,7 +152,7 @@ func newSecret(m Known, name string) (*secret, *Enrolment, error) {
 }
 
 // secretRecord returns the record for a base32 key, with the method's current settings.
-func (m *Method) secretRecord(key string) *secret {
+func (m *TOTPConfig) secretRecord(key string) *secret {
 	return &secret{Key: key, Algorithm: m.Algorithm, Digits: m.Digits, Period: m.Period, Skew: m.Skew}
 }
 
@@ -172,7 +172,7 @@ func (s *secret) match(code string, now time.Time) int64 {
 
 // verifyLoginCode checks a code against the user's secret. If the user has no secret, a valid code completes the enrolment that
 // this login started.
-func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Known, code string, pending *Pending, requester enroller) error {
+func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Method, code string, pending *Pending, requester enroller) error {
 	f, err := p.factor(ctx, m)
 	switch {
 	case err != nil:

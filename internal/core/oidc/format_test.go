@@ -12,7 +12,7 @@ func TestStored(t *testing.T) {
 		return Pair{ID: id, Algorithm: "ES256", Private: []byte("private"), Public: []byte("public")}
 	}
 	old := pair("a")
-	old.Private, old.Until = nil, 1750086400
+	old.Private, old.Expires = nil, 1750086400
 	storagetest.Vectors(t, "../../../docs/format/oidc.md", &Key{Algorithm: "ES256", RotationPeriod: 86400, VerificationTTL: 86400, AllowedClients: []string{"*"},
-		Signs: pair("b"), Next: pair("c"), Old: []Pair{old}, Rotates: 1750086400})
+		Current: pair("b"), Next: pair("c"), Retired: []Pair{old}, NextRotation: 1750086400})
 }

@@ -46,10 +46,10 @@ type Key struct {
 	VerificationTTL int64    `json:"verification_ttl" param:",seconds" default:"24h" help:"How long a public key stays published after it is rotated out." answer:"Seconds."`
 	AllowedClients  []string `json:"allowed_client_ids" help:"Client IDs of the roles and clients that may use the key. \"*\" allows all."`
 
-	Signs   Pair   `json:"signs" param:"-"`
-	Next    Pair   `json:"next" param:"-"` // signs after the next rotation; published early, so that verifiers already know it
-	Old     []Pair `json:"old,omitempty" param:"-"`
-	Rotates int64  `json:"rotates" param:"-"` // time of the next rotation
+	Current      Pair   `json:"signs" param:"-"`
+	Next         Pair   `json:"next" param:"-"` // signs after the next rotation; published early, so that verifiers already know it
+	Retired      []Pair `json:"old,omitempty" param:"-"`
+	NextRotation int64  `json:"rotates" param:"-"` // time of the next rotation
 
 	signer crypto.Signer // private key of the current pair
 }
@@ -60,7 +60,7 @@ type Pair struct {
 	Algorithm string `json:"algorithm"`
 	Private   []byte `json:"private,omitempty"` // PKCS #8
 	Public    []byte `json:"public"`            // PKIX
-	Until     int64  `json:"until,omitempty"`   // when the public key expires; 0 until the pair is retired
+	Expires   int64  `json:"until,omitempty"`   // when the public key expires; 0 until the pair is retired
 }
 
 // KeyCache loads and caches the named keys of all namespaces. It is safe for concurrent use.
@@ -97,16 +97,16 @@ func decodeKey(b []byte) (*Key, error) {
 	if err := json.Unmarshal(b, k); err != nil {
 		return nil, fmt.Errorf("oidc: decode a key: %w", err)
 	}
-	private, err := x509.ParsePKCS8PrivateKey(k.Signs.Private)
+	private, err := x509.ParsePKCS8PrivateKey(k.Current.Private)
 	if err != nil {
-		return nil, fmt.Errorf("oidc: decode the private key of %s: %w", k.Signs.ID, err)
+		return nil, fmt.Errorf("oidc: decode the private key of %s: %w", k.Current.ID, err)
 	}
 	k.signer = private.(crypto.Signer) // every supported key type is a Signer
 	return k, nil
 }
 
 // HasPairs reports whether k's key pairs have been generated.
-func (k *Key) HasPairs() bool { return k.Signs.ID != "" }
+func (k *Key) HasPairs() bool { return k.Current.ID != "" }
 
 // Validate returns an error if k's settings are invalid or inconsistent.
 func (k *Key) Validate() error {
@@ -154,16 +154,16 @@ func generatePrivateKey(algorithm string) (crypto.Signer, error) {
 // stays published for verificationTTL.
 func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (*Key, error) {
 	r := *k
-	r.Old = slices.DeleteFunc(slices.Clone(k.Old), func(p Pair) bool { return p.Until <= now.Unix() })
+	r.Retired = slices.DeleteFunc(slices.Clone(k.Retired), func(p Pair) bool { return p.Expires <= now.Unix() })
 	if verificationTTL > 0 {
-		if len(r.Old) >= maxRetiredPairs {
-			return nil, engine.Invalidf("the key already has %d retired key pairs that still verify tokens: wait for one to expire, or rotate with verification_ttl=0", len(r.Old))
+		if len(r.Retired) >= maxRetiredPairs {
+			return nil, engine.Invalidf("the key already has %d retired key pairs that still verify tokens: wait for one to expire, or rotate with verification_ttl=0", len(r.Retired))
 		}
-		retired := k.Signs
-		retired.Private, retired.Until = nil, now.Add(verificationTTL).Unix()
-		r.Old = append(r.Old, retired)
+		retired := k.Current
+		retired.Private, retired.Expires = nil, now.Add(verificationTTL).Unix()
+		r.Retired = append(r.Retired, retired)
 	}
-	r.Signs, r.Next, r.Rotates, r.signer = k.Next, next, now.Unix()+k.RotationPeriod, nil
+	r.Current, r.Next, r.NextRotation, r.signer = k.Next, next, now.Unix()+k.RotationPeriod, nil
 	return &r, nil
 }
 
@@ -187,7 +187,7 @@ func (k *Key) Sign(claims map[string]any) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	signingKey := jose.SigningKey{Algorithm: jose.SignatureAlgorithm(k.Signs.Algorithm), Key: jose.JSONWebKey{Key: k.signer, KeyID: k.Signs.ID}}
+	signingKey := jose.SigningKey{Algorithm: jose.SignatureAlgorithm(k.Current.Algorithm), Key: jose.JSONWebKey{Key: k.signer, KeyID: k.Current.ID}}
 	signer, err := jose.NewSigner(signingKey, (&jose.SignerOptions{}).WithType("JWT"))
 	if err != nil {
 		return "", fmt.Errorf("oidc: %w", err)
@@ -205,8 +205,8 @@ func (k *Key) PublicKeys(now time.Time) ([]jose.JSONWebKey, error) {
 		return nil, nil
 	}
 	var out []jose.JSONWebKey
-	for _, p := range append([]Pair{k.Signs, k.Next}, k.Old...) {
-		if p.Until != 0 && p.Until <= now.Unix() {
+	for _, p := range append([]Pair{k.Current, k.Next}, k.Retired...) {
+		if p.Expires != 0 && p.Expires <= now.Unix() {
 			continue
 		}
 		public, err := x509.ParsePKIXPublicKey(p.Public)

@@ -10,7 +10,7 @@ import (
 )
 
 // Import implements takeover.Importer. The plugin defines the format of its records, so they are copied unchanged.
-func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	for key, err := range from.Keys("") {
 		if err != nil {
 			return err

@@ -61,7 +61,7 @@ func insideJWT(raw string) string {
 
 // bytesField returns the last value of a field, or nil if the message lacks it or is malformed.
 func bytesField(message []byte, id int) (value []byte) {
-	err := takeover.Message(message, func(f takeover.Field) error {
+	err := takeover.EachField(message, func(f takeover.Field) error {
 		if f.ID == id {
 			value = f.Bytes
 		}

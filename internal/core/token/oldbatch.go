@@ -81,7 +81,7 @@ func (k OldKeys) open(body string) (*Token, error) {
 	}
 	t := &Token{Type: Batch, Meta: map[string]string{}}
 	var ttl time.Duration
-	err = takeover.Message(plain, func(f takeover.Field) (err error) {
+	err = takeover.EachField(plain, func(f takeover.Field) (err error) {
 		text := string(f.Bytes)
 		switch f.ID {
 		case 3:
@@ -92,7 +92,7 @@ func (k OldKeys) open(body string) (*Token, error) {
 			t.Path, t.Mount = text, Issuer(k.Issuers, text)
 		case 6:
 			var name, value string
-			name, value, err = f.Pair()
+			name, value, err = f.MapEntry()
 			t.Meta[name] = value
 		case 7:
 			t.DisplayName = text

@@ -40,7 +40,7 @@ type Options struct {
 	Version    string       // of this binary
 	Kube       *kube.Client // creates service account tokens; if nil, the driver must send them
 	MaxVolumes int          // how many volumes keep their login; the leases of others are left to expire
-	Seal       *Seal
+	Versioner  *Versioner
 	Logger     hclog.Logger
 }
 
@@ -250,7 +250,7 @@ func (p *Provider) mountResponse(ctx context.Context, files []volume.File) *v1al
 	r := &v1alpha1.MountResponse{}
 	for _, f := range files {
 		r.Files = append(r.Files, &v1alpha1.File{Path: f.Name, Mode: int32(f.Mode), Contents: f.Content}) //nolint:gosec // at most 0777
-		r.ObjectVersion = append(r.ObjectVersion, &v1alpha1.ObjectVersion{Id: f.Name, Version: p.Seal.version(ctx, f)})
+		r.ObjectVersion = append(r.ObjectVersion, &v1alpha1.ObjectVersion{Id: f.Name, Version: p.Versioner.version(ctx, f)})
 	}
 	return r
 }

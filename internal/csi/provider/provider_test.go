@@ -68,7 +68,7 @@ path "pki/issue/web" { capabilities = ["update"] }`})
 	logger := hclog.New(&hclog.LoggerOptions{Output: t.Output(), Level: hclog.Debug})
 	w.provider = New(Options{
 		Defaults: volume.Spec{Server: config.Server{Address: servers.Nodes[0].Addr}, Mount: "auth/jwt"},
-		Version:  "1.2.3", MaxVolumes: 10, Logger: logger, Seal: &Seal{Logger: logger},
+		Version:  "1.2.3", MaxVolumes: 10, Logger: logger, Versioner: &Versioner{Logger: logger},
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 2)

@@ -18,10 +18,10 @@ import (
 
 const keyName = "key"
 
-// Seal computes the versions of files. The driver stores versions in the cluster, so they must not let a reader guess the
+// Versioner computes the versions of files. The driver stores versions in the cluster, so they must not let a reader guess the
 // content. They are therefore HMACs. All providers share the key through a Secret, so that versions do not change when a provider
 // restarts.
-type Seal struct {
+type Versioner struct {
 	Kube   *kube.Client // if nil, each process generates its own key
 	Secret string       // name of the Secret, in the provider's own namespace
 	Logger hclog.Logger
@@ -30,7 +30,7 @@ type Seal struct {
 	key []byte
 }
 
-func (s *Seal) version(ctx context.Context, f volume.File) string {
+func (s *Versioner) version(ctx context.Context, f volume.File) string {
 	mac := hmac.New(sha256.New, s.loadKey(ctx))
 	fmt.Fprintf(mac, "%q %o\n", f.Name, f.Mode)
 	mac.Write(f.Content)
@@ -39,7 +39,7 @@ func (s *Seal) version(ctx context.Context, f volume.File) string {
 
 // loadKey returns the key. If the Secret is unavailable, it generates a key for this process. The only cost is that the driver
 // rewrites the files after a restart.
-func (s *Seal) loadKey(ctx context.Context) []byte {
+func (s *Versioner) loadKey(ctx context.Context) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.key == nil && s.Kube != nil {
@@ -62,7 +62,7 @@ func newKey() []byte {
 }
 
 // loadSharedKey reads the key from the Secret, and creates the Secret if it does not exist.
-func (s *Seal) loadSharedKey(ctx context.Context) ([]byte, error) {
+func (s *Versioner) loadSharedKey(ctx context.Context) ([]byte, error) {
 	for range 2 {
 		secret, err := s.Kube.Secret(ctx, s.Kube.Namespace(), s.Secret)
 		if err == nil {

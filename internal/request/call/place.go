@@ -49,7 +49,7 @@ func (c *Call) Line() []string {
 
 // Person returns the second factors of e, an entity of the request's namespace or of one above it.
 func (c *Call) Person(e *identity.Entity) mfa.Person {
-	return mfa.Person{Tx: c.Tx, Line: c.Line(), Entity: e}
+	return mfa.Person{Tx: c.Tx, Namespaces: c.Line(), Entity: e}
 }
 
 // Reach returns the namespace with that id if the request may name it: its own or one below it. For any other it returns nil.

@@ -17,18 +17,18 @@ import (
 // and no token is issued until the client sends the passcodes to sys/mfa/validate.
 func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec token.Spec) (pending bool, err error) {
 	namespaces := v.Line()
-	if enforced, err := l.factors.Any(ctx, v.Tx, namespaces); err != nil || !enforced {
+	if enforced, err := l.factors.HasEnforcements(ctx, v.Tx, namespaces); err != nil || !enforced {
 		return false, err
 	}
 	caller, err := v.Realm.Identities.Caller(ctx, v.Tx, spec.EntityID)
 	if err != nil {
 		return false, err
 	}
-	requirements, err := l.factors.Needs(ctx, v.Tx, namespaces, mfa.Login{Accessor: v.Mount.Entry.Accessor, Type: v.Mount.Entry.Type, Who: caller})
+	requirements, err := l.factors.Constraints(ctx, v.Tx, namespaces, mfa.Login{Accessor: v.Mount.Entry.Accessor, Type: v.Mount.Entry.Type, Caller: caller})
 	if err != nil || len(requirements) == 0 {
 		return false, err
 	}
-	if codes := mfa.HeaderCodes(v.req.Header); len(codes) > 0 {
+	if codes := mfa.ParseHeaderCodes(v.req.Header); len(codes) > 0 {
 		err := l.factors.Check(ctx, v.Person(caller.Entity), requirements, codes, nil)
 		if engine.KindOf(err) == engine.Denied { // clients match the phrase
 			err = &engine.Error{Kind: engine.Denied, Err: err, Text: "permission denied: " + err.Error()}
@@ -39,7 +39,7 @@ func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec t
 	if !ok {
 		return false, engine.Errorf(engine.Internal, "nothing is mounted at identity/")
 	}
-	p := &mfa.Pending{Mount: v.Mount.Entry.UUID, Path: spec.Path, Entity: caller.Entity.ID, Grant: spec.Grant, Expires: time.Now().Add(mfa.PendingLife).Unix()}
+	p := &mfa.Pending{Mount: v.Mount.Entry.UUID, Path: spec.Path, Entity: caller.Entity.ID, Grant: spec.Grant, Expires: time.Now().Add(mfa.PendingTTL).Unix()}
 	id := uuid.NewString()
 	if err := p.Put(EngineRequest(v.Tx, v.Namespace, identityMount), id); err != nil {
 		return false, err
@@ -50,7 +50,7 @@ func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec t
 }
 
 // newMFARequirement builds the response that tells the client which second factors a pending login requires.
-func newMFARequirement(id string, requirements []mfa.Need) *openapi.MFARequirement {
+func newMFARequirement(id string, requirements []mfa.Constraint) *openapi.MFARequirement {
 	out := &openapi.MFARequirement{RequestID: id, Constraints: map[string]openapi.MFAConstraint{}}
 	for _, n := range requirements {
 		c := openapi.MFAConstraint{Any: []openapi.MFAMethod{}}

@@ -99,7 +99,7 @@ func (a *API) writeEnforcement(ctx context.Context, c *call.Call, req *engine.Re
 	if err := checkTargets(ctx, c, &before, e); err != nil {
 		return nil, err
 	}
-	return nil, a.guard.Enforce(ctx, c.Tx, c.Namespace, name, e)
+	return nil, a.guard.SetEnforcement(ctx, c.Tx, c.Namespace, name, e)
 }
 
 // validateEnforcement rejects an enforcement that applies to no login, or that no login could pass.
@@ -133,5 +133,5 @@ func validateEnforcement(ctx context.Context, c *call.Call, e *mfa.Enforcement) 
 var errTokenAuthMethod = engine.Invalidf("the token auth method cannot have login MFA: its tokens are created by other tokens, not by a login")
 
 func (a *API) deleteEnforcement(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	return nil, a.guard.Enforce(ctx, c.Tx, c.Namespace, req.Data.String("name"), nil)
+	return nil, a.guard.SetEnforcement(ctx, c.Tx, c.Namespace, req.Data.String("name"), nil)
 }

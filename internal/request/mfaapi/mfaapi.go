@@ -70,7 +70,7 @@ func unsupportedRoutes() (all []engine.Route) {
 }
 
 func (a *API) methodRoutes() []engine.Route {
-	settings := param.Fields[mfa.Method]()
+	settings := param.Fields[mfa.TOTPConfig]()
 	list := engine.Answers{engine.List: engine.Named[methodInfo]{}}
 	itemResponses := engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
 	return []engine.Route{
@@ -94,12 +94,12 @@ func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*e
 		return nil, err
 	}
 	if m.TOTP == nil {
-		m.TOTP = param.New[mfa.Method]()
+		m.TOTP = param.New[mfa.TOTPConfig]()
 	}
 	if err := param.Update(req.Data, m.TOTP); err != nil {
 		return nil, err
 	}
-	m.TOTP.MaxAttempts = cmp.Or(m.TOTP.MaxAttempts, param.New[mfa.Method]().MaxAttempts) // 0 selects the default
+	m.TOTP.MaxAttempts = cmp.Or(m.TOTP.MaxAttempts, param.New[mfa.TOTPConfig]().MaxAttempts) // 0 selects the default
 	if err := m.TOTP.Validate(); err != nil {
 		return nil, err
 	}
@@ -108,10 +108,10 @@ func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*e
 }
 
 // loadOrNewMethod returns the method with the request's method_id, or a new method if the request has no ID.
-func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, methodType string) (*mfa.Known, error) {
+func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, methodType string) (*mfa.Method, error) {
 	id := req.Data.String("method_id")
 	if id == "" {
-		return &mfa.Known{ID: uuid.NewString(), Namespace: c.Namespace}, nil
+		return &mfa.Method{ID: uuid.NewString(), Namespace: c.Namespace}, nil
 	}
 	m, err := mfa.LoadMethod(ctx, c.Tx, c.Namespace, id)
 	if err != nil {
@@ -124,7 +124,7 @@ func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, met
 }
 
 // saveMethod stores m, and responds with the ID if the method is new. Names must be unique, because clients send codes by name.
-func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.Known) (*engine.Response, error) {
+func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.Method) (*engine.Response, error) {
 	if m.Name != "" {
 		all, err := mfa.Methods(ctx, c.Tx, c.Namespace)
 		if err != nil {
@@ -147,7 +147,7 @@ const anyType = ""
 
 // checkType rejects a method whose type does not match the route. Handlers rely on the type, and so do policies, which match the
 // path.
-func checkType(m *mfa.Known, methodType string) error {
+func checkType(m *mfa.Method, methodType string) error {
 	if methodType != anyType && m.Type() != methodType {
 		return engine.Invalidf("there is no MFA method %q of type %s: its type is %s, so use the paths under identity/mfa/method/%[3]s", m.ID, methodType, m.Type())
 	}
@@ -156,7 +156,7 @@ func checkType(m *mfa.Known, methodType string) error {
 
 // requireMethod returns the method with the given ID and type from c's namespace or an ancestor. It fails if there is no such
 // method.
-func requireMethod(ctx context.Context, c *call.Call, id, methodType string) (*mfa.Known, error) {
+func requireMethod(ctx context.Context, c *call.Call, id, methodType string) (*mfa.Method, error) {
 	if id == "" {
 		return nil, engine.Invalidf("the method_id parameter is required")
 	}
@@ -170,7 +170,7 @@ func requireMethod(ctx context.Context, c *call.Call, id, methodType string) (*m
 	return m, checkType(m, methodType)
 }
 
-func describeMethod(c *call.Call, m *mfa.Known) methodInfo {
+func describeMethod(c *call.Call, m *mfa.Method) methodInfo {
 	out := methodInfo{ID: m.ID, Type: m.Type(), Name: m.Name, SelfEnrol: m.SelfEnrol, NamespaceID: m.Namespace}
 	if n := c.Tree.ByID(m.Namespace); n != nil {
 		out.Namespace = n.Path

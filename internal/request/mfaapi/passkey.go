@@ -54,7 +54,7 @@ func writePasskeyMethod(ctx context.Context, c *call.Call, req *engine.Request) 
 // challenge returns a handler that issues a challenge for a pending login, to use a passkey or to create one.
 func (a *API) challenge(create bool) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-		return a.updatePendingLogin(ctx, c, req, mfa.WebAuthn, func(w *loginState, m mfa.Known) (any, error) {
+		return a.updatePendingLogin(ctx, c, req, mfa.WebAuthn, func(w *loginState, m mfa.Method) (any, error) {
 			return w.person.Challenge(ctx, m, w.needs, w.Pending, create)
 		})
 	}

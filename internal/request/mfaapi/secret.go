@@ -26,8 +26,8 @@ func (a *API) generateOwn(ctx context.Context, c *call.Call, req *engine.Request
 		return nil, errNoEntityHere
 	}
 	p := c.Person(c.Identity.Entity)
-	return generate(ctx, c, req, p, func(ctx context.Context, m mfa.Known) (*mfa.Enrolment, error) {
-		return a.guard.Generate(ctx, p, m, mfa.HeaderCodes(req.Header))
+	return generate(ctx, c, req, p, func(ctx context.Context, m mfa.Method) (*mfa.Enrolment, error) {
+		return a.guard.Generate(ctx, p, m, mfa.ParseHeaderCodes(req.Header))
 	})
 }
 
@@ -51,7 +51,7 @@ func requireEntity(ctx context.Context, c *call.Call, req *engine.Request) (*ide
 }
 
 // generate calls enrol for the request's method and responds with the new secret. If p already has a secret, it only warns.
-func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Person, enrol func(context.Context, mfa.Known) (*mfa.Enrolment, error)) (*engine.Response, error) {
+func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Person, enrol func(context.Context, mfa.Method) (*mfa.Enrolment, error)) (*engine.Response, error) {
 	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {
 		return nil, err
@@ -72,7 +72,7 @@ func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Pers
 
 // enrolAtLogin starts a TOTP enrolment for a pending login.
 func (a *API) enrolAtLogin(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	return a.updatePendingLogin(ctx, c, req, mfa.TOTP, func(w *loginState, m mfa.Known) (any, error) {
+	return a.updatePendingLogin(ctx, c, req, mfa.TOTP, func(w *loginState, m mfa.Method) (any, error) {
 		return w.person.BeginTOTP(ctx, m, w.needs, w.Pending)
 	})
 }

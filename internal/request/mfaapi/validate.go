@@ -48,7 +48,7 @@ type loginState struct {
 	*mfa.Pending
 	id     string
 	person mfa.Person
-	needs  []mfa.Need
+	needs  []mfa.Constraint
 }
 
 // loadPendingLogin returns the login that mfa_request_id identifies. req is a request to sys/ or identity/, which share storage.
@@ -77,13 +77,13 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 	if err != nil {
 		return nil, err
 	}
-	needs, err := a.guard.Needs(ctx, c.Tx, c.Line(), mfa.Login{Accessor: mount.Accessor, Type: mount.Type, Who: caller})
+	needs, err := a.guard.Constraints(ctx, c.Tx, c.Line(), mfa.Login{Accessor: mount.Accessor, Type: mount.Type, Caller: caller})
 	return &loginState{p, id, c.Person(caller.Entity), needs}, err
 }
 
 // updatePendingLogin calls update with the request's pending login and MFA method, which must be of methodType. It then stores
 // the login and responds with the result of update.
-func (a *API) updatePendingLogin(ctx context.Context, c *call.Call, req *engine.Request, methodType string, update func(*loginState, mfa.Known) (any, error)) (*engine.Response, error) {
+func (a *API) updatePendingLogin(ctx context.Context, c *call.Call, req *engine.Request, methodType string, update func(*loginState, mfa.Method) (any, error)) (*engine.Response, error) {
 	w, err := a.loadPendingLogin(ctx, c, req)
 	if err != nil {
 		return nil, err

@@ -37,7 +37,7 @@ func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespa
 			}
 		}
 	}
-	return r.snapshot.Pass(ns.prefix + "audit/")
+	return r.snapshot.Skip(ns.prefix + "audit/")
 }
 
 func (r settingsImporter) importAuditDevice(ctx context.Context, ns *oldNamespace, w *batchWriter, d *oldDevice, apiPath string) error {
@@ -95,7 +95,7 @@ func (r settingsImporter) importAuditedHeaders(ctx context.Context, ns *oldNames
 		apiPath := "sys/config/auditing/request-headers/" + name
 		if ns.moved {
 			if !slices.Contains([]string{"correlation-id", "user-agent", "x-correlation-id"}, name) { // every cluster records these
-				r.report.Lose(apiPath, reasonClusterWide)
+				r.report.AddLoss(apiPath, reasonClusterWide)
 			}
 			continue
 		}
@@ -107,7 +107,7 @@ func (r settingsImporter) importAuditedHeaders(ctx context.Context, ns *oldNames
 			return err
 		})
 		if rejection, ok := errors.AsType[*audit.Invalid](err); ok {
-			r.report.Lose(apiPath, "not imported: "+rejection.Text)
+			r.report.AddLoss(apiPath, "not imported: "+rejection.Text)
 		} else if err != nil {
 			return err
 		}

@@ -72,7 +72,7 @@ func TestAuthLossesAreTheRealOnes(t *testing.T) {
 			"auth/token false", "auth/token true", // a token with an inline policy, and its child
 		}
 		if !slices.Equal(got, want) {
-			t.Errorf("got %q\nwant %q\n%s", got, want, v.report.Losses(100))
+			t.Errorf("got %q\nwant %q\n%s", got, want, v.report.FormatLosses(100))
 		}
 	})
 }

@@ -66,14 +66,14 @@ func (r settingsImporter) importUIHeaders(ctx context.Context, ns *oldNamespace,
 func (r settingsImporter) importBrowserSetting(ctx context.Context, ns *oldNamespace, w *batchWriter, apiPath string, invalid error, set func(*browser.Settings) bool) error {
 	switch {
 	case ns.moved:
-		r.report.Lose(apiPath, reasonClusterWide)
+		r.report.AddLoss(apiPath, reasonClusterWide)
 	case invalid != nil:
-		r.report.Lose(apiPath, "not imported: "+invalid.Error())
+		r.report.AddLoss(apiPath, "not imported: "+invalid.Error())
 	default:
 		return w.do(ctx, func(tx *storage.Tx) error {
 			return browser.Change(ctx, tx, func(s *browser.Settings) {
 				if !set(s) {
-					r.report.Lose(apiPath, reasonAlreadySet)
+					r.report.AddLoss(apiPath, reasonAlreadySet)
 				}
 			})
 		})

@@ -44,7 +44,7 @@ func (r tokenImporter) importCubbyhole(ctx context.Context, ns *oldNamespace, w 
 		return r.importWrapped(ctx, ns, w, prefix, t)
 	}
 	entry, _ := ns.table.Find("cubbyhole/")
-	for key, err := range r.snapshot.Names(prefix) {
+	for key, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
 			return false, err
 		}
@@ -75,7 +75,7 @@ func (r tokenImporter) importWrapped(ctx context.Context, ns *oldNamespace, w *b
 	}
 	payload, err := gateway.Keep([]byte(wrapped.Response))
 	if err != nil {
-		r.report.Lose(ns.path+"auth/token/accessors/"+t.Accessor, "the wrapping token is not imported: its response cannot be read. Wrap the response again")
+		r.report.AddLoss(ns.path+"auth/token/accessors/"+t.Accessor, "the wrapping token is not imported: its response cannot be read. Wrap the response again")
 		return false, nil
 	}
 	t.Path = cmp.Or(wrapped.Path, t.Path) // they differ after a rewrap, and clients check the original

@@ -17,9 +17,9 @@ import (
 // Records calls visit for each record of an export, in key order. It can be called more than once.
 type Records func(visit func(key string, value []byte) error) error
 
-// Place imports an export into a namespace of a running cluster. That namespace receives the content of the export's root
+// FromExport imports an export into a namespace of a running cluster. That namespace receives the content of the export's root
 // namespace.
-func Place(ctx context.Context, c Config, from Records, o Options) (*takeover.Report, error) {
+func FromExport(ctx context.Context, c Config, from Records, o Options) (*takeover.Report, error) {
 	return runAtomically(ctx, c, o, func(r *importRun) error {
 		p := &exportImporter{importRun: r, mounts: map[string]*takeover.Mount{}, builtinUUIDs: map[string]string{}, parents: map[string]string{}}
 		if err := p.planExport(ctx, from); err != nil {
@@ -166,7 +166,7 @@ func (p *exportImporter) finishReport() {
 		}
 	}
 	if p.droppedTokens > 0 {
-		p.report.Lose(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they or their ancestors belong to the root namespace, and a token's ID encodes its namespace. Their clients must log in again", p.droppedTokens))
+		p.report.AddLoss(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they or their ancestors belong to the root namespace, and a token's ID encodes its namespace. Their clients must log in again", p.droppedTokens))
 	}
 }
 

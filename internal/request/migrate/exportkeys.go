@@ -76,7 +76,7 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 		return nil // saveTables writes the tables
 	case "quota":
 		if name == "rules" && nsID == namespace.RootID {
-			p.report.Lose("sys/quotas", "not imported: quotas apply to the whole cluster. Set them in the root namespace")
+			p.report.AddLoss("sys/quotas", "not imported: quotas apply to the whole cluster. Set them in the root namespace")
 		}
 		return nil
 	case "policy":

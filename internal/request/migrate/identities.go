@@ -25,7 +25,7 @@ const (
 // oldEntity is an entity with the settings of its TOTP secrets, keyed by method ID.
 type oldEntity struct {
 	*identity.Entity
-	secrets map[string]*mfa.Method
+	secrets map[string]*mfa.TOTPConfig
 }
 
 // identityImporter imports the mount identity/.
@@ -78,17 +78,17 @@ func (r identityImporter) importIdentities(ctx context.Context, ns *oldNamespace
 	if err := w.flush(ctx); err != nil {
 		return err
 	}
-	if err := r.snapshot.Pass(prefix + "casesensitivity"); err != nil {
+	if err := r.snapshot.Skip(prefix + "casesensitivity"); err != nil {
 		return err
 	}
-	return r.reportUnread(prefix, ns.path+"identity/", r.report.Lose)
+	return r.reportUnread(prefix, ns.path+"identity/", r.report.AddLoss)
 }
 
 // readLocalAliases returns the aliases on local mounts, keyed by entity ID.
 func (r *source) readLocalAliases(buckets string) (map[string][]identity.Alias, error) {
 	all := map[string][]identity.Alias{}
 	return all, r.eachPackedItem(typeLocalAliases, buckets, func(entity string, message []byte) error {
-		return takeover.Message(message, func(f takeover.Field) error {
+		return takeover.EachField(message, func(f takeover.Field) error {
 			if f.ID != 1 {
 				return nil
 			}
@@ -119,7 +119,7 @@ func (r identityImporter) importGroup(ctx context.Context, tx *storage.Tx, ns *o
 	r.report.Counts["groups"]++
 	err := ns.identities.Groups.Adopt(ctx, tx, g)
 	if nameErr, ok := errors.AsType[*identity.NameError](err); ok && !ns.policies.usesGroupNames {
-		r.report.Lose(ns.path+"identity/group/id/"+g.ID, fmt.Sprintf("the group %q is renamed to group_%s, also in identity tokens: %v. It keeps its members and policies", g.Name, g.ID, nameErr))
+		r.report.AddLoss(ns.path+"identity/group/id/"+g.ID, fmt.Sprintf("the group %q is renamed to group_%s, also in identity tokens: %v. It keeps its members and policies", g.Name, g.ID, nameErr))
 		g.Name = "group_" + g.ID
 		err = ns.identities.Groups.Adopt(ctx, tx, g)
 	}
@@ -165,7 +165,7 @@ func (r identityImporter) importGroups(ctx context.Context, ns *oldNamespace, w 
 // countOrReport counts an imported object. If err is this server's rejection of the object, it reports a loss at apiPath instead.
 func (r *source) countOrReport(label, apiPath string, err error) error {
 	if rejection, ok := errors.AsType[*engine.Error](err); ok {
-		r.report.Lose(apiPath, "not imported: "+rejection.Error())
+		r.report.AddLoss(apiPath, "not imported: "+rejection.Error())
 		return nil
 	}
 	if err == nil {
@@ -178,7 +178,7 @@ func (r *source) countOrReport(label, apiPath string, err error) error {
 // typeURL.
 func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, message []byte) error) error {
 	return r.eachRecord(prefix, func(_ string, bucket []byte) error {
-		return takeover.Message(bucket, func(f takeover.Field) error {
+		return takeover.EachField(bucket, func(f takeover.Field) error {
 			if f.ID != 2 && f.ID != 3 { // a list, or in newer servers a map
 				return nil
 			}
@@ -202,7 +202,7 @@ func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, me
 
 // readPair returns fields 1 and 2 of a message.
 func readPair(b []byte) (first, second []byte, err error) {
-	err = takeover.Message(b, func(f takeover.Field) error {
+	err = takeover.EachField(b, func(f takeover.Field) error {
 		switch f.ID {
 		case 1:
 			first = f.Bytes
@@ -215,8 +215,8 @@ func readPair(b []byte) (first, second []byte, err error) {
 }
 
 func readEntity(b []byte) (*oldEntity, error) {
-	e := &oldEntity{Entity: &identity.Entity{Metadata: map[string]string{}}, secrets: map[string]*mfa.Method{}}
-	err := takeover.Message(b, func(f takeover.Field) (err error) {
+	e := &oldEntity{Entity: &identity.Entity{Metadata: map[string]string{}}, secrets: map[string]*mfa.TOTPConfig{}}
+	err := takeover.EachField(b, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
 			var a identity.Alias
@@ -253,7 +253,7 @@ func readEntity(b []byte) (*oldEntity, error) {
 
 func readAlias(b []byte) (identity.Alias, error) {
 	a := identity.Alias{Metadata: map[string]string{}, Custom: map[string]string{}}
-	err := takeover.Message(b, func(f takeover.Field) (err error) {
+	err := takeover.EachField(b, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
 			a.ID = string(f.Bytes)
@@ -283,7 +283,7 @@ func readAlias(b []byte) (identity.Alias, error) {
 
 func readGroup(b []byte) (g *identity.Group, members []string, err error) {
 	g = &identity.Group{Metadata: map[string]string{}}
-	err = takeover.Message(b, func(f takeover.Field) (err error) {
+	err = takeover.EachField(b, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
 			g.ID = string(f.Bytes)
@@ -318,7 +318,7 @@ func readGroup(b []byte) (g *identity.Group, members []string, err error) {
 
 // putMapEntry decodes an entry of a map<string, string> field and adds it to the map.
 func putMapEntry(to map[string]string, f takeover.Field) error {
-	key, value, err := f.Pair()
+	key, value, err := f.MapEntry()
 	to[key] = value
 	return err
 }

@@ -15,7 +15,7 @@ import (
 // importLeases imports the leases of secrets. It includes expired and irrevocable leases, because their secrets still work until
 // this server revokes them. Token leases are read with the tokens.
 func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error {
-	if err := r.snapshot.Pass(ns.prefix + "sys/expire/token/"); err != nil {
+	if err := r.snapshot.Skip(ns.prefix + "sys/expire/token/"); err != nil {
 		return err
 	}
 	w, keys := &batchWriter{store: r.store}, r.oldKeys(ns)

@@ -37,7 +37,7 @@ func TestImportedSelectorsAndIdentities(t *testing.T) {
 
 		for _, role := range []string{"auth/kubernetes/role/misspelled", "auth/kubernetes/role/empty"} {
 			s.Fails(engine.NotFound, "", s.Root, engine.Read, role, "")
-			if losses := report.Losses(100); !strings.Contains(losses, role) {
+			if losses := report.FormatLosses(100); !strings.Contains(losses, role) {
 				t.Errorf("the report does not name %s:\n%s", role, losses)
 			}
 		}

@@ -41,7 +41,7 @@ func TestMalformedRecords(t *testing.T) {
 	}
 	from := openSnapshot(t)
 	plain := map[string][]byte{}
-	for key, err := range from.Names("") {
+	for key, err := range from.ListKeys("") {
 		if err != nil {
 			t.Fatal(err)
 		}

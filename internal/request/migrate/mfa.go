@@ -37,8 +37,8 @@ func (r mfaImporter) owner(ns *oldNamespace, id string) *oldNamespace {
 
 func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value []byte) error {
 	var kind, namespaceID string
-	m := mfa.Known{TOTP: new(mfa.Method)}
-	if err := takeover.Message(value, func(f takeover.Field) (err error) {
+	m := mfa.Method{TOTP: new(mfa.TOTPConfig)}
+	if err := takeover.EachField(value, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
 			kind = string(f.Bytes)
@@ -60,12 +60,12 @@ func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value [
 	}
 	apiPath := ns.path + "identity/mfa/method/" + kind + "/" + m.ID
 	if kind != mfa.TOTP {
-		r.report.Lose(apiPath, fmt.Sprintf("not imported: this server does not support %q MFA. Use TOTP or passkeys", kind))
+		r.report.AddLoss(apiPath, fmt.Sprintf("not imported: this server does not support %q MFA. Use TOTP or passkeys", kind))
 		return nil
 	}
 	m.Namespace, m.TOTP.Name = ns.id, m.Name
 	return r.countOrReport("MFA methods", apiPath, r.writer.do(ctx, func(tx *storage.Tx) error {
-		if err := m.TOTP.Usable(); err != nil {
+		if err := m.TOTP.CheckSupported(); err != nil {
 			return err
 		}
 		r.mfaMethods[m.ID] = m
@@ -75,9 +75,9 @@ func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value [
 
 // readTOTP parses the settings of a method, or the settings that an entity's secret was generated with. The first six fields of
 // both messages are the same.
-func readTOTP(b []byte, isMethod bool) (*mfa.Method, error) {
-	m := &mfa.Method{Algorithm: "SHA1"}
-	err := takeover.Message(b, func(f takeover.Field) error {
+func readTOTP(b []byte, isMethod bool) (*mfa.TOTPConfig, error) {
+	m := &mfa.TOTPConfig{Algorithm: "SHA1"}
+	err := takeover.EachField(b, func(f takeover.Field) error {
 		n := int64(f.Number)
 		switch {
 		case f.ID == 1:
@@ -125,7 +125,7 @@ func (r mfaImporter) importEnforcement(ctx context.Context, ns *oldNamespace, va
 		if slices.ContainsFunc(existing, func(other mfa.Enforcement) bool { return other.Name == e.Name }) {
 			return engine.Invalidf("nothing was imported: %s already exists; delete it, or import into a new cluster", apiPath)
 		}
-		return guard.Enforce(ctx, tx, ns.id, e.Name, e)
+		return guard.SetEnforcement(ctx, tx, ns.id, e.Name, e)
 	})
 }
 
@@ -134,7 +134,7 @@ func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err erro
 	e = new(mfa.Enforcement)
 	stringFields := map[int]*string{1: &e.Name, 2: &namespaceID, 8: &e.ID}
 	listFields := map[int]*[]string{3: &e.Methods, 4: &e.Accessors, 5: &e.Types, 6: &e.Groups, 7: &e.Entities}
-	err = takeover.Message(b, func(f takeover.Field) error {
+	err = takeover.EachField(b, func(f takeover.Field) error {
 		switch text, list := stringFields[f.ID], listFields[f.ID]; {
 		case text != nil:
 			*text = string(f.Bytes)
@@ -167,7 +167,7 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 				}
 			}
 		}
-		err := r.writer.do(ctx, func(tx *storage.Tx) error { return mfa.AdoptSecret(tx, m, e.ID, stored.Key, settings) })
+		err := r.writer.do(ctx, func(tx *storage.Tx) error { return mfa.ImportSecret(tx, m, e.ID, stored.Key, settings) })
 		if engine.KindOf(err) == engine.Invalid {
 			err = engine.Invalidf("%v, so logins that need a code are refused. Generate a new secret with identity/mfa/method/totp/admin-generate", err)
 		}
@@ -179,7 +179,7 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 }
 
 // readSecret parses one entry of an entity's secrets, and returns the method's ID and the secret's settings.
-func readSecret(entry []byte) (method string, settings *mfa.Method, err error) {
+func readSecret(entry []byte) (method string, settings *mfa.TOTPConfig, err error) {
 	id, secret, err := readPair(entry)
 	if err != nil {
 		return "", nil, err

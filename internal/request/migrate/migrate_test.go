@@ -116,8 +116,8 @@ func importSnapshot(t *testing.T, s *activetest.Server) *takeover.Report {
 func TestAnswersStay(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		report := importSnapshot(t, s)
-		if !report.Whole() {
-			t.Errorf("lost:\n%s", report.Losses(100))
+		if !report.Complete() {
+			t.Errorf("lost:\n%s", report.FormatLosses(100))
 		}
 		responses := readTestdata[map[string]any](t, "answers.json")
 		for _, path := range slices.Sorted(maps.Keys(responses)) {

@@ -31,7 +31,7 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 		}
 		t, ok = mount.Type{Auth: e.Auth()}, e.Plugin != nil
 	}
-	report := r.report.Lose
+	report := r.report.AddLoss
 	switch {
 	case m.Tainted:
 		m.lossReason, report = "not imported: the old server was disabling this mount", r.report.Note
@@ -93,7 +93,7 @@ func (r *importRun) isUnusedBuiltin(ns *oldNamespace, m *oldMount) (bool, error)
 	if m.mountType() != "agent_registry" {
 		return false, nil
 	}
-	for _, err := range r.snapshot.Names(m.storagePrefix(ns)) {
+	for _, err := range r.snapshot.ListKeys(m.storagePrefix(ns)) {
 		return false, err
 	}
 	return true, nil
@@ -103,7 +103,7 @@ func (r *importRun) isUnusedBuiltin(ns *oldNamespace, m *oldMount) (bool, error)
 func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMount) error {
 	apiPath, prefix := ns.path+m.apiPath(), m.storagePrefix(ns)
 	if m.lossReason != "" {
-		return r.snapshot.Pass(prefix)
+		return r.snapshot.Skip(prefix)
 	}
 	e, ok := ns.table.Find(m.apiPath())
 	if !ok || e.Fixed() {
@@ -130,7 +130,7 @@ func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMou
 		return err
 	}
 	records := 0
-	for _, err := range r.snapshot.Names(prefix) {
+	for _, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
 			return err
 		}
@@ -140,7 +140,7 @@ func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMou
 	if e.Auth() { // an unread record may restrict logins
 		return r.reportUnread(prefix, apiPath, r.report.Alert)
 	}
-	return r.reportUnread(prefix, apiPath, r.report.Lose)
+	return r.reportUnread(prefix, apiPath, r.report.AddLoss)
 }
 
 // withholdMount removes m and deletes the data written for it so far. A partly imported mount must not appear complete.
@@ -151,5 +151,5 @@ func (r *importRun) withholdMount(ctx context.Context, ns *oldNamespace, m *oldM
 	if err := r.eraseMounts(ctx, []string{m.UUID}); err != nil {
 		return err
 	}
-	return r.snapshot.Pass(m.storagePrefix(ns))
+	return r.snapshot.Skip(m.storagePrefix(ns))
 }

@@ -25,7 +25,7 @@ func TestWhatVaultRefusedIsRefused(t *testing.T) {
 		t.Fatalf("no recorded requests: %v", err)
 	}
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
-		if lost := old.Import(t, s).Losses(10); !strings.Contains(lost, "sys/policies/acl/narrow: a template grants nothing") || strings.Count(lost, "sys/policies") != 1 {
+		if lost := old.Import(t, s).FormatLosses(10); !strings.Contains(lost, "sys/policies/acl/narrow: a template grants nothing") || strings.Count(lost, "sys/policies") != 1 {
 			t.Errorf("the report lists:\n%s", lost)
 		}
 		for _, r := range values.Requests {

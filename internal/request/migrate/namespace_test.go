@@ -22,7 +22,7 @@ func exportRecords(t *testing.T, s *activetest.Server) migrate.Records {
 			if err != nil {
 				return err
 			}
-			if !plain.Holds(key) {
+			if !plain.IncludesKey(key) {
 				continue
 			}
 			e, err := s.Store.Get(t.Context(), key)
@@ -71,7 +71,7 @@ func checkOrgNamespace(t *testing.T, s *activetest.Server, report *takeover.Repo
 	if _, err := s.In("org", issued["periodic"], engine.Read, "secret/data/app/config", ""); engine.KindOf(err) != engine.Denied {
 		t.Errorf("a token of the old root: %v", err)
 	}
-	if lost := report.Losses(100); !strings.Contains(lost, "org/auth/token/") || !strings.Contains(lost, "sys/quotas") || len(report.Lost) != 2 {
+	if lost := report.FormatLosses(100); !strings.Contains(lost, "org/auth/token/") || !strings.Contains(lost, "sys/quotas") || len(report.Lost) != 2 {
 		t.Errorf("lost:\n%s", lost)
 	}
 }

@@ -21,7 +21,7 @@ import (
 
 // oldOIDC is a role, client, scope, provider or assignment as the old server stores it. Durations are nanoseconds.
 type oldOIDC struct {
-	oidcapi.Adopted
+	oidcapi.ImportedRecord
 	Type              int           `json:"type"` // of a client; 1 means public
 	ClientCredentials bool          `json:"client_credentials"`
 	AuthorizationCode *bool         `json:"authorization_code"` // OpenBao only
@@ -58,7 +58,7 @@ func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *b
 		err := w.do(ctx, func(tx *storage.Tx) error { return do(gateway.EngineRequest(tx, ns.id, mounted)) })
 		return r.countOrReport("OpenID "+kind+"s", ns.path+"identity/oidc/"+kind+"/"+name, err)
 	}
-	for key, err := range r.snapshot.Names(identityPrefix + "oidc_tokens/named_keys/") {
+	for key, err := range r.snapshot.ListKeys(identityPrefix + "oidc_tokens/named_keys/") {
 		if err != nil {
 			return err
 		}
@@ -68,19 +68,19 @@ func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *b
 			if name == "default" { // the built-in default key would replace it, and allow every client
 				return refuseImport(engine.Invalidf("%v", err), ns.path+"identity/oidc/key/default")
 			}
-			r.report.Lose(ns.path+"identity/oidc/key/"+name, "not imported, so its roles and clients get no tokens: "+err.Error())
+			r.report.AddLoss(ns.path+"identity/oidc/key/"+name, "not imported, so its roles and clients get no tokens: "+err.Error())
 			continue
 		}
 		if k == nil {
 			continue
 		}
-		if err := adopt("key", name, func(req *engine.Request) error { return oidcapi.AdoptKey(ctx, req, name, k) }); err != nil {
+		if err := adopt("key", name, func(req *engine.Request) error { return oidcapi.ImportKey(ctx, req, name, k) }); err != nil {
 			return err
 		}
 	}
 	for kind, subPrefix := range map[string]string{"config": "oidc_tokens/config/", "role": "oidc_tokens/roles/", "assignment": "oidc_provider/assignment/", "scope": "oidc_provider/scope/",
 		"client": "oidc_provider/client/", "provider": "oidc_provider/provider/"} {
-		for key, err := range r.snapshot.Names(identityPrefix + subPrefix) {
+		for key, err := range r.snapshot.ListKeys(identityPrefix + subPrefix) {
 			if err != nil {
 				return err
 			}
@@ -92,12 +92,12 @@ func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *b
 			if old == nil || kind == "assignment" && name == "allow_all" { // built into every server
 				continue
 			}
-			if err := adopt(kind, name, func(req *engine.Request) error { return oidcapi.Adopt(req.Storage, kind, name, old.Adopted) }); err != nil {
+			if err := adopt(kind, name, func(req *engine.Request) error { return oidcapi.Import(req.Storage, kind, name, old.ImportedRecord) }); err != nil {
 				return err
 			}
 		}
 	}
-	return r.snapshot.Pass(identityPrefix + "oidc_tokens/public_keys/")
+	return r.snapshot.Skip(identityPrefix + "oidc_tokens/public_keys/")
 }
 
 // readOIDCObject reads an oldOIDC and converts its durations to seconds. It returns nil if the object is withheld.
@@ -122,7 +122,7 @@ func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key strin
 	old.TTL, old.Public = seconds(old.TokenTTL), old.Type == 1
 	old.IDTokenTTL, old.AccessTokenTTL = seconds(time.Duration(old.IDTokenTTL)), seconds(time.Duration(old.AccessTokenTTL))
 	if old.ClientCredentials {
-		r.report.Lose(apiPath, "its client_credentials flow is not imported, because this server does not support that flow")
+		r.report.AddLoss(apiPath, "its client_credentials flow is not imported, because this server does not support that flow")
 	}
 	return old, nil
 }
@@ -137,19 +137,19 @@ func (r identityImporter) readSigningKey(key, identityPrefix string) (*oidc.Key,
 	if old.Signs == nil && strings.HasSuffix(key, "/named_keys/default") && slices.Contains(old.Clients, "*") {
 		return nil, nil
 	}
-	k := &oidc.Key{Algorithm: old.Algorithm, RotationPeriod: seconds(old.RotationPeriod), VerificationTTL: seconds(old.VerificationTTL), AllowedClients: old.Clients, Rotates: old.Rotates.Unix()}
+	k := &oidc.Key{Algorithm: old.Algorithm, RotationPeriod: seconds(old.RotationPeriod), VerificationTTL: seconds(old.VerificationTTL), AllowedClients: old.Clients, NextRotation: old.Rotates.Unix()}
 	var err error
-	if k.Signs, err = convertOrGenerateKeyPair(old.Signs, old.Algorithm); err != nil {
+	if k.Current, err = convertOrGenerateKeyPair(old.Signs, old.Algorithm); err != nil {
 		return nil, err
 	}
 	if k.Next, err = convertOrGenerateKeyPair(old.Next, old.Algorithm); err != nil {
 		return nil, err
 	}
 	if old.Signs == nil {
-		k.Rotates = time.Now().Unix() + k.RotationPeriod
+		k.NextRotation = time.Now().Unix() + k.RotationPeriod
 	}
 	for _, previous := range old.Ring {
-		if previous.ID == k.Signs.ID || previous.ID == k.Next.ID || previous.Expires.IsZero() || !previous.Expires.After(time.Now()) {
+		if previous.ID == k.Current.ID || previous.ID == k.Next.ID || previous.Expires.IsZero() || !previous.Expires.After(time.Now()) {
 			continue
 		}
 		public := new(jose.JSONWebKey)
@@ -162,8 +162,8 @@ func (r identityImporter) readSigningKey(key, identityPrefix string) (*oidc.Key,
 		if err != nil {
 			return nil, err
 		}
-		p.Until = previous.Expires.Unix()
-		k.Old = append(k.Old, p)
+		p.Expires = previous.Expires.Unix()
+		k.Retired = append(k.Retired, p)
 	}
 	return k, nil
 }

@@ -103,7 +103,7 @@ func patchedSnapshot(t *testing.T, values map[string][]byte) *foreign.Snapshot {
 // the given snapshot.
 func repack(t *testing.T, all map[string][]byte, from *foreign.Snapshot, values map[string][]byte) *bytes.Buffer {
 	t.Helper()
-	for term, key := range from.Keys() {
+	for term, key := range from.EncryptionKeys() {
 		block, err := aes.NewCipher(key)
 		if err != nil {
 			t.Fatal(err)
@@ -174,7 +174,7 @@ func TestOpenID(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if lost := report.Losses(9); len(report.Lost) != 1 || !strings.Contains(lost, "identity/oidc/client/app: its client_credentials flow") {
+		if lost := report.FormatLosses(9); len(report.Lost) != 1 || !strings.Contains(lost, "identity/oidc/client/app: its client_credentials flow") {
 			t.Errorf("lost:\n%s", lost)
 		}
 		for path, want := range map[string]string{

@@ -76,7 +76,7 @@ type storedToken struct {
 
 // eachToken calls visit for every token in ns.
 func (r *source) eachToken(ns *oldNamespace, visit func(*storedToken) error) error {
-	for key, err := range r.snapshot.Names(ns.prefix + "sys/token/id/") {
+	for key, err := range r.snapshot.ListKeys(ns.prefix + "sys/token/id/") {
 		if err != nil {
 			return err
 		}

@@ -48,8 +48,8 @@ func leaseData(m *mount.Mounted, old *oldLease) ([]byte, error) {
 	switch importer := m.Engine.(type) {
 	case takeover.LeaseImporter:
 		return importer.ImportLease(pluginLease(&m.Entry, old))
-	case takeover.Lender:
-		return importer.Lent(old.Secret.Internal)
+	case takeover.RevocationImporter:
+		return importer.ImportRevocation(old.Secret.Internal)
 	}
 	return nil, fmt.Errorf("leases of a %q mount cannot be imported", m.Entry.Type)
 }

@@ -42,12 +42,12 @@ type oldPolicy struct {
 
 // importPolicies imports a namespace's ACL policies and password policies.
 func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error {
-	for _, err := range r.snapshot.Names(ns.prefix + "sys/policy-") {
+	for _, err := range r.snapshot.ListKeys(ns.prefix + "sys/policy-") {
 		return cmp.Or(err, errSentinel)
 	}
 	w, prefix := &batchWriter{store: r.store}, ns.prefix+"sys/policy/"
 	ns.policies.stored = map[string]bool{}
-	for key, err := range r.snapshot.Names(prefix) {
+	for key, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
 			return err
 		}
@@ -137,7 +137,7 @@ func denyPaths(p *policy.Policy) string {
 
 func (r *importRun) importPasswordPolicies(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	prefix := ns.prefix + "sys/password_policy/"
-	for key, err := range r.snapshot.Names(prefix) {
+	for key, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
 			return err
 		}
@@ -147,7 +147,7 @@ func (r *importRun) importPasswordPolicies(ctx context.Context, ns *oldNamespace
 		}
 		name := strings.TrimPrefix(key, prefix)
 		if _, err := password.Parse(p.Policy); err != nil {
-			r.report.Lose(ns.path+"sys/policies/password/"+name, "not imported, so passwords cannot be generated from it: "+err.Error())
+			r.report.AddLoss(ns.path+"sys/policies/password/"+name, "not imported, so passwords cannot be generated from it: "+err.Error())
 			continue
 		}
 		r.report.Counts["password policies"]++

@@ -50,15 +50,15 @@ func (q *oldQuota) rule() quota.Rule {
 
 // reportQuotas reports the quotas as lost. They cannot be imported into a namespace.
 func (r *importRun) reportQuotas() error {
-	for key, err := range r.snapshot.Names("sys/quotas/") {
+	for key, err := range r.snapshot.ListKeys("sys/quotas/") {
 		if err != nil {
 			return err
 		}
 		if strings.Count(key, "/") > 2 { // a quota, whose key is its API path
-			r.report.Lose(key, reasonClusterWide)
+			r.report.AddLoss(key, reasonClusterWide)
 		}
 	}
-	return r.snapshot.Pass("sys/quotas/")
+	return r.snapshot.Skip("sys/quotas/")
 }
 
 // importQuotas imports the cluster's quotas, which are stored in the root namespace.
@@ -71,7 +71,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 	}
 	var all []quota.Rule
 	for _, kind := range []string{quota.RateLimit, quota.LeaseCount} {
-		for key, err := range r.snapshot.Names("sys/quotas/" + kind + "/") {
+		for key, err := range r.snapshot.ListKeys("sys/quotas/" + kind + "/") {
 			if err != nil {
 				return err
 			}
@@ -93,7 +93,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 	if err != nil || !configured && len(all) == 0 {
 		return err
 	}
-	if err := r.snapshot.Pass("sys/quotas/default_rate_limit_exempt_paths_toggle"); err != nil {
+	if err := r.snapshot.Skip("sys/quotas/default_rate_limit_exempt_paths_toggle"); err != nil {
 		return err
 	}
 	tx := storage.Begin(r.store)
@@ -104,7 +104,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 		case sameJSON(rules.Config, quota.DefaultConfig()):
 			rules.Config = old
 		case !sameJSON(rules.Config, old):
-			r.report.Lose("sys/quotas/config", "not imported: this cluster keeps its existing settings")
+			r.report.AddLoss("sys/quotas/config", "not imported: this cluster keeps its existing settings")
 		}
 		for _, q := range all {
 			other := q.Name
@@ -112,7 +112,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 				other = rules.Put(q)
 			}
 			if other != "" {
-				r.report.Lose("sys/quotas/"+q.Type+"/"+q.Name, "not imported: this cluster's quota "+other+" has the same name or path, and is kept")
+				r.report.AddLoss("sys/quotas/"+q.Type+"/"+q.Name, "not imported: this cluster's quota "+other+" has the same name or path, and is kept")
 				continue
 			}
 			r.report.Counts["quotas"]++

@@ -39,7 +39,7 @@ func loadRestricted(t *testing.T, patches ...patch) *vaultdata.Cluster {
 			continue
 		}
 		before := len(values)
-		for key := range from.Names(p.prefix) {
+		for key := range from.ListKeys(p.prefix) {
 			if value, _ := from.Get(key); strings.Contains(string(value), p.old) {
 				values[key] = []byte(strings.ReplaceAll(string(value), p.old, p.new))
 			}
@@ -75,7 +75,7 @@ func readableKeys(s *activetest.Server, token string) []string {
 func wantDangerous(t *testing.T, report *takeover.Report, path, text string) {
 	t.Helper()
 	if !slices.ContainsFunc(report.Dangerous(), func(l takeover.Loss) bool { return strings.HasPrefix(l.Path, path) && strings.Contains(l.Reason, text) }) {
-		t.Errorf("no dangerous loss at %s says %q:\n%s", path, text, report.Losses(100))
+		t.Errorf("no dangerous loss at %s says %q:\n%s", path, text, report.FormatLosses(100))
 	}
 }
 
@@ -320,8 +320,8 @@ func TestAuditDevices(t *testing.T) {
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		report := c.Import(t, s)
 		want := takeover.Note{Path: "sys/audit/plain", Text: `enable the audit device on this cluster: vault audit enable -path=plain -description='it'\''s ours' file file_path=discard hmac_accessor=false`}
-		if !slices.Contains(report.Notes, want) || strings.Contains(report.Losses(100), "audit") {
-			t.Errorf("notes: %q, lost:\n%s", report.Notes, report.Losses(100))
+		if !slices.Contains(report.Notes, want) || strings.Contains(report.FormatLosses(100), "audit") {
+			t.Errorf("notes: %q, lost:\n%s", report.Notes, report.FormatLosses(100))
 		}
 		s.Fails(engine.Invalid, "no device", s.Root, engine.Update, "sys/audit-hash/plain", `{"input":"hello"}`)
 	})
@@ -362,7 +362,7 @@ func TestUnknownRecordsAreFolded(t *testing.T) {
 	}
 	c := loadRestricted(t, patches...)
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
-		lost := c.Import(t, s).Losses(100)
+		lost := c.Import(t, s).FormatLosses(100)
 		if strings.Count(lost, "cannot read") != 1 || !strings.Contains(lost, `"novelty", which this server cannot read (records: 50)`) || regexp.MustCompile(`[0-9a-f]{40}`).MatchString(lost) {
 			t.Errorf("lost:\n%s", lost)
 		}

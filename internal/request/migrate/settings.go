@@ -36,7 +36,7 @@ func (r *importRun) importSettings(ctx context.Context) error {
 	if err := w.flush(ctx); err != nil {
 		return err
 	}
-	if err := r.reportUnread("", "sys/", r.report.Lose); err != nil {
+	if err := r.reportUnread("", "sys/", r.report.AddLoss); err != nil {
 		return err
 	}
 	r.reportEmpty()
@@ -46,8 +46,8 @@ func (r *importRun) importSettings(ctx context.Context) error {
 // reportEmpty reports the empty files of the file backend. A crash or a full disk can leave one, either as a record or as a
 // temporary file.
 func (r *source) reportEmpty() {
-	for _, key := range r.snapshot.Empty() {
-		report := r.report.Lose
+	for _, key := range r.snapshot.EmptyKeys() {
+		report := r.report.AddLoss
 		if strings.HasPrefix(key, "sys/policy/") { // it may have denied something
 			report = r.report.Alert
 		}
@@ -62,23 +62,23 @@ func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace,
 		report             func(path, text string)
 	}{
 		{"core/plugin-catalog/", "sys/plugins/catalog", "plugin registrations are not imported, because they refer to files on the old server. Register each plugin here before the import", r.report.Note},
-		{"core/plugin-runtime-catalog/", "sys/plugins/runtimes/catalog", "not imported: this server does not run plugins in containers", r.report.Lose},
-		{"sys/config/ui/custom-messages/", "sys/config/ui/custom-messages", "not imported: this server's web UI does not support custom messages", r.report.Lose},
+		{"core/plugin-runtime-catalog/", "sys/plugins/runtimes/catalog", "not imported: this server does not run plugins in containers", r.report.AddLoss},
+		{"sys/config/ui/custom-messages/", "sys/config/ui/custom-messages", "not imported: this server's web UI does not support custom messages", r.report.AddLoss},
 		{"core/raft/autopilot/configuration", "sys/storage/raft/autopilot/configuration", "the old cluster had its own autopilot settings. If you need them, set them with: vault operator raft autopilot set-config", r.report.Note},
 	} {
-		for _, err := range r.snapshot.Names(ns.prefix + known.prefix) {
+		for _, err := range r.snapshot.ListKeys(ns.prefix + known.prefix) {
 			if err != nil {
 				return err
 			}
 			known.report(ns.path+known.path, known.text)
 			break
 		}
-		if err := r.snapshot.Pass(ns.prefix + known.prefix); err != nil {
+		if err := r.snapshot.Skip(ns.prefix + known.prefix); err != nil {
 			return err
 		}
 	}
 	for _, prefix := range internalPrefixes {
-		if err := r.snapshot.Pass(ns.prefix + prefix); err != nil {
+		if err := r.snapshot.Skip(ns.prefix + prefix); err != nil {
 			return err
 		}
 	}
@@ -97,7 +97,7 @@ func (r *source) reportUnread(prefix, apiPath string, report func(path, reason s
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		report(apiPath, fmt.Sprintf("not imported: data for %q, which this server cannot read (records: %d). Check whether you use that feature", name, counts[name]))
 	}
-	return r.snapshot.Pass(prefix)
+	return r.snapshot.Skip(prefix)
 }
 
 // featureName returns the first segment of a storage key that identifies a feature.

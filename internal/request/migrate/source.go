@@ -29,7 +29,7 @@ type source struct {
 	tokenTree  tokenTree
 	byID       map[string]*oldNamespace // by old namespace ID
 
-	mfaMethods map[string]mfa.Known // the imported methods, by ID
+	mfaMethods map[string]mfa.Method // the imported methods, by ID
 }
 
 // oldNamespace is a namespace of the old cluster that is being imported.
@@ -110,7 +110,7 @@ func (c *oldConfig) UnmarshalJSON(b []byte) error {
 func unknownFields[T any](r takeover.Record) (names []string) {
 	fields := reflect.VisibleFields(reflect.TypeFor[T]())
 	for name := range r {
-		if !r.Blank(name) && !slices.ContainsFunc(fields, func(f reflect.StructField) bool { return f.Tag.Get("json") == name }) {
+		if !r.IsBlank(name) && !slices.ContainsFunc(fields, func(f reflect.StructField) bool { return f.Tag.Get("json") == name }) {
 			names = append(names, name)
 		}
 	}
@@ -204,11 +204,11 @@ func (r *source) readJSON(key string, out any) (bool, error) {
 // readNamespaces reads all namespaces, including nested ones, and their mount tables.
 func (r *source) readNamespaces() error {
 	root := &oldNamespace{id: r.dest.ID, path: r.dest.Path, moved: !r.dest.Root()}
-	r.mfaMethods = map[string]mfa.Known{}
+	r.mfaMethods = map[string]mfa.Method{}
 	r.namespaces, r.byID = []*oldNamespace{root}, map[string]*oldNamespace{namespace.RootID: root}
 	for i := 0; i < len(r.namespaces); i++ { // the loop appends child namespaces
 		prefix := r.namespaces[i].prefix + "core/namespaces/"
-		for key, err := range r.snapshot.Names(prefix) {
+		for key, err := range r.snapshot.ListKeys(prefix) {
 			if err != nil {
 				return err
 			}
@@ -225,7 +225,7 @@ func (r *source) readNamespaces() error {
 			child := &oldNamespace{id: n.ID, path: path, prefix: "namespaces/" + n.UUID + "/"}
 			if n.Tainted {
 				r.report.Note(path, "not imported: the old server was deleting this namespace")
-				if err := r.snapshot.Pass(child.prefix); err != nil {
+				if err := r.snapshot.Skip(child.prefix); err != nil {
 					return err
 				}
 				continue
@@ -255,12 +255,12 @@ func (r *source) readNamespaces() error {
 // requireTable fails if there are records below prefix, but no mount table at key. Those records would otherwise be mistaken for
 // the remains of disabled mounts.
 func (r *source) requireTable(key, prefix string) error {
-	for name, err := range r.snapshot.Names(key) {
+	for name, err := range r.snapshot.ListKeys(key) {
 		if err != nil || name == key || strings.HasPrefix(name, key+"/") {
 			return err
 		}
 	}
-	for _, err := range r.snapshot.Names(prefix) {
+	for _, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
 			return err
 		}
@@ -271,7 +271,7 @@ func (r *source) requireTable(key, prefix string) error {
 
 // eachRecord calls visit for every record below prefix, with the rest of its key and its value.
 func (r *source) eachRecord(prefix string, visit func(name string, value []byte) error) error {
-	for key, err := range r.snapshot.Names(prefix) {
+	for key, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
 			return err
 		}
@@ -292,7 +292,7 @@ func readTableEntries[T any](r *source, key string) ([]*T, error) {
 	if _, err := r.readJSON(key, &table); err != nil {
 		return nil, err
 	}
-	for entryKey, err := range r.snapshot.Names(key + "/") {
+	for entryKey, err := range r.snapshot.ListKeys(key + "/") {
 		if err != nil {
 			return nil, err
 		}

@@ -43,8 +43,8 @@ func runAtomically(ctx context.Context, c Config, o Options, convert func(r *imp
 
 // commit makes the staged import visible, unless DryRun or FailOnLoss prevents it.
 func (r *importRun) commit(ctx context.Context) error {
-	if r.options.FailOnLoss && !r.options.DryRun && !r.report.Whole() {
-		return engine.Invalidf("nothing was imported: fail_on_loss is set, and the following would be lost:\n%s", r.report.Losses(maxListedLosses))
+	if r.options.FailOnLoss && !r.options.DryRun && !r.report.Complete() {
+		return engine.Invalidf("nothing was imported: fail_on_loss is set, and the following would be lost:\n%s", r.report.FormatLosses(maxListedLosses))
 	}
 	if r.staging == nil {
 		return nil
@@ -65,7 +65,7 @@ func explainError(err error, h *destination) error {
 	if exists, ok := errors.AsType[*stage.ExistsError](err); ok {
 		return engine.Invalidf("nothing was imported: %s already has %s, and an import never overwrites data; delete it, or import into a new cluster or namespace", h.displayName(), describeKey(exists.Key))
 	}
-	if full, ok := errors.AsType[*stage.NoRoomError](err); ok {
+	if full, ok := errors.AsType[*stage.DiskFullError](err); ok {
 		return engine.Invalidf("nothing was imported: on the server's data volume, %v; enlarge the volume and run the import again", full)
 	}
 	switch {

@@ -24,7 +24,7 @@ type mountSource struct {
 
 func (s *mountSource) Keys(prefix string) iter.Seq2[string, error] {
 	return func(yield func(string, error) bool) {
-		for key, err := range s.snapshot.Names(s.prefix + prefix) {
+		for key, err := range s.snapshot.ListKeys(s.prefix + prefix) {
 			if !yield(strings.TrimPrefix(key, s.prefix), err) {
 				return
 			}
@@ -33,9 +33,9 @@ func (s *mountSource) Keys(prefix string) iter.Seq2[string, error] {
 }
 
 func (s *mountSource) Get(key string) ([]byte, error) { return s.snapshot.Get(s.prefix + key) }
-func (s *mountSource) Pass(prefix string) error       { return s.snapshot.Pass(s.prefix + prefix) }
-func (s *mountSource) Return(key string) error        { return s.snapshot.Return(s.prefix + key) }
-func (s *mountSource) Backend() string                { return s.backend }
+func (s *mountSource) Skip(prefix string) error       { return s.snapshot.Skip(s.prefix + prefix) }
+func (s *mountSource) MarkUnread(key string) error    { return s.snapshot.MarkUnread(s.prefix + key) }
+func (s *mountSource) BackendUUID() string            { return s.backend }
 
 // batchWriter commits many small writes together.
 type batchWriter struct {
@@ -94,8 +94,8 @@ func (c committer) Commit(ctx context.Context, do func(ctx context.Context, req 
 	return do(ctx, c.req)
 }
 
-// Lost implements takeover.Target.
-func (t *target) Lost(path, reason string) { t.run.report.Lose(t.mountPath+path, reason) }
+// ReportLoss implements takeover.Target.
+func (t *target) ReportLoss(path, reason string) { t.run.report.AddLoss(t.mountPath+path, reason) }
 
 // Alert implements takeover.Target.
 func (t *target) Alert(path, reason string) { t.run.report.Alert(t.mountPath+path, reason) }
@@ -113,10 +113,10 @@ func (t *target) Write(ctx context.Context, path string, r takeover.Record) erro
 func (t *target) TryWrite(ctx context.Context, path string, r takeover.Record) (bool, error) {
 	route, params, ok := t.mount.Router.Match(engine.Update, path)
 	if !ok || route.Write == nil {
-		t.Lost(path, "not imported: this server has no such path")
+		t.ReportLoss(path, "not imported: this server has no such path")
 		return false, nil
 	}
-	body, unknown := r.Fill(route.Fields)
+	body, unknown := r.RequestBody(route.Fields)
 	if len(unknown) > 0 {
 		t.Alert(path, takeover.UnknownParameters(unknown))
 		return false, nil
@@ -129,7 +129,7 @@ func (t *target) TryWrite(ctx context.Context, path string, r takeover.Record) (
 		return err
 	})
 	if refused, ok := errors.AsType[*engine.Error](err); ok {
-		t.Lost(path, "not imported: "+refused.Error())
+		t.ReportLoss(path, "not imported: "+refused.Error())
 		return false, nil
 	}
 	return err == nil, err

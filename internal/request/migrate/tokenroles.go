@@ -14,7 +14,7 @@ import (
 
 // importTokenRoles imports the roles of auth/token/.
 func (r tokenImporter) importTokenRoles(ctx context.Context, ns *oldNamespace, w *batchWriter, prefix string) error {
-	for key, err := range r.snapshot.Names(prefix) {
+	for key, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
 			return err
 		}
@@ -30,14 +30,14 @@ func (r tokenImporter) importTokenRoles(ctx context.Context, ns *oldNamespace, w
 		apiPath := ns.path + "auth/token/roles/" + name
 		auth.ImportToken(old.Drop("name"), "period", "period", "explicit_max_ttl", "explicit_max_ttl", "bound_cidrs", "bound_cidrs")
 		fields := param.Fields[token.Role]()
-		body, unknown := old.Fill(fields)
+		body, unknown := old.RequestBody(fields)
 		if len(unknown) > 0 {
 			r.report.Alert(apiPath, takeover.UnknownParameters(unknown))
 			continue
 		}
 		role, err := decodeTokenRole(fields, body)
 		if err != nil {
-			r.report.Lose(apiPath, "not imported: "+err.Error())
+			r.report.AddLoss(apiPath, "not imported: "+err.Error())
 			continue
 		}
 		role.NullAliases = string(old["allowed_entity_aliases"]) == "null"

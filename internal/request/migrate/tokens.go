@@ -35,7 +35,7 @@ func (r tokenImporter) importTokensAndRoles(ctx context.Context, ns *oldNamespac
 	}
 	// Indexes are rebuilt, and the remaining cubbyholes belong to tokens that are not imported.
 	for _, prefix := range []string{prefix + "accessor/", prefix + "parent/", prefix + "salt", ns.cubbyholeRoot()} {
-		if err := r.snapshot.Pass(prefix); err != nil {
+		if err := r.snapshot.Skip(prefix); err != nil {
 			return err
 		}
 	}
@@ -45,7 +45,7 @@ func (r tokenImporter) importTokensAndRoles(ctx context.Context, ns *oldNamespac
 // oldKeys returns the keys that decrypt the batch tokens of ns.
 func (r tokenImporter) oldKeys(ns *oldNamespace) token.OldKeys {
 	keys := token.OldKeys{Keys: map[uint32][]byte{}, Issuers: ns.issuers}
-	for term, key := range r.snapshot.Keys() {
+	for term, key := range r.snapshot.EncryptionKeys() {
 		keys.Keys[term] = slices.Clone(key)
 	}
 	return keys
@@ -65,7 +65,7 @@ func (r tokenImporter) importTokens(ctx context.Context, ns *oldNamespace, w *ba
 		case len(old.unknown) > 0:
 			r.report.Alert(apiPath, "the token is not imported: it sets "+strings.Join(old.unknown, ", ")+", which this server cannot enforce. Its client must log in again")
 		default:
-			r.report.Lose(apiPath, "the token is not imported, because its parent is not imported. Its client must log in again")
+			r.report.AddLoss(apiPath, "the token is not imported, because its parent is not imported. Its client must log in again")
 		}
 		return nil
 	})
@@ -82,7 +82,7 @@ func (r tokenImporter) reportMovedTokens(_ context.Context, ns *oldNamespace, _ 
 		return nil
 	})
 	if valid > 0 {
-		r.report.Lose(ns.path+"auth/token/", fmt.Sprintf("%d tokens are not imported: their IDs belong to the root namespace. Their clients must log in again", valid))
+		r.report.AddLoss(ns.path+"auth/token/", fmt.Sprintf("%d tokens are not imported: their IDs belong to the root namespace. Their clients must log in again", valid))
 	}
 	return err
 }
@@ -104,7 +104,7 @@ func (r tokenImporter) importToken(ctx context.Context, ns *oldNamespace, w *bat
 		}
 		if t.Renewable && !t.Wraps { // this server cannot repeat the auth method's checks
 			t.Renewable = false
-			r.report.Lose(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its auth method is not imported")
+			r.report.AddLoss(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its auth method is not imported")
 		}
 	}
 	if t.Mount = issuer.UUID; t.Expires != 0 {
@@ -146,7 +146,7 @@ func (r tokenImporter) importProof(ctx context.Context, tx *storage.Tx, ns *oldN
 	}
 	if t.Proof, err = importer.ImportProof(ctx, gateway.EngineRequest(tx, ns.id, m), old.lease.Auth.Internal); err == nil && t.Proof == "" {
 		t.Renewable = false
-		r.report.Lose(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its auth method cannot verify the login again")
+		r.report.AddLoss(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its auth method cannot verify the login again")
 	}
 	return err
 }

@@ -171,7 +171,7 @@ func TestTokensOfAMissingAuthMethodAreNotRenewed(t *testing.T) {
 		if !slices.ContainsFunc(v.report.Lost, func(l takeover.Loss) bool {
 			return l.Path == fmt.Sprint("auth/token/accessors/", old.Lookup["accessor"])
 		}) {
-			t.Errorf("the report does not name the token:\n%s", v.report.Losses(100))
+			t.Errorf("the report does not name the token:\n%s", v.report.FormatLosses(100))
 		}
 	})
 }

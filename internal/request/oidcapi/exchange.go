@@ -173,7 +173,7 @@ func (a *API) issueTokens(ctx context.Context, c *call.Call, req *engine.Request
 		claims["nonce"] = stored.Nonce
 	}
 	out := &tokens{Access: rand.Text() + rand.Text(), Type: "Bearer", Expires: app.AccessTokenTTL}
-	claims["at_hash"], claims["c_hash"] = halfHash(k.Signs.Algorithm, out.Access), halfHash(k.Signs.Algorithm, code)
+	claims["at_hash"], claims["c_hash"] = halfHash(k.Current.Algorithm, out.Access), halfHash(k.Current.Algorithm, code)
 	if out.ID, err = k.Sign(claims); err != nil {
 		return nil, err
 	}

@@ -9,9 +9,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Adopted is a record imported from another server. It has the fields of all record types, under their API names. Durations are
+// ImportedRecord is a record imported from another server. It has the fields of all record types, under their API names. Durations are
 // in seconds.
-type Adopted struct {
+type ImportedRecord struct {
 	Issuer string `json:"issuer"` // for the configuration and for providers
 
 	Key            string   `json:"key"` // for roles and clients
@@ -31,9 +31,9 @@ type Adopted struct {
 	Groups         []string `json:"group_ids"`
 }
 
-// Adopt stores the imported record a under name. kind is "role", "client", "assignment", "scope", "provider" or "config".
+// Import stores the imported record a under name. kind is "role", "client", "assignment", "scope", "provider" or "config".
 // References to other records are not checked, because those records are imported too.
-func Adopt(v storage.View, kind, name string, a Adopted) error {
+func Import(v storage.View, kind, name string, a ImportedRecord) error {
 	if kind != "config" {
 		if err := checkName(kind, name); err != nil {
 			return err
@@ -61,14 +61,14 @@ func Adopt(v storage.View, kind, name string, a Adopted) error {
 	return engine.Invalidf("unknown record type %q", kind)
 }
 
-// AdoptKey stores the imported key k under name and schedules its rotation. k must already have its pairs.
-func AdoptKey(_ context.Context, req *engine.Request, name string, k *oidc.Key) error {
+// ImportKey stores the imported key k under name and schedules its rotation. k must already have its pairs.
+func ImportKey(_ context.Context, req *engine.Request, name string, k *oidc.Key) error {
 	if err := checkName("key", name); err != nil {
 		return err
 	}
 	if err := k.Validate(); err != nil {
 		return err
 	}
-	req.Work.Add(k.Rotates, rotationPrefix+name)
+	req.Work.Add(k.NextRotation, rotationPrefix+name)
 	return k.Put(req.Storage, name)
 }

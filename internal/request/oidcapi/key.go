@@ -94,16 +94,16 @@ func (a keyring) saveKey(req *engine.Request, name string, old, k *oidc.Key) err
 			}
 			*k = *rotated
 		} else {
-			k.Signs, k.Next = pairs[0], pairs[1]
+			k.Current, k.Next = pairs[0], pairs[1]
 		}
 	}
 	if old == nil || !old.HasPairs() || old.RotationPeriod != k.RotationPeriod {
-		k.Rotates = time.Now().Unix() + k.RotationPeriod
+		k.NextRotation = time.Now().Unix() + k.RotationPeriod
 	}
 	if old != nil && old.HasPairs() {
-		req.Work.Remove(old.Rotates, rotationPrefix+name)
+		req.Work.Remove(old.NextRotation, rotationPrefix+name)
 	}
-	req.Work.Add(k.Rotates, rotationPrefix+name)
+	req.Work.Add(k.NextRotation, rotationPrefix+name)
 	return k.Put(req.Storage, name)
 }
 
@@ -146,7 +146,7 @@ func (a keyring) deleteKey(ctx context.Context, req *engine.Request) (*engine.Re
 	if len(users) > 0 {
 		return nil, engine.Invalidf("the key %q cannot be deleted: it is used by %s", name, strings.Join(users, ", "))
 	}
-	req.Work.Remove(k.Rotates, rotationPrefix+name)
+	req.Work.Remove(k.NextRotation, rotationPrefix+name)
 	oidc.DeleteKey(req.Storage, name)
 	return nil, nil
 }
@@ -174,8 +174,8 @@ func rotate(req *engine.Request, name string, k *oidc.Key, next oidc.Pair, verif
 	if err != nil {
 		return err
 	}
-	req.Work.Remove(k.Rotates, rotationPrefix+name)
-	req.Work.Add(rotated.Rotates, rotationPrefix+name)
+	req.Work.Remove(k.NextRotation, rotationPrefix+name)
+	req.Work.Add(rotated.NextRotation, rotationPrefix+name)
 	return rotated.Put(req.Storage, name)
 }
 
@@ -198,7 +198,7 @@ func (a keyring) Work(ctx context.Context, committer engine.Committer, _ int64, 
 	}
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
-		if err != nil || k == nil || k.Rotates > time.Now().Unix() || k.Algorithm != algorithm {
+		if err != nil || k == nil || k.NextRotation > time.Now().Unix() || k.Algorithm != algorithm {
 			return err
 		}
 		return rotate(req, name, k, next, time.Duration(k.VerificationTTL)*time.Second)
@@ -210,7 +210,7 @@ func (a keyring) algorithmIfDue(ctx context.Context, committer engine.Committer,
 	err = committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		algorithm = ""
 		k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
-		if err == nil && k != nil && k.HasPairs() && k.Rotates <= time.Now().Unix() {
+		if err == nil && k != nil && k.HasPairs() && k.NextRotation <= time.Now().Unix() {
 			algorithm = k.Algorithm
 		}
 		return err

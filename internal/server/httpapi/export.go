@@ -39,13 +39,13 @@ func (s *snapshots) export(x *exchange, session node.Session) error {
 	switch {
 	case err != nil:
 		return engine.Invalidf("%v", err)
-	case recipients.None() && !params.Unencrypted:
+	case recipients.IsEmpty() && !params.Unencrypted:
 		return engine.Invalidf("an export contains every secret in plaintext: specify who can decrypt it with age_recipients or pgp_keys, or set unencrypted")
-	case !recipients.None() && params.Unencrypted:
+	case !recipients.IsEmpty() && params.Unencrypted:
 		return engine.Invalidf("unencrypted cannot be combined with age_recipients or pgp_keys")
 	}
 	w := &archiveWriter{to: x.w, kind: "application/octet-stream", name: "vault.export"}
-	s.logger.Warn("exporting all cluster data", "request_id", x.id, "unencrypted", recipients.None())
+	s.logger.Warn("exporting all cluster data", "request_id", x.id, "unencrypted", recipients.IsEmpty())
 	err = s.node.Snapshots.Export(x.ctx, w, recipients)
 	if err == nil || !w.begun {
 		return err

@@ -78,7 +78,7 @@ func storedRecords(t testing.TB, dir string) map[string]string {
 func readSecrets(t testing.TB, s *Snapshot) map[string]string {
 	t.Helper()
 	found := map[string]string{}
-	for key, err := range s.Names("") {
+	for key, err := range s.ListKeys("") {
 		check(t, err)
 		if strings.HasPrefix(key, "core/") {
 			continue
@@ -186,7 +186,7 @@ func TestLeftoverFilesAreNotRecords(t *testing.T) {
 	names := func() (all []string) {
 		s := openDir(t, dir)
 		check(t, s.Unseal(keys))
-		for key, err := range s.Names("") {
+		for key, err := range s.ListKeys("") {
 			check(t, err)
 			all = append(all, key)
 		}
@@ -272,17 +272,17 @@ func TestArchivesStayInTheirTemporaryDirectory(t *testing.T) {
 		"it contains 0":      tarOf(t, tar.Header{Name: "README"}),
 		"unexpected EOF":     whole[:len(whole)-4],
 	} {
-		if _, err := ReadPacked(bytes.NewReader(packed), temp); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), want) {
+		if _, err := ReadDirArchive(bytes.NewReader(packed), temp); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), want) {
 			t.Errorf("want %q: %v", want, err)
 		}
 	}
-	d, err := ReadPacked(bytes.NewReader(whole), temp)
+	d, err := ReadDirArchive(bytes.NewReader(whole), temp)
 	check(t, err)
 	check(t, d.Close())
 	if left := listFiles(t, temp); len(left) != 1 {
 		t.Errorf("left behind: %q", left)
 	}
-	if !IsPacked(bytes.NewReader(whole)) || IsPacked(bytes.NewReader(fileBytes(t, "testdata/transit.snap"))) || IsPacked(strings.NewReader("{}")) {
+	if !IsDirArchive(bytes.NewReader(whole)) || IsDirArchive(bytes.NewReader(fileBytes(t, "testdata/transit.snap"))) || IsDirArchive(strings.NewReader("{}")) {
 		t.Error("IsPacked confuses an archive with a snapshot or an export")
 	}
 }

@@ -94,9 +94,9 @@ func (s *Snapshot) Close() error {
 // Len returns the number of records.
 func (s *Snapshot) Len() int { return s.count }
 
-// Empty returns the keys that have no value, which come from empty files in the file backend. Vault treats them as missing, and so
+// EmptyKeys returns the keys that have no value, which come from empty files in the file backend. Vault treats them as missing, and so
 // does Get.
-func (s *Snapshot) Empty() []string { return s.empty }
+func (s *Snapshot) EmptyKeys() []string { return s.empty }
 
 // record is a stored key and value. The value is valid until the next record is read.
 type record struct {
@@ -154,8 +154,8 @@ func (s *recordFile) getRaw(key string) (r record, found bool, err error) {
 	return record{}, false, nil
 }
 
-// Names yields the keys that begin with prefix, in sorted order.
-func (s *Snapshot) Names(prefix string) iter.Seq2[string, error] {
+// ListKeys yields the keys that begin with prefix, in sorted order.
+func (s *Snapshot) ListKeys(prefix string) iter.Seq2[string, error] {
 	return s.filterKeys(prefix, func(int) bool { return true })
 }
 
@@ -177,8 +177,8 @@ func (s *Snapshot) filterKeys(prefix string, want func(number int) bool) iter.Se
 	}
 }
 
-// Forget marks all records as unread.
-func (s *Snapshot) Forget() { clear(s.readBits) }
+// MarkAllUnread marks all records as unread.
+func (s *Snapshot) MarkAllUnread() { clear(s.readBits) }
 
 func (s *recordFile) markRead(number int) { s.readBits[number/64] |= 1 << (number % 64) }
 
@@ -196,8 +196,8 @@ func (s *Snapshot) Get(key string) ([]byte, error) {
 	return decompress(key, plain)
 }
 
-// Return marks the record at key as unread.
-func (s *Snapshot) Return(key string) error {
+// MarkUnread marks the record at key as unread.
+func (s *Snapshot) MarkUnread(key string) error {
 	r, found, err := s.getRaw(key)
 	if found {
 		s.readBits[r.number/64] &^= 1 << (r.number % 64)
@@ -205,8 +205,8 @@ func (s *Snapshot) Return(key string) error {
 	return err
 }
 
-// Pass marks the records that begin with prefix as known and not needed.
-func (s *Snapshot) Pass(prefix string) error {
+// Skip marks the records that begin with prefix as known and not needed.
+func (s *Snapshot) Skip(prefix string) error {
 	for r, err := range s.recordsFrom(prefix) {
 		if err != nil {
 			return err

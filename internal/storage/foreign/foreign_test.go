@@ -69,7 +69,7 @@ func TestReadsARealSnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	names := 0
-	for _, err := range s.Names("sys/policy/") {
+	for _, err := range s.ListKeys("sys/policy/") {
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -193,7 +193,7 @@ func FuzzState(f *testing.F) {
 		if err := s.Unseal([][]byte{make([]byte, 33), append(make([]byte, 32), 1)}); err == nil {
 			t.Error("keys of zeros opened it")
 		}
-		for key, err := range s.Names("") {
+		for key, err := range s.ListKeys("") {
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -139,8 +139,8 @@ func parseStoredKeys(plain []byte) (secret.Bytes, error) {
 // keyring maps terms to encryption keys.
 type keyring map[uint32]cipher.AEAD
 
-// Keys returns the old barrier's encryption keys, by term. The old server also encrypted its batch tokens with them.
-func (s *Snapshot) Keys() map[uint32]secret.Bytes { return s.keys }
+// EncryptionKeys returns the old barrier's encryption keys, by term. The old server also encrypted its batch tokens with them.
+func (s *Snapshot) EncryptionKeys() map[uint32]secret.Bytes { return s.keys }
 
 // openKeyring decrypts the keyring with the root key.
 func (s *Snapshot) openKeyring(root secret.Bytes) error {

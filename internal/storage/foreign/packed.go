@@ -24,16 +24,16 @@ func untar(r io.Reader) (*tar.Reader, io.Reader) {
 	return tar.NewReader(r), r
 }
 
-// IsPacked reports whether r begins like a tar archive that is not a Raft snapshot.
-func IsPacked(r io.Reader) bool {
+// IsDirArchive reports whether r begins like a tar archive that is not a Raft snapshot.
+func IsDirArchive(r io.Reader) bool {
 	files, _ := untar(r)
 	h, err := files.Next()
 	return err == nil && h.Name != "meta.json" && h.Name != "state.bin"
 }
 
-// ReadPacked opens the single data directory in a tar archive. It unpacks the archive into tempDir, and Close removes the unpacked
+// ReadDirArchive opens the single data directory in a tar archive. It unpacks the archive into tempDir, and Close removes the unpacked
 // files.
-func ReadPacked(r io.Reader, tempDir string) (d *Dir, err error) {
+func ReadDirArchive(r io.Reader, tempDir string) (d *Dir, err error) {
 	temp, err := os.MkdirTemp(tempDir, "vault-import-") // mode 0700
 	if err != nil {
 		return nil, err

@@ -53,8 +53,8 @@ func parseAge(text string) (age.Recipient, error) {
 	return age.ParseHybridRecipient(text)
 }
 
-// None reports whether there are no recipients, in which case the export is not encrypted.
-func (r Recipients) None() bool { return len(r.age)+len(r.pgp) == 0 }
+// IsEmpty reports whether there are no recipients, in which case the export is not encrypted.
+func (r Recipients) IsEmpty() bool { return len(r.age)+len(r.pgp) == 0 }
 
 // Encrypt returns a writer that encrypts to the recipients and writes to w. Closing it finishes the encryption and leaves w open.
 func (r Recipients) Encrypt(w io.Writer) (io.WriteCloser, error) {

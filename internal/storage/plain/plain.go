@@ -53,9 +53,9 @@ func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrDamaged}, args...)...)
 }
 
-// Holds reports whether an export includes the record at key. The excluded records belong to the running cluster itself: its
+// IncludesKey reports whether an export includes the record at key. The excluded records belong to the running cluster itself: its
 // members, seal, keys and audit devices.
-func Holds(key string) bool {
+func IncludesKey(key string) bool {
 	for _, prefix := range []string{"core/browser", "core/doomed/", "core/namespace/", "core/namespaces", "core/plugins/", "core/snapshot-auto/config/", "lease/", "mount/"} {
 		if strings.HasPrefix(key, prefix) {
 			return true

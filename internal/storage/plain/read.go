@@ -90,7 +90,7 @@ func (r *Reader) Next() (*Record, error) {
 	if line.Key <= r.lastKey {
 		return nil, damaged("line %d is out of order; keys must be sorted and unique", r.count+1)
 	}
-	if !Holds(line.Key) {
+	if !IncludesKey(line.Key) {
 		return nil, damaged("line %d has the key %q, which is not allowed in an export", r.count+1, line.Key)
 	}
 	r.lastKey = line.Key

@@ -27,10 +27,10 @@ const (
 	diskReserve = 96 << 20
 )
 
-// NoRoomError means that the disk is too full to stage and commit the changes. The sizes are in bytes.
-type NoRoomError struct{ Free, Needed uint64 }
+// DiskFullError means that the disk is too full to stage and commit the changes. The sizes are in bytes.
+type DiskFullError struct{ Free, Needed uint64 }
 
-func (e *NoRoomError) Error() string {
+func (e *DiskFullError) Error() string {
 	return fmt.Sprintf("only %d MiB of disk space is free, but more than %d MiB is needed", e.Free>>20, e.Needed>>20)
 }
 
@@ -149,7 +149,7 @@ func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
 	s.size += uint64(b.Size() + len(b.Writes)*storage.BatchOverhead)
 	// The commit writes everything twice more: once to the Raft log, and once to the state.
 	if usage, err := s.fs.GetDiskUsage(s.dir); err == nil && usage.AvailBytes < diskReserve+2*s.size {
-		return &NoRoomError{Free: usage.AvailBytes, Needed: diskReserve + 2*s.size}
+		return &DiskFullError{Free: usage.AvailBytes, Needed: diskReserve + 2*s.size}
 	}
 	s.version++
 	batch := s.db.NewBatch()

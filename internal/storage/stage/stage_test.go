@@ -148,7 +148,7 @@ func TestScratchLeavesRoomForTheCommit(t *testing.T) {
 	s.fs = nearlyFull{s.fs}
 	value := make([]byte, 300<<10)
 	write(t, s, storage.Write{Key: "first", Value: value})
-	var full *NoRoomError
+	var full *DiskFullError
 	if err := s.Apply(t.Context(), storage.Batch{Writes: []storage.Write{{Key: "second", Value: value}}}); !errors.As(err, &full) {
 		t.Errorf("got %v", err)
 	}
