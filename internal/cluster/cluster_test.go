@@ -298,7 +298,7 @@ func TestRaftMessagesReachOnlyWhomTheyAreFor(t *testing.T) {
 		t.Fatalf("vote: %+v, %v", resp, err)
 	}
 	err := ct.RequestVote("n3", addr, &raft.RequestVoteRequest{Term: 7}, &resp)
-	if err == nil || !strings.Contains(err.Error(), `node "n1" answers where "n3" belongs`) {
+	if err == nil || !strings.Contains(err.Error(), `reached node "n1", but expected node "n3"`) {
 		t.Fatalf("a message for n3 at n1's address: %v", err)
 	}
 }

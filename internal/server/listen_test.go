@@ -280,7 +280,7 @@ func TestAServerFollowsItsFiles(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, devCertFile), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	failed := func() int { return strings.Count(log.String(), "cannot be used") }
+	failed := func() int { return strings.Count(log.String(), "cannot use the new certificate") }
 	eventually(t, "a bad certificate is not logged", func() bool { return failed() == 1 && strings.Contains(log.String(), devCertFile) })
 	if err := syscall.Kill(os.Getpid(), syscall.SIGHUP); err != nil {
 		t.Fatal(err)

@@ -159,7 +159,7 @@ func (a *Admission) takesPlace(m *member.Member, answer cluster.Answer) (voter b
 	for _, s := range m.Store.Servers() {
 		same, there := s.ID == answer.NodeID, s.Address == answer.ClusterAddr
 		if same != there || same && s.ID == a.roster.id {
-			return false, engine.Invalidf("node id %q or cluster address %s belongs to another member of the cluster: give the joining node a unique ID and address, or remove the old member first (operator raft remove-peer)", answer.NodeID, answer.ClusterAddr)
+			return false, engine.Invalidf("node ID %q or cluster address %s belongs to another member of the cluster: give the joining node a unique ID and address, or remove the old member first (operator raft remove-peer)", answer.NodeID, answer.ClusterAddr)
 		}
 		voter = voter || same && s.Voter
 	}

@@ -35,7 +35,7 @@ func TestPodOfMember(t *testing.T) {
 		err    string
 	}{
 		{"by id", Peers{}, at("vault-1", "10.0.0.1:8201"), ""},
-		{"another id", Peers{}, at("vault-0", "vault-1.vault-internal:8201"), "does not match the node \""},
+		{"another id", Peers{}, at("vault-0", "vault-1.vault-internal:8201"), "does not match the node "},
 		{"by address", Peers{PodByAddress: true}, at("uuid", "vault-1.vault-internal:8201"), ""},
 		{"by a short address", Peers{PodByAddress: true}, at("uuid", "vault-1:8201"), ""},
 		{"another address", Peers{PodByAddress: true}, at("vault-1", "vault-10.vault-internal:8201"), "cluster address"},
@@ -144,7 +144,7 @@ func TestRealPods(t *testing.T) {
 		t.Errorf("the member's own pod: %v", err)
 	}
 	for _, test := range []struct{ name, token, err string }{
-		{"another pod of the set", own, "does not match the node \""},
+		{"another pod of the set", own, "does not match the node "},
 		{"no pod", token("vault", "vault", "", "--audience="+audience), "not bound to a pod"},
 		{"another audience", token("vault", "vault", "vault-1"), "rejected the token"},
 		{"another namespace", token("elsewhere", "vault", "vault-1", "--audience="+audience), "namespace"},

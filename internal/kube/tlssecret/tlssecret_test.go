@@ -136,7 +136,7 @@ func TestEnsure(t *testing.T) {
 		t.Errorf("renewed too early: %+v", early)
 	}
 	renewed, _ := at(t, client, r, first.Cert.NotAfter.Add(-r.RenewBefore+time.Minute), bundle)
-	if renewed.Cert.Equal(first.Cert) || !strings.Contains(renewed.Reason, "ends on 2027-11-24") {
+	if renewed.Cert.Equal(first.Cert) || !strings.Contains(renewed.Reason, "expires on 2027-11-24") {
 		t.Errorf("not renewed: %+v", renewed)
 	}
 	now = first.Cert.NotAfter
@@ -259,7 +259,7 @@ func TestCommand(t *testing.T) {
 		return code, out.String()
 	}
 	good := []string{"ensure", "-kubeconfig", config, "-secret=vault-tls", "-dns-name=vault.vault.svc, *.vault-internal", "-dns-name=vault", "-ip-address=127.0.0.1,::1"}
-	if code, out := run(good...); code != 0 || !strings.Contains(out, "Secret vault/vault-tls was made (there was none)") || !strings.Contains(out, "for vault.vault.svc, *.vault-internal, vault, 127.0.0.1, ::1.") {
+	if code, out := run(good...); code != 0 || !strings.Contains(out, "Secret vault/vault-tls was created (no certificate existed)") || !strings.Contains(out, "covers vault.vault.svc, *.vault-internal, vault, 127.0.0.1, ::1.") {
 		t.Errorf("%d: %s", code, out)
 	}
 	if code, out := run(good...); code != 0 || !strings.Contains(out, "is valid, so nothing was changed") {

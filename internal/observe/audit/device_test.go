@@ -301,7 +301,7 @@ func TestTroubleIsSaidOnce(t *testing.T) {
 		if n := strings.Count(out.String(), "cannot write records"); n != 3 {
 			t.Errorf("said %d times:\n%s", n, out.String())
 		}
-		if !strings.Contains(out.String(), "records again: failed_writes=130 after=2m10s") || strings.Count(out.String(), "\n") != 4 {
+		if !strings.Contains(out.String(), "is recording again: failed_writes=130 after=2m10s") || strings.Count(out.String(), "\n") != 4 {
 			t.Errorf("log:\n%s", out.String())
 		}
 	})

@@ -429,7 +429,7 @@ func TestLessonAuditDevicesAreDeclaredInTheConfiguration(t *testing.T) {
 		return Spec{Path: path, Type: "file", Options: map[string]string{"file_path": filepath.Join(dir, name)}}
 	}
 	for want, specs := range map[string][]Spec{
-		"two devices at a/ and a/b/": {file("a", "1"), file("a/b", "2")}, "invalid audit device path": {file("../a", "1")}, "directory of file_path cannot be used": {file("a", "no/such")},
+		"the device paths a/ and a/b/": {file("a", "1"), file("a/b", "2")}, "invalid audit device path": {file("../a", "1")}, "directory of file_path cannot be used": {file("a", "no/such")},
 		`audit device a/: unknown option "x"`: {{Path: "a", Type: "file", Options: map[string]string{"file_path": "discard", "x": "y"}}},
 	} {
 		if _, err := Open(specs, Options{}); err == nil || !strings.Contains(err.Error(), want) {

@@ -106,7 +106,7 @@ func TestExitCodes(t *testing.T) {
 		{base, "-format=table", exitWarning, "[ warning ] Type: storage \"inmem\" loses all data"},
 		{base + `pid_file = "missing/pid"`, "-debug", exitFailure, "[ failure ] pid_file: cannot write to missing"},
 		{base, "-skip=storge", exitUsage, "must be one of system, clock, storage"},
-		{base + `ui = "maybe"`, "-debug", exitNoConfig, "[ failure ] Settings: diagnosed.hcl:8:1: ui: true or false"},
+		{base + `ui = "maybe"`, "-debug", exitNoConfig, "[ failure ] Settings: diagnosed.hcl:8:1: ui: must be true or false"},
 	} {
 		code, out := diagnose(t, test.config, test.flag)
 		if wantLines(t, out, test.line); code != test.code {

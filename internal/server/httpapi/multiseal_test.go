@@ -115,7 +115,7 @@ func TestNodeWithoutAnyStoredSealSaysWhichItNeeds(t *testing.T) {
 	t.Parallel()
 	n := foundedNode(t, severalSeals(newKeyService("kms").as("a", "1"), newKeyService("hsm").as("b", "2")))
 	n.reboot(unseal.Options{})
-	n.want(503, `none of the cluster's seals, which are \"a\" (kms), \"b\" (hsm)`, "PUT", "sys/unseal", "", `{"key":"`+n.keys[0]+`"}`)
+	n.want(503, `any of the cluster's seals (\"a\" (kms), \"b\" (hsm))`, "PUT", "sys/unseal", "", `{"key":"`+n.keys[0]+`"}`)
 }
 
 func TestSeveralConfiguredSealsOverOneStored(t *testing.T) {

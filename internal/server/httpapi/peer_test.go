@@ -216,7 +216,7 @@ func TestPeerUnsealRemoved(t *testing.T) {
 	}
 	down(true)
 	victim.start()
-	eventually(t, "peers say that they cannot find out", func() bool { return strings.Contains(log.String(), "cannot determine whether to unseal a peer") })
+	eventually(t, "peers say that they cannot determine", func() bool { return strings.Contains(log.String(), "cannot determine whether to unseal a peer") })
 	if !sealed(victim) {
 		t.Error("it is unsealed without an answer of Kubernetes")
 	}

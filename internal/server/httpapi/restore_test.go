@@ -162,9 +162,9 @@ func TestRefusedSnapshotLeavesTheServerEmpty(t *testing.T) {
 		data []byte
 		want string
 	}{
-		{nil, nil, "cut short"},
+		{nil, nil, "truncated"},
 		{nil, []byte("not a snapshot at all"), "damaged"},
-		{nil, shamir.data[:len(shamir.data)-1], "cut short"},
+		{nil, shamir.data[:len(shamir.data)-1], "truncated"},
 		{nil, flipped, "damaged"},
 		{nil, rewritten(t, shamir.data, func(m *snapshot.Meta) { m.ServerVersion = "" })[:len(shamir.data)/2], "vault operator import"},
 		{nil, auto.data, `seal is \"static\", but this server's seal is \"shamir\"`},

@@ -76,7 +76,7 @@ func TestRecoverRefuses(t *testing.T) {
 		`[{"id":"n1","address":"https://a:1"}]`: "without https://",
 		`[{"id":"n1","address":"10.0.0.1"}]`:    "host and port",
 		`[{"address":"n1:1"}]`:                  "entry 1 has no id",
-		`[{"id":"n1","address":"a:1"}] x`:       "follows",
+		`[{"id":"n1","address":"a:1"}] x`:       "extra data after the list",
 		`[{"id":"n1","address":"a:1","voter":true}]`:                      "voter",
 		`[{"id":"n1","address":"a:1"},{"id":"n1","address":"b:1"}]`:       `"n1" appears twice`,
 		`[{"id":"n1","address":"a:1"},{"id":"n2","address":"a:1"}]`:       `address "a:1" appears twice`,

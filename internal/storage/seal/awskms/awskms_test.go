@@ -243,12 +243,12 @@ func testSlow(f *fixture) {
 func TestSettings(t *testing.T) {
 	const arn = "arn:aws:kms:eu-west-1:111122223333:key/mrk-1"
 	for want, c := range map[string]Config{
-		"kms_key_id is required":        {},
-		"must be set together":          {KeyID: arn, AccessKey: "A"},
-		`"auto" is not an AWS region`:   {KeyID: "alias/a", Region: "auto"},
-		"name the replica in us-east-2": {KeyID: arn, Region: "us-east-2"},
-		"without credentials":           {KeyID: arn, Endpoint: "https://user:" + secretKey + "@kms.example.com"},
-		"a URL":                         {KeyID: arn, Endpoint: "ftp://kms.example.com"},
+		"kms_key_id (or VAULT_AWSKMS_SEAL_KEY_ID) is required": {},
+		"must be set together":                                 {KeyID: arn, AccessKey: "A"},
+		`"auto" is not an AWS region`:                          {KeyID: "alias/a", Region: "auto"},
+		"name the replica in us-east-2":                        {KeyID: arn, Region: "us-east-2"},
+		"without credentials":                                  {KeyID: arn, Endpoint: "https://user:" + secretKey + "@kms.example.com"},
+		"a URL":                                                {KeyID: arn, Endpoint: "ftp://kms.example.com"},
 	} {
 		_, err := New(c)
 		wantError(t, err, "error", want)
