@@ -59,8 +59,8 @@ var phrases = []struct{ text, client string }{
 var unrecordedPhrases = []struct{ text, client, file string }{
 	{"(will be hidden):", "expect scripts that type a key share or a password", "internal/cli/prompt.go"},
 	{"Invalid path for a versioned K/V secrets engine", "Ansible's Vault modules, which then ask for the data/ path", "engine/kv/v2.go"},
-	{"keys haven't been configured yet", terraform, "engine/ssh/authority.go"},
-	{"keys are already configured", "Ansible playbooks, which set up an SSH CA on every run", "engine/ssh/authority.go"},
+	{"keys haven't been configured yet", terraform, "engine/ssh/ca.go"},
+	{"keys are already configured", "Ansible playbooks, which set up an SSH CA on every run", "engine/ssh/ca.go"},
 	{"Recovery Key", initShell, "internal/cli/operator_init.go"},
 	{"local node not active", "setup scripts, which retry until a leader is elected", "internal/server/httpapi/forward.go"},
 	{"preflight capability check returned 403", "none that we know. People search for these words", "internal/request/sys/ui.go"},

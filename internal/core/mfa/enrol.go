@@ -10,10 +10,10 @@ import (
 // enroller describes the caller who wants to add a factor for a user. The zero value means the user's own token, which may have
 // been obtained with only the password.
 type enroller struct {
-	admin  bool         // a policy lets the caller enrol any entity
-	proved bool         // the caller has just verified one of the user's factors
-	login  bool         // the caller has a pending login instead of a token
-	needs  []Constraint // requirements of the pending login
+	admin       bool         // a policy lets the caller enrol any entity
+	proved      bool         // the caller has just verified one of the user's factors
+	login       bool         // the caller has a pending login instead of a token
+	constraints []Constraint // requirements of the pending login
 }
 
 var (
@@ -30,7 +30,7 @@ func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) erro
 		return nil
 	}
 	if requester.login {
-		offering := slices.DeleteFunc(slices.Clone(requester.needs), func(n Constraint) bool { return n.option(m.ID) == nil })
+		offering := slices.DeleteFunc(slices.Clone(requester.constraints), func(n Constraint) bool { return n.option(m.ID) == nil })
 		if !m.SelfEnrol || len(offering) == 0 {
 			return errNoSelfEnrol
 		}
@@ -59,6 +59,6 @@ func (p Person) enrol(ctx context.Context, f *factor, requester enroller) error 
 }
 
 // mayBeginEnrolment checks whether a pending login could enrol in m, assuming that it also verifies the user's existing factor.
-func (p Person) mayBeginEnrolment(ctx context.Context, m Method, needs ...Constraint) error {
-	return p.mayEnrol(ctx, m, enroller{login: true, needs: needs, proved: true})
+func (p Person) mayBeginEnrolment(ctx context.Context, m Method, constraints ...Constraint) error {
+	return p.mayEnrol(ctx, m, enroller{login: true, constraints: constraints, proved: true})
 }

@@ -72,7 +72,7 @@ func trueFirst(a, b bool) int {
 // Constraints returns the constraints on l. namespaces holds the IDs of the login's namespace and its ancestors, whose enforcements
 // also apply. Constraints that the user can satisfy with an existing factor come first.
 func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []string, l Login) ([]Constraint, error) {
-	var needs []Constraint
+	var constraints []Constraint
 	for _, ns := range namespaces {
 		all, err := g.Enforcements(ctx, tx, ns)
 		if err != nil {
@@ -85,32 +85,32 @@ func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []st
 			if l.Caller == nil {
 				return nil, engine.Errorf(engine.Denied, "login MFA: the enforcement %q requires a second factor, but the auth method does not identify the user", e.Name)
 			}
-			n, err := Person{tx, namespaces, l.Caller.Entity}.need(ctx, ns, e)
+			n, err := Person{tx, namespaces, l.Caller.Entity}.constraint(ctx, ns, e)
 			if err != nil {
 				return nil, err
 			}
-			needs = append(needs, n) // a constraint without options can never be satisfied
+			constraints = append(constraints, n) // a constraint without options can never be satisfied
 		}
 	}
-	slices.SortStableFunc(needs, func(a, b Constraint) int { return trueFirst(a.enrolled(), b.enrolled()) })
-	if slices.ContainsFunc(needs, Constraint.enrolled) || !slices.ContainsFunc(needs, Constraint.canEnrol) {
-		return needs, nil
+	slices.SortStableFunc(constraints, func(a, b Constraint) int { return trueFirst(a.enrolled(), b.enrolled()) })
+	if slices.ContainsFunc(constraints, Constraint.enrolled) || !slices.ContainsFunc(constraints, Constraint.canEnrol) {
+		return constraints, nil
 	}
 	// The user has to enrol. mayEnrol then requires proof of an existing factor, even if no enforcement uses that factor. Add a
 	// constraint, so that clients prompt for it.
 	enrolled, err := Person{tx, namespaces, l.Caller.Entity}.EnrolledMethods(ctx)
 	if err != nil || len(enrolled) == 0 {
-		return needs, err
+		return constraints, err
 	}
 	existing := Constraint{Name: existingFactor}
 	for _, m := range enrolled {
 		existing.Options = append(existing.Options, Option{Method: m, Enrolled: true})
 	}
-	return slices.Insert(needs, 0, existing), nil
+	return slices.Insert(constraints, 0, existing), nil
 }
 
-// need returns the constraint that enforcement e of namespace ns puts on the user.
-func (p Person) need(ctx context.Context, ns string, e Enforcement) (Constraint, error) {
+// constraint returns the constraint that enforcement e of namespace ns puts on the user.
+func (p Person) constraint(ctx context.Context, ns string, e Enforcement) (Constraint, error) {
 	n := Constraint{Name: e.Name, Namespace: ns}
 	for _, id := range e.Methods {
 		m, err := FindMethod(ctx, p.Tx, p.Namespaces, id)
@@ -142,15 +142,15 @@ func (p Person) need(ctx context.Context, ns string, e Enforcement) (Constraint,
 // Check returns nil if codes satisfy all constraints, which must come from Constraints in the same transaction. It marks accepted codes as
 // used, and completes the enrolments that they confirm. pending is nil if the codes were sent with the first factor. After an
 // error, the caller must discard the transaction.
-func (g *Guard) Check(ctx context.Context, p Person, needs []Constraint, codes Codes, pending *Pending) error {
+func (g *Guard) Check(ctx context.Context, p Person, constraints []Constraint, codes Codes, pending *Pending) error {
 	pending = cmp.Or(pending, &Pending{})
 	passed := map[string]bool{}
-	for _, n := range needs {
+	for _, n := range constraints {
 		if slices.ContainsFunc(n.Options, func(o Option) bool { return passed[o.ID] }) {
 			continue
 		}
 		// Constraints puts existing factors first, so they are verified before any enrolment completes.
-		requester := enroller{login: true, needs: needs, proved: len(passed) > 0}
+		requester := enroller{login: true, constraints: constraints, proved: len(passed) > 0}
 		id, err := satisfy(n, codes, func(m Method, code string) error {
 			if m.Passkeys != nil {
 				return g.verifyLoginPasskey(ctx, p, m, code, pending, requester)

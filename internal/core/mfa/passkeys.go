@@ -63,12 +63,12 @@ func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *pass
 
 // Challenge returns a challenge to use a passkey for method m, or to create one. It replaces the method's previous challenge in
 // the pending login, which the caller must store.
-func (p Person) Challenge(ctx context.Context, m Method, needs []Constraint, pending *Pending, create bool) (*passkey.Options, error) {
+func (p Person) Challenge(ctx context.Context, m Method, constraints []Constraint, pending *Pending, create bool) (*passkey.Options, error) {
 	if create {
-		if err := p.mayBeginEnrolment(ctx, m, needs...); err != nil {
+		if err := p.mayBeginEnrolment(ctx, m, constraints...); err != nil {
 			return nil, err
 		}
-	} else if !slices.ContainsFunc(needs, func(n Constraint) bool { return n.option(m.ID) != nil }) {
+	} else if !slices.ContainsFunc(constraints, func(n Constraint) bool { return n.option(m.ID) != nil }) {
 		return nil, engine.Invalidf("this login does not require a passkey for method %q", m.ID)
 	}
 	f, err := p.passkeys(ctx, m)

@@ -115,8 +115,8 @@ func (p Person) generate(ctx context.Context, m Method, requester enroller) (*En
 
 // BeginTOTP generates a secret for the TOTP method m and adds it to the pending login, which the caller must store. The secret
 // becomes the user's factor when that login sends a valid code.
-func (p Person) BeginTOTP(ctx context.Context, m Method, needs []Constraint, pending *Pending) (*Enrolment, error) {
-	if err := p.mayBeginEnrolment(ctx, m, needs...); err != nil {
+func (p Person) BeginTOTP(ctx context.Context, m Method, constraints []Constraint, pending *Pending) (*Enrolment, error) {
+	if err := p.mayBeginEnrolment(ctx, m, constraints...); err != nil {
 		return nil, err
 	}
 	s, out, err := newSecret(m, p.Entity.Name)
