@@ -23,16 +23,16 @@ export interface components {
             client_token: string;
             entity_id: string;
             identity_policies?: string[];
-            /** @description Seconds. */
+            /** @description In seconds. */
             lease_duration: number;
             metadata: {
                 [key: string]: string;
             } | null;
-            /** @description Second factors that are to be proved at sys/mfa/validate before there is a token. */
+            /** @description Second factors that must be validated at sys/mfa/validate before a token is issued. */
             mfa_requirement: components["schemas"]["MFARequirement"] | null;
             num_uses: number;
             orphan: boolean;
-            /** @description All that count. */
+            /** @description All policies that apply to the token. */
             policies: string[];
             renewable: boolean;
             token_policies: string[];
@@ -71,13 +71,13 @@ export interface components {
             policies?: string[];
             secret_id_bound_cidrs: string[];
             secret_id_num_uses: number;
-            /** @description Seconds; 0: no end. */
+            /** @description Lifetime in seconds. 0 means that secret IDs never expire. */
             secret_id_ttl: number;
             token_bound_cidrs: string[];
             token_explicit_max_ttl: number;
             token_max_ttl: number;
             token_no_default_policy: boolean;
-            /** @description 0: no limit. */
+            /** @description Number of uses. 0 is unlimited. */
             token_num_uses: number;
             token_period: number;
             token_policies: string[];
@@ -89,25 +89,25 @@ export interface components {
         AuthApproleSecretInfo: {
             cidr_list: string[];
             creation_time: string;
-            /** @description In the year 1: never. */
+            /** @description Expiry time. A date in the year 1 means that it never expires. */
             expiration_time: string;
             last_updated_time: string;
             metadata: {
                 [key: string]: string;
             };
             secret_id_accessor: string;
-            /** @description Uses left; 0: no limit. */
+            /** @description Remaining uses. 0 is unlimited. */
             secret_id_num_uses: number;
-            /** @description Seconds; 0: no end. */
+            /** @description Lifetime in seconds. 0 means that it never expires. */
             secret_id_ttl: number;
             token_bound_cidrs: string[];
         };
         AuthApproleSecretMade: {
             secret_id: string;
             secret_id_accessor: string;
-            /** @description 0: no limit. */
+            /** @description Number of uses. 0 is unlimited. */
             secret_id_num_uses: number;
-            /** @description Seconds; 0: no end. */
+            /** @description Lifetime in seconds. 0 means that it never expires. */
             secret_id_ttl: number;
         };
         AuthCertConfigInfo: {
@@ -133,12 +133,12 @@ export interface components {
             allowed_organizations: string[] | null;
             allowed_uri_sans: string[];
             bound_cidrs?: string[];
-            /** @description PEM. */
+            /** @description In PEM. */
             certificate: string;
             display_name: string;
             max_ttl?: number;
             num_uses?: number;
-            /** @description PEM. */
+            /** @description In PEM. */
             ocsp_ca_certificates: string;
             ocsp_enabled: boolean;
             ocsp_fail_open: boolean;
@@ -153,7 +153,7 @@ export interface components {
             token_explicit_max_ttl: number;
             token_max_ttl: number;
             token_no_default_policy: boolean;
-            /** @description 0: no limit. */
+            /** @description Number of uses. 0 is unlimited. */
             token_num_uses: number;
             token_period: number;
             token_policies: string[];
@@ -181,7 +181,7 @@ export interface components {
             token_explicit_max_ttl: number;
             token_max_ttl: number;
             token_no_default_policy: boolean;
-            /** @description 0: no limit. */
+            /** @description Number of uses. 0 is unlimited. */
             token_num_uses: number;
             token_period: number;
             token_policies: string[];
@@ -201,9 +201,9 @@ export interface components {
         };
         AuthJwtAuthURL: {
             auth_url: string;
-            /** @description Seconds. */
+            /** @description In seconds. */
             poll_interval?: number;
-            /** @description In direct mode: what to poll with. */
+            /** @description In direct mode, the state to send to oidc/poll. */
             state?: string;
         };
         AuthJwtConfigInfo: {
@@ -257,7 +257,7 @@ export interface components {
             oidc_scopes: string[];
             period?: number;
             policies?: string[];
-            /** @description Seconds, in direct mode. */
+            /** @description Polling interval in seconds, for direct mode. */
             poll_interval?: number;
             /** @enum {string} */
             role_type: "jwt" | "oidc";
@@ -265,7 +265,7 @@ export interface components {
             token_explicit_max_ttl: number;
             token_max_ttl: number;
             token_no_default_policy: boolean;
-            /** @description 0: no limit. */
+            /** @description Number of uses. 0 is unlimited. */
             token_num_uses: number;
             token_period: number;
             token_policies: string[];
@@ -307,7 +307,7 @@ export interface components {
             token_explicit_max_ttl: number;
             token_max_ttl: number;
             token_no_default_policy: boolean;
-            /** @description 0: no limit. */
+            /** @description Number of uses. 0 is unlimited. */
             token_num_uses: number;
             token_period: number;
             token_policies: string[];
@@ -326,7 +326,7 @@ export interface components {
             case_sensitive_names: boolean;
             certificate: string;
             client_tls_cert: string;
-            /** @description Seconds. */
+            /** @description In seconds. */
             connection_timeout: number;
             /** @description Without effect: an empty password is always refused. */
             deny_null_bind: boolean;
@@ -343,7 +343,7 @@ export interface components {
             num_uses?: number;
             period?: number;
             policies?: string[];
-            /** @description Seconds. */
+            /** @description In seconds. */
             request_timeout: number;
             /** @enum {string} */
             schema: "openldap";
@@ -356,7 +356,7 @@ export interface components {
             token_explicit_max_ttl: number;
             token_max_ttl: number;
             token_no_default_policy: boolean;
-            /** @description 0: no limit. */
+            /** @description Number of uses. 0 is unlimited. */
             token_num_uses: number;
             token_period: number;
             token_policies: string[];
@@ -376,7 +376,7 @@ export interface components {
             policies: string[];
         };
         AuthLdapUserInfo: {
-            /** @description Names, separated by commas. */
+            /** @description Group names, separated by commas. */
             groups: string;
             policies: string[];
         };
@@ -393,7 +393,7 @@ export interface components {
             token_explicit_max_ttl: number;
             token_max_ttl: number;
             token_no_default_policy: boolean;
-            /** @description 0: no limit. */
+            /** @description Number of uses. 0 is unlimited. */
             token_num_uses: number;
             token_period: number;
             token_policies: string[];
@@ -432,14 +432,14 @@ export interface components {
             voters: string[];
         };
         Change: {
-            /** @description Such as read, write, list or read metadata. */
+            /** @description The action, such as read, write, list or read metadata. */
             action: string;
             /**
-             * @description restricted: now only with certain parameters, response wrapping or a list filter. constraints: the existing constraints change.
+             * @description Type of change. "restricted" means that access now requires certain parameters, response wrapping or a list filter. "constraints" means that the existing constraints change.
              * @enum {string}
              */
             change: "gains" | "loses" | "restricted" | "constraints";
-            /** @description The first secrets or folders, as vault kv names them. */
+            /** @description The first affected secrets or folders, as vault kv paths. */
             secrets: string[];
             total: number;
         };
@@ -474,7 +474,7 @@ export interface components {
         };
         DatabaseDetails: {
             ca_cert?: string;
-            /** @description A password in it is masked. */
+            /** @description Connection string, with any password masked. */
             connection_url?: string;
             disable_escaping?: boolean;
             host?: string;
@@ -530,7 +530,7 @@ export interface components {
             rotation_period?: number;
             rotation_schedule?: string;
             rotation_window?: number;
-            /** @description Seconds until the password is changed. */
+            /** @description Seconds until the password is rotated. */
             ttl: number;
             username: string;
         };
@@ -547,34 +547,34 @@ export interface components {
             username: string;
         };
         DiscoveryItem: {
-            /** @description The path that lists such records, below the mount. Empty for KV. */
+            /** @description Path that lists items of this kind, relative to the mount. Empty for KV. */
             collection: string;
-            /** @description Such as secret, folder, role, key or policy. */
+            /** @description Kind of item, such as secret, folder, role, key or policy. */
             kind: string;
-            /** @description Such as secret/ or auth/approle/. */
+            /** @description Mount path, such as secret/ or auth/approle/. */
             mount: string;
             name: string;
             /** @description The mount's type. */
             type: string;
         };
         DiscoverySearchResults: {
-            /** @description Not all names were searched. A warning says why. */
+            /** @description Not all names were searched. A warning gives the reason. */
             incomplete: boolean;
-            /** @description The best matches first. */
+            /** @description The results, with the best matches first. */
             results: components["schemas"]["DiscoveryItem"][];
             /** @description Number of matches, including those beyond the limit. */
             total: number;
         };
         DiscoveryUsableItem: {
-            /** @description What the token may do with it. */
+            /** @description Actions that the token may perform on the item. */
             actions: string[];
-            /** @description The path that lists such records, below the mount. Empty for KV. */
+            /** @description Path that lists items of this kind, relative to the mount. Empty for KV. */
             collection: string;
-            /** @description Such as secret, folder, role, key or policy. */
+            /** @description Kind of item, such as secret, folder, role, key or policy. */
             kind: string;
             /** @description The name up to its first wildcard. */
             literal: string;
-            /** @description Such as secret/ or auth/approle/. */
+            /** @description Mount path, such as secret/ or auth/approle/. */
             mount: string;
             name: string;
             /** @description The mount's type. */
@@ -585,14 +585,14 @@ export interface components {
         DiscoveryUsableItems: {
             /** @description Empty for a root token, which has no rules. */
             items: components["schemas"]["DiscoveryUsableItem"][];
-            /** @description There are more than 5000 items. */
+            /** @description The list was truncated because there are more than 5000 items. */
             truncated: boolean;
         };
         DryRun: {
             effects: components["schemas"]["Effect"][];
             /** @description The policy would be replaced, not created. */
             exists: boolean;
-            /** @description The server stopped before it had checked every holder. */
+            /** @description The server stopped before it had checked everyone who has the policy. */
             incomplete: boolean;
             policy: string;
             rules: components["schemas"]["RuleChange"][];
@@ -603,7 +603,7 @@ export interface components {
             /** @description Accessor of one of those tokens. */
             accessor?: string;
             changes: components["schemas"]["Change"][];
-            /** @description For a token or a user: the name of its entity. */
+            /** @description For a token or a user, the name of its entity. */
             entity?: string;
             /** @description The effect applies to a role's logins with these values. */
             if?: {
@@ -611,30 +611,30 @@ export interface components {
             };
             /** @enum {string} */
             kind: "policy" | "role" | "group" | "entity" | "token";
-            /** @description For a token, its display name. */
+            /** @description Name of the holder. For a token, its display name. */
             name: string;
-            /** @description Full path of its namespace; absent for the root namespace. */
+            /** @description Full path of the holder's namespace. Omitted for the root namespace. */
             namespace?: string;
-            /** @description API path of its record. For a token, the path that issued it. */
+            /** @description API path of the holder's record. For a token, the path that issued it. */
             path: string;
-            /** @description Who can log in by a role. For Kubernetes: NAMESPACE/SERVICE-ACCOUNT. */
+            /** @description For a role, who can log in with it. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
             subjects?: string[];
             /** @description Number of tokens with this name, path, entity and policies. */
             tokens?: number;
-            /** @description For an entity: it must log in by one of these roles. */
+            /** @description For an entity, the roles that give it this access. It must log in with one of them. */
             via?: string[];
         };
         Envelope: {
-            /** @description The token of a login. */
+            /** @description The token that a login issued. */
             auth: components["schemas"]["Auth"] | null;
-            /** @description Seconds. */
+            /** @description In seconds. */
             lease_duration: number;
             lease_id: string;
             mount_type: string;
             renewable: boolean;
             request_id: string;
             warnings: string[] | null;
-            /** @description Where the answer is, if it was asked for wrapped. */
+            /** @description The wrapping token, if response wrapping was requested. */
             wrap_info: components["schemas"]["WrapInfo"] | null;
         };
         Explanation: {
@@ -647,7 +647,7 @@ export interface components {
             };
             /** @description The API path that was checked. */
             path: string;
-            /** @description What else the rule restricts. */
+            /** @description Other restrictions that the rule imposes. */
             restrictions?: ("parameters" | "wrapping" | "list_filter")[];
             /** @description The deciding rule; empty if none matches. */
             rules: components["schemas"]["Rule"][];
@@ -664,7 +664,7 @@ export interface components {
         Grant: {
             /** @description Accessor of one of those tokens. */
             accessor?: string;
-            /** @description For a token or a user: the name of its entity. */
+            /** @description For a token or a user, the name of its entity. */
             entity?: string;
             /** @description Values that the caller's identity must have, for a templated rule. */
             if?: {
@@ -672,21 +672,21 @@ export interface components {
             };
             /** @enum {string} */
             kind: "policy" | "role" | "group" | "entity" | "token";
-            /** @description For a token, its display name. */
+            /** @description Name of the holder. For a token, its display name. */
             name: string;
-            /** @description Full path of its namespace; absent for the root namespace. */
+            /** @description Full path of the holder's namespace. Omitted for the root namespace. */
             namespace?: string;
-            /** @description API path of its record. For a token, the path that issued it. */
+            /** @description API path of the holder's record. For a token, the path that issued it. */
             path: string;
-            /** @description What else the rule restricts. */
+            /** @description Other restrictions that the rule imposes. */
             restrictions?: ("parameters" | "wrapping" | "list_filter")[];
             /** @description The deciding rule, from each policy that has it. */
             rules: components["schemas"]["Rule"][];
-            /** @description Who can log in by a role. For Kubernetes: NAMESPACE/SERVICE-ACCOUNT. */
+            /** @description For a role, who can log in with it. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
             subjects?: string[];
             /** @description Number of tokens with this name, path, entity and policies. */
             tokens?: number;
-            /** @description For an entity: it must log in by one of these roles. */
+            /** @description For an entity, the roles that give it this access. It must log in with one of them. */
             via?: string[];
         };
         Hint: {
@@ -696,13 +696,13 @@ export interface components {
             rules?: components["schemas"]["Rule"][];
         };
         HistoryNodeReport: {
-            /** @description Committed Raft entries that this node lacked. Null while it was active or unreachable. */
+            /** @description Number of committed Raft entries that this node was behind. Null while it was active or unreachable. */
             lag: (number | null)[];
             node_id: string;
             /** @description Requests that clients sent to this node. */
             requests: (number | null)[];
             /**
-             * @description The state now. An unsupported node runs a release that keeps no history.
+             * @description The current state. An unsupported node runs a release that keeps no history.
              * @enum {string}
              */
             state: "active" | "standby" | "sealed" | "unreachable" | "unsupported";
@@ -714,9 +714,9 @@ export interface components {
             denied: (number | null)[];
             /** @description Seconds. */
             interval: number;
-            /** @description Milliseconds. Null without requests. */
+            /** @description In milliseconds. Null if there were no requests. */
             latency_p50: (number | null)[];
-            /** @description Milliseconds. Null without requests. */
+            /** @description In milliseconds. Null if there were no requests. */
             latency_p99: (number | null)[];
             /** @description Leases, including those of tokens. */
             leases: (number | null)[];
@@ -728,27 +728,27 @@ export interface components {
             server_errors: (number | null)[];
             /** @description End of the first interval, in Unix seconds. */
             start: number;
-            /** @description Tokens that expire. */
+            /** @description Tokens that have an expiry time. */
             tokens: (number | null)[];
         };
         Holder: {
             /** @description Accessor of one of those tokens. */
             accessor?: string;
-            /** @description For a token or a user: the name of its entity. */
+            /** @description For a token or a user, the name of its entity. */
             entity?: string;
             /** @enum {string} */
             kind: "policy" | "role" | "group" | "entity" | "token";
-            /** @description For a token, its display name. */
+            /** @description Name of the holder. For a token, its display name. */
             name: string;
-            /** @description Full path of its namespace; absent for the root namespace. */
+            /** @description Full path of the holder's namespace. Omitted for the root namespace. */
             namespace?: string;
-            /** @description API path of its record. For a token, the path that issued it. */
+            /** @description API path of the holder's record. For a token, the path that issued it. */
             path: string;
-            /** @description Who can log in by a role. For Kubernetes: NAMESPACE/SERVICE-ACCOUNT. */
+            /** @description For a role, who can log in with it. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
             subjects?: string[];
             /** @description Number of tokens with this name, path, entity and policies. */
             tokens?: number;
-            /** @description For an entity: it must log in by one of these roles. */
+            /** @description For an entity, the roles that give it this access. It must log in with one of them. */
             via?: string[];
         };
         InspectFlight: {
@@ -797,12 +797,12 @@ export interface components {
             created_by: components["schemas"]["KvAuthor"] | null;
             created_time: string;
             deleted_by: components["schemas"]["KvAuthor"] | null;
-            /** @description When it was, or will be; empty: it is not. */
+            /** @description When the version was or will be deleted. Empty if no deletion is set. */
             deletion_time: string;
             destroyed: boolean;
         };
         KvAuthor: {
-            /** @description Display name of its token. */
+            /** @description Display name of the client's token. */
             actor: string;
             /** @description The entity's ID, or a hash of the token's policies. */
             client_id?: string;
@@ -828,7 +828,7 @@ export interface components {
             /** @description Such as 2160h0m0s. */
             rotate_after?: string;
             updated_time: string;
-            /** @description By number. */
+            /** @description Keyed by version number. */
             versions: {
                 [key: string]: components["schemas"]["KvAttributedVersion"];
             };
@@ -856,7 +856,7 @@ export interface components {
             custom_metadata: {
                 [key: string]: string;
             } | null;
-            /** @description When it was, or will be; empty: it is not. */
+            /** @description When the version was or will be deleted. Empty if no deletion is set. */
             deletion_time: string;
             destroyed: boolean;
             version: number;
@@ -865,14 +865,14 @@ export interface components {
             binddn: string;
             certificate: string;
             client_tls_cert: string;
-            /** @description Seconds. */
+            /** @description In seconds. */
             connection_timeout: number;
             /** @enum {string} */
             credential_type: "password";
             insecure_tls: boolean;
             length?: number;
             password_policy?: string;
-            /** @description Seconds. */
+            /** @description In seconds. */
             request_timeout: number;
             /** @enum {string} */
             schema: "openldap" | "ad";
@@ -910,13 +910,13 @@ export interface components {
             username: string;
         };
         LoadedStatus: {
-            /** @description The schedule from whose storage it was loaded. */
+            /** @description The schedule that the snapshot was loaded from. */
             auto_config_name?: string;
             cluster_id: string;
-            /** @description When it was loaded. */
+            /** @description When the snapshot was loaded. */
             created_at: string;
             error?: string;
-            /** @description When it will be unloaded. */
+            /** @description When the snapshot will be unloaded. */
             expires_at: string;
             snapshot_id: string;
             /** @enum {string} */
@@ -931,13 +931,13 @@ export interface components {
         MFAMethod: {
             id: string;
             name?: string;
-            /** @description The person has no second factor for this constraint yet, and may make one: at self-enroll, below the method's type in identity/mfa/method/. */
+            /** @description The user has no second factor for this constraint yet, and can enroll one at identity/mfa/method/TYPE/self-enroll. */
             self_enrollment_enabled?: boolean;
             type: string;
             uses_passcode: boolean;
         };
         MFARequirement: {
-            /** @description By the name of the enforcement; all of them must be met. */
+            /** @description The constraints, keyed by enforcement name. All of them must be met. */
             mfa_constraints: {
                 [key: string]: components["schemas"]["MFAConstraint"];
             };
@@ -971,9 +971,9 @@ export interface components {
             Sum: number;
         };
         MfaEnrolment: {
-            /** @description A QR code of url: PNG, in base64. */
+            /** @description QR code of the URL, as a base64-encoded PNG. */
             barcode: string;
-            /** @description otpauth://… */
+            /** @description The otpauth:// URL that contains the secret. */
             url: string;
         };
         MfaapiEnforcementInfo: {
@@ -998,14 +998,14 @@ export interface components {
             name: string;
             namespace_id: string;
             namespace_path: string;
-            /** @description Where people open the web UI, such as https://vault.example.com:8200. */
+            /** @description Origins at which users open the web UI, such as https://vault.example.com:8200. */
             origins?: string[];
             /** @description Seconds. */
             period?: number;
             qr_size?: number;
-            /** @description Domain that the passkeys are for: that of the origins, or one above it. It cannot be changed later. */
+            /** @description Domain that the passkeys are bound to: the host of the origins, or a parent domain. It cannot be changed later. */
             relying_party_id?: string;
-            /** @description Name of this server in people's lists of passkeys. */
+            /** @description Name that users see for this server in their list of passkeys. */
             relying_party_name?: string;
             skew?: number;
             /** @enum {string} */
@@ -1015,9 +1015,9 @@ export interface components {
             method_id: string;
         };
         MfaapiOwnAuthenticator: {
-            /** @description The caller may set up or replace the secret. */
+            /** @description Whether the caller may set up or replace the secret. */
             enable_self_enrollment: boolean;
-            /** @description The caller has a secret for this method. */
+            /** @description Whether the caller has a secret for this method. */
             enrolled: boolean;
             issuer: string;
             name: string;
@@ -1136,7 +1136,7 @@ export interface components {
         };
         OidcapiActivity: {
             active: boolean;
-            /** @description Why it is not. */
+            /** @description Why the token is not active. */
             error?: string;
         };
         OidcapiAssignment: {
@@ -1145,7 +1145,7 @@ export interface components {
         };
         OidcapiAuthorized: {
             code: string;
-            /** @description The client's address, with all that it gets. */
+            /** @description The client's redirect URI, with the response parameters. */
             location: string;
             state: string;
         };
@@ -1212,18 +1212,18 @@ export interface components {
             userinfo_endpoint: string;
         };
         OidcapiProvider: {
-            /** @description Client IDs of the applications that may use it; "*": all. */
+            /** @description Client IDs of the applications that may use the provider. "*" allows all. */
             allowed_client_ids: string[];
             id?: string;
-            /** @description URL at which applications and browsers reach this server, such as https://vault.example.com:8200; empty: the api_addr of the active node. */
+            /** @description URL at which applications and browsers reach this server, such as https://vault.example.com:8200. Defaults to the active node's api_addr. */
             issuer: string;
-            /** @description Scopes that applications may ask for, besides openid. */
+            /** @description Scopes that applications may request, in addition to openid. */
             scopes_supported: string[];
         };
         OidcapiRefusal: {
             error: string;
             error_description: string;
-            /** @description The client's address, with the error, if the browser may go there. */
+            /** @description The client's redirect URI, with the error. Omitted if the browser must not be redirected. */
             location?: string;
             /** @description The state of the authentication request. */
             state?: string;
@@ -1240,17 +1240,17 @@ export interface components {
             template: string;
         };
         OidcapiTokens: {
-            /** @description Opens userinfo, and nothing else. */
+            /** @description Valid only for the userinfo endpoint. */
             access_token: string;
-            /** @description Seconds that access_token lives. */
+            /** @description Lifetime of the access token, in seconds. */
             expires_in: number;
             id_token: string;
             token_type: string;
         };
         PasskeyOptions: {
-            /** @description Where a page may ask it. */
+            /** @description Origins of the pages that may use these options. */
             origins: string[];
-            /** @description For PublicKeyCredential.parseCreationOptionsFromJSON, or parseRequestOptionsFromJSON. */
+            /** @description Input for PublicKeyCredential.parseCreationOptionsFromJSON or parseRequestOptionsFromJSON. */
             publicKey: {
                 [key: string]: unknown;
             };
@@ -1269,7 +1269,7 @@ export interface components {
             key_id: string;
             /** @description At most 1000. */
             orders: components["schemas"]["PkiOrderInfo"][];
-            /** @description RFC 3339; empty if it is not revoked. */
+            /** @description Revocation time in RFC 3339 format. Empty if the account is not revoked. */
             revoked_time: string;
             status: string;
         };
@@ -1308,7 +1308,7 @@ export interface components {
             /** @description RFC 3339. */
             created_on: string;
             id: string;
-            /** @description For the client, base64url. */
+            /** @description The key to give to the ACME client, base64url-encoded. */
             key: string;
             key_type: string;
         };
@@ -1318,15 +1318,15 @@ export interface components {
             not_after: string;
             /** @description RFC 3339. */
             not_before: string;
-            /** @description Seconds since 1970; 0: it has not been revoked. */
+            /** @description Seconds since 1970, or 0 if it is not revoked. */
             revocation_time: number;
-            /** @description Bytes in hexadecimal, with colons. */
+            /** @description Colon-separated hexadecimal bytes. */
             serial_number: string;
-            /** @description As RFC 2253 writes it: CN=example.com,O=Example. */
+            /** @description In RFC 2253 format, such as CN=example.com,O=Example. */
             subject: string;
         };
         PkiCertificateInfo: {
-            /** @description Identifies the issuer's key. Bytes in hexadecimal, with colons. */
+            /** @description Identifier of the issuer's key, as colon-separated hexadecimal bytes. */
             authority_key_id?: string;
             ca_chain?: string[];
             certificate: string;
@@ -1335,7 +1335,7 @@ export interface components {
             issuing_ca?: string;
             private_key?: string;
             private_key_type?: string;
-            /** @description Bytes in hexadecimal, with colons. */
+            /** @description Colon-separated hexadecimal bytes. */
             serial_number: string;
         };
         PkiClusterConfig: {
@@ -1379,11 +1379,11 @@ export interface components {
         PkiImportInfo: {
             existing_issuers: string[];
             existing_keys: string[];
-            /** @description IDs. */
+            /** @description IDs of the imported issuers. */
             imported_issuers: string[];
-            /** @description IDs. */
+            /** @description IDs of the imported keys. */
             imported_keys: string[];
-            /** @description The IDs of the issuers' keys. */
+            /** @description Maps each issuer's ID to the ID of its key. */
             mapping: {
                 [key: string]: string;
             };
@@ -1397,7 +1397,7 @@ export interface components {
             issuer_id: string;
             issuer_name: string;
             issuing_certificates: string[];
-            /** @description Empty: the key is elsewhere. */
+            /** @description Empty if the private key is not in this mount. */
             key_id: string;
             leaf_not_after_behavior: string;
             manual_chain: string[] | null;
@@ -1411,9 +1411,9 @@ export interface components {
             revocation_time?: number;
             revocation_time_rfc3339?: string;
             revoked: boolean;
-            /** @description Bytes in hexadecimal, with colons. */
+            /** @description Colon-separated hexadecimal bytes. */
             serial_number: string;
-            /** @description As RFC 2253 writes it: CN=example.com,O=Example. */
+            /** @description In RFC 2253 format, such as CN=example.com,O=Example. */
             subject: string;
             usage: string;
         };
@@ -1425,9 +1425,9 @@ export interface components {
             not_after: string;
             /** @description RFC 3339. */
             not_before: string;
-            /** @description Bytes in hexadecimal, with colons. */
+            /** @description Colon-separated hexadecimal bytes. */
             serial_number: string;
-            /** @description As RFC 2253 writes it: CN=example.com,O=Example. */
+            /** @description In RFC 2253 format, such as CN=example.com,O=Example. */
             subject: string;
         };
         PkiIssuerShown: {
@@ -1435,12 +1435,12 @@ export interface components {
             certificate: string;
             issuer_id: string;
             issuer_name: string;
-            /** @description Seconds since 1970; 0: it has not been revoked. */
+            /** @description Seconds since 1970, or 0 if it is not revoked. */
             revocation_time: number;
             revocation_time_rfc3339?: string;
         };
         PkiIssuersConfig: {
-            /** @description ID of an issuer; empty: none. */
+            /** @description ID of an issuer, or empty if there is none. */
             default: string;
             default_follows_latest_issuer: boolean;
         };
@@ -1450,7 +1450,7 @@ export interface components {
             key_type: string;
             private_key?: string;
             private_key_type?: string;
-            /** @description Only in a read. Bytes in hexadecimal, with colons. */
+            /** @description Colon-separated hexadecimal bytes. Returned only by a read. */
             subject_key_id?: string;
         };
         PkiKeyListed: {
@@ -1458,14 +1458,14 @@ export interface components {
             key_name: string;
         };
         PkiKeysConfig: {
-            /** @description ID of a key; empty: none. */
+            /** @description ID of a key, or empty if there is none. */
             default: string;
         };
         PkiListShown: {
             crl: string;
         };
         PkiOrderInfo: {
-            /** @description RFC 3339; empty until there is a certificate. */
+            /** @description Expiry of the certificate in RFC 3339 format. Empty until the certificate is issued. */
             cert_expiry: string;
             cert_serial_number: string;
             identifiers: string[];
@@ -1494,7 +1494,7 @@ export interface components {
             state: string;
         };
         PkiRootInfo: {
-            /** @description Identifies the issuer's key. Bytes in hexadecimal, with colons. */
+            /** @description Identifier of the issuer's key, as colon-separated hexadecimal bytes. */
             authority_key_id?: string;
             ca_chain?: string[];
             certificate: string;
@@ -1507,25 +1507,25 @@ export interface components {
             key_name: string;
             private_key?: string;
             private_key_type?: string;
-            /** @description Bytes in hexadecimal, with colons. */
+            /** @description Colon-separated hexadecimal bytes. */
             serial_number: string;
         };
         PkiRotated: {
             success: boolean;
         };
         PkiStoredInfo: {
-            /** @description Identifies the issuer's key. Bytes in hexadecimal, with colons. */
+            /** @description Identifier of the issuer's key, as colon-separated hexadecimal bytes. */
             authority_key_id?: string;
             ca_chain?: string;
             certificate: string;
             issuer_id?: string;
             not_after?: string;
             not_before?: string;
-            /** @description Seconds since 1970; 0: it has not been revoked. */
+            /** @description Seconds since 1970, or 0 if it is not revoked. */
             revocation_time?: number;
             revocation_time_rfc3339?: string;
             serial_number?: string;
-            /** @description This and the next three as an issuer has them; of a list there are none. */
+            /** @description Subject in RFC 2253 format. For a CRL, subject, serial_number, not_before and not_after are omitted. */
             subject?: string;
         };
         PkiTidyInfo: {
@@ -2019,73 +2019,73 @@ export interface components {
             };
             "pki/roles/{name}": components["schemas"]["Envelope"] & {
                 data: {
-                    /** @description All names are allowed that enforce_hostnames and allow_wildcard_certificates let pass. */
+                    /** @description Allow any name. enforce_hostnames and allow_wildcard_certificates still apply. */
                     allow_any_name: boolean;
-                    /** @description Names may be an allowed domain itself. */
+                    /** @description Allow names that exactly match an allowed domain. */
                     allow_bare_domains: boolean;
-                    /** @description In allowed domains * stands for any text. */
+                    /** @description Treat * in allowed_domains as a wildcard. */
                     allow_glob_domains: boolean;
-                    /** @description IP addresses are allowed. */
+                    /** @description Allow IP addresses as SANs. */
                     allow_ip_sans: boolean;
-                    /** @description localhost and localdomain are allowed; with allow_subdomains also names below localhost. */
+                    /** @description Allow localhost and localdomain. With allow_subdomains, subdomains of localhost are also allowed. */
                     allow_localhost: boolean;
-                    /** @description Names may be below an allowed domain, wildcards included. */
+                    /** @description Allow subdomains of the allowed domains, including wildcard names. */
                     allow_subdomains: boolean;
-                    /** @description Names may have a wildcard in their first label, if they are allowed otherwise. */
+                    /** @description Allow a wildcard in the first label of a name. The role's other rules still apply. */
                     allow_wildcard_certificates: boolean;
-                    /** @description Domains that names may be of: see allow_bare_domains, allow_subdomains, allow_glob_domains. */
+                    /** @description Domains that certificates may be issued for. See allow_bare_domains, allow_subdomains and allow_glob_domains. */
                     allowed_domains: string[];
-                    /** @description Allowed domains may have templates of the caller's identity, such as {{identity.entity.name}}. */
+                    /** @description Allow identity templates, such as {{identity.entity.name}}, in allowed_domains. */
                     allowed_domains_template: boolean;
-                    /** @description Other names that are allowed, OID;UTF8:text, where * stands for any text; * alone for all. */
+                    /** @description Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard, and a single * allows all other SANs. */
                     allowed_other_sans: string[];
-                    /** @description Serial numbers of subjects that are allowed; * stands for any text. */
+                    /** @description Allowed serial numbers in the subject. * is a wildcard. */
                     allowed_serial_numbers: string[];
-                    /** @description URIs that are allowed; * stands for any text. */
+                    /** @description Allowed URI SANs. * is a wildcard. */
                     allowed_uri_sans: string[];
-                    /** @description The same for allowed_uri_sans. */
+                    /** @description Allow identity templates in allowed_uri_sans. */
                     allowed_uri_sans_template: boolean;
-                    /** @description User IDs of subjects that are allowed; * stands for any text. */
+                    /** @description Allowed user IDs in the subject. * is a wildcard. */
                     allowed_user_ids: string[];
-                    /** @description Certificates say that they are no CA's. */
+                    /** @description Include the basic constraints extension, marking certificates as non-CA. */
                     basic_constraints_valid_for_non_ca: boolean;
-                    /** @description Certificates are for clients. */
+                    /** @description Mark certificates for client authentication. */
                     client_flag: boolean;
-                    /** @description What a common name may be: email, hostname; disabled alone: any text. */
+                    /** @description Allowed formats of the common name: email, hostname or both. Set only disabled to allow any string. */
                     cn_validations: string[];
-                    /** @description Certificates are for signing code. */
+                    /** @description Mark certificates for code signing. */
                     code_signing_flag: boolean;
                     /** @description Countries in the subject. */
                     country: string[];
-                    /** @description Certificates are for e-mail. */
+                    /** @description Mark certificates for e-mail protection. */
                     email_protection_flag: boolean;
-                    /** @description Names must be those of hosts, or e-mail addresses at one. */
+                    /** @description Require valid host names, including in the domain part of e-mail addresses. */
                     enforce_hostnames: boolean;
-                    /** @description Extended key usages, by the names of Go's x509.ExtKeyUsage. */
+                    /** @description Extended key usages, named as in Go's x509.ExtKeyUsage, such as ServerAuth. */
                     ext_key_usage: string[];
-                    /** @description Extended key usages by OID. */
+                    /** @description OIDs of extended key usages. */
                     ext_key_usage_oids: string[];
-                    /** @description Certificates are leased: what ends the lease revokes them. */
+                    /** @description Attach a lease to each certificate. The certificate is revoked when its lease expires or is revoked. */
                     generate_lease: boolean;
-                    /** @description Issuer: name, ID or default. */
+                    /** @description Name or ID of the issuer, or default. */
                     issuer_ref: string;
                     /** @description RSA: 2048 (default), 3072, 4096 or 8192; EC: 224, 256 (default), 384 or 521. */
                     key_bits: number;
-                    /** @description Type of the key; with any, the role only signs requests. */
+                    /** @description Key type. With any, the role can sign CSRs but cannot generate keys. */
                     key_type: string;
-                    /** @description Key usages, by the names of Go's x509.KeyUsage. */
+                    /** @description Key usages, named as in Go's x509.KeyUsage, such as DigitalSignature. */
                     key_usage: string[];
                     /** @description Localities in the subject. */
                     locality: string[];
-                    /** @description How long certificates live at the most; 0: the mount's maximum. */
+                    /** @description Maximum lifetime of certificates. 0 uses the mount's maximum. */
                     max_ttl: number;
-                    /** @description Certificates are not stored: they cannot be listed, or revoked by their serial number. */
+                    /** @description Do not store certificates. They then cannot be listed, or revoked by serial number. */
                     no_store: boolean;
                     /** @description Without effect: no metadata is stored. */
                     no_store_metadata: boolean;
-                    /** @description When certificates expire, unless a request asks for less: YYYY-MM-ddTHH:MM:SSZ. */
+                    /** @description When certificates expire, as YYYY-MM-ddTHH:MM:SSZ. A request can set an earlier expiry. */
                     not_after: string;
-                    /** @description Certificates begin so long before they are issued, for clocks that are late. */
+                    /** @description Backdate certificates by this much, to allow for clock skew. */
                     not_before_duration: number;
                     /** @description Organizations in the subject. */
                     organization: string[];
@@ -2097,23 +2097,23 @@ export interface components {
                     postal_code: string[];
                     /** @description Provinces in the subject. */
                     province: string[];
-                    /** @description A common name is needed. */
+                    /** @description Require a common name. */
                     require_cn: boolean;
-                    /** @description The subject's serial number is that of the parameter or else of the request that is signed (json-csr), or of the parameter only (json). */
+                    /** @description Source of the subject's serial number. json-csr uses the request parameter and falls back to the CSR. json uses only the parameter. */
                     serial_number_source: string;
-                    /** @description Certificates are for servers. */
+                    /** @description Mark certificates for server authentication. */
                     server_flag: boolean;
-                    /** @description Of an RSA issuer: 256, 384 or 512 for SHA-2; 0: 256. */
+                    /** @description SHA-2 hash size for signatures by an RSA issuer: 256, 384 or 512. 0 means 256. */
                     signature_bits: number;
                     /** @description Street addresses in the subject. */
                     street_address: string[];
-                    /** @description How long certificates live; 0: the mount's default. */
+                    /** @description Default lifetime of certificates. 0 uses the mount's default. */
                     ttl: number;
-                    /** @description The common name is taken from the request that is signed. */
+                    /** @description When signing a CSR, use its common name. */
                     use_csr_common_name: boolean;
-                    /** @description Alternative names are taken from the request that is signed. */
+                    /** @description When signing a CSR, use its subject alternative names. */
                     use_csr_sans: boolean;
-                    /** @description An RSA issuer signs by PSS, not PKCS #1 v1.5. */
+                    /** @description Sign with PSS instead of PKCS #1 v1.5 if the issuer has an RSA key. */
                     use_pss: boolean;
                 };
             };
@@ -2475,30 +2475,30 @@ export interface components {
             counts: {
                 [key: string]: number;
             };
-            /** @description The most urgent kinds first. */
+            /** @description The findings, with the most urgent types first. */
             findings: components["schemas"]["Finding"][];
         };
         Rule: {
             capabilities: string[];
             line?: number;
             path: string;
-            /** @description Absent if the caller may not read the policy. */
+            /** @description Name of the policy. Omitted if the caller cannot read the policy. */
             policy?: string;
         };
         RuleChange: {
-            /** @description Capabilities; empty if the rule is removed. */
+            /** @description Capabilities after the change. Empty if the rule is removed. */
             after: string[];
-            /** @description Capabilities; empty if the rule is new. */
+            /** @description Capabilities before the change. Empty if the rule is new. */
             before: string[];
             path: string;
         };
         SshAuthorityInfo: {
-            /** @description For TrustedUserCAKeys of hosts, or @cert-authority in known_hosts. */
+            /** @description Public key of the CA, for TrustedUserCAKeys on hosts or @cert-authority in known_hosts. */
             public_key: string;
         };
         SshCredential: {
             ip: string;
-            /** @description The password. */
+            /** @description The one-time password. */
             key: string;
             key_type: string;
             port: number;
@@ -2511,9 +2511,9 @@ export interface components {
             private_key: string;
             /** @enum {string} */
             private_key_type: "rsa" | "ec" | "ed25519";
-            /** @description In hexadecimal. */
+            /** @description Serial number, in hexadecimal. */
             serial_number: string;
-            /** @description The certificate, for a file next to the private key whose name ends in -cert.pub. */
+            /** @description The certificate. Save it next to the private key, in a file whose name ends in -cert.pub. */
             signed_key: string;
         };
         SshLogin: {
@@ -2541,9 +2541,9 @@ export interface components {
             roles: string[];
         };
         SshSigned: {
-            /** @description In hexadecimal. */
+            /** @description Serial number, in hexadecimal. */
             serial_number: string;
-            /** @description The certificate, for a file next to the private key whose name ends in -cert.pub. */
+            /** @description The certificate. Save it next to the private key, in a file whose name ends in -cert.pub. */
             signed_key: string;
         };
         SshSigningRole: {
@@ -2584,12 +2584,12 @@ export interface components {
             message: string;
         };
         StaleStaleSecret: {
-            /** @description The day in UTC on which it is due, or since which it is unread. Empty for invalid_setting. */
+            /** @description The day, in UTC, on which the secret is due or since which it has not been read. Empty for invalid_setting. */
             date: string;
             message: string;
             mount: string;
             name: string;
-            /** @description Mount and name, as vault kv takes them. */
+            /** @description Path of the secret including its mount, as used with vault kv. */
             path: string;
             /** @description expired, rotation_due, invalid_setting, certificate_expired, certificate_expiring or unread. */
             reason: string;
@@ -2597,7 +2597,7 @@ export interface components {
         StaleStaleSecrets: {
             /** @description Number of secrets that the caller may see, and that were checked. */
             checked: number;
-            /** @description The total by reason. */
+            /** @description Number of entries for each reason. */
             counts: {
                 [key: string]: number;
             };
@@ -2605,14 +2605,14 @@ export interface components {
             secrets: components["schemas"]["StaleStaleSecret"][];
             /** @description Number of entries, including those beyond the limit. */
             total: number;
-            /** @description The day since which reads are tracked, by mount. */
+            /** @description For each mount, the date when read tracking started. */
             tracked_since: {
                 [key: string]: string;
             };
             truncated: boolean;
         };
         SysAliasInfo: {
-            /** @description Of the entity or group that it is of. */
+            /** @description ID of the entity or group that the alias belongs to. */
             canonical_id: string;
             creation_time: string;
             custom_metadata: {
@@ -2622,12 +2622,12 @@ export interface components {
             last_update_time: string;
             local: boolean;
             merged_from_canonical_ids: string[] | null;
-            /** @description As the method told it at the last login. */
+            /** @description Metadata that the auth method reported at the last login. */
             metadata: {
                 [key: string]: string;
             } | null;
             mount_accessor: string;
-            /** @description Empty when the method is gone. */
+            /** @description Path of the auth method. Empty if the auth method has been disabled. */
             mount_path: string;
             mount_type: string;
             name: string;
@@ -2672,11 +2672,11 @@ export interface components {
             server_stabilization_time: string;
         };
         SysBackupSummary: {
-            /** @description Age of the oldest change that is in no bucket; 0 if there is none, or no bucket. */
+            /** @description Age of the oldest change that is not yet backed up to a bucket. 0 if there is no such change, or no bucket. */
             behind_seconds: number;
             /** @description Whether there are schedules that write to a bucket, and all of them work. */
             healthy: boolean;
-            /** @description Time of the newest good snapshot in a bucket, RFC 3339; empty if there is none. */
+            /** @description Time of the newest valid snapshot in a bucket, in RFC 3339 format. Empty if there is none. */
             last_offsite_snapshot: string;
             /** @description Whether any schedule writes to a bucket. */
             offsite: boolean;
@@ -2705,7 +2705,7 @@ export interface components {
             states: {
                 [key: string]: number;
             };
-            /** @description How many there are; resources may be fewer. */
+            /** @description Number of matching resources, including those beyond the limit. */
             total: number;
         };
         SysCorsSettings: {
@@ -2729,7 +2729,7 @@ export interface components {
             warnings: string[] | null;
         };
         SysEntityAlias: {
-            /** @description Of the entity or group that it is of. */
+            /** @description ID of the entity or group that the alias belongs to. */
             canonical_id: string;
             creation_time: string;
             custom_metadata: {
@@ -2741,12 +2741,12 @@ export interface components {
             last_update_time: string;
             local: boolean;
             merged_from_canonical_ids: string[] | null;
-            /** @description As the method told it at the last login. */
+            /** @description Metadata that the auth method reported at the last login. */
             metadata: {
                 [key: string]: string;
             } | null;
             mount_accessor: string;
-            /** @description Empty when the method is gone. */
+            /** @description Path of the auth method. Empty if the auth method has been disabled. */
             mount_path: string;
             mount_type: string;
             name: string;
@@ -2806,7 +2806,7 @@ export interface components {
             /** @description The cluster unseals itself, and the shares also unseal it and decrypt its snapshots. */
             keys_also_unseal?: boolean;
             keys_base64: string[];
-            /** @description With an auto seal: the shares of the recovery key. */
+            /** @description With an auto seal, the shares of the recovery key. */
             recovery_keys?: string[];
             recovery_keys_base64?: string[];
             root_token: string;
@@ -2886,7 +2886,7 @@ export interface components {
             cluster_name?: string;
             echo_duration_ms: number;
             enterprise: boolean;
-            /** @description Of a standby: whether it knows a leader. */
+            /** @description On a standby, whether the node knows the current leader. */
             ha_connection_healthy?: boolean;
             initialized: boolean;
             performance_standby: boolean;
@@ -2895,12 +2895,12 @@ export interface components {
             replication_performance_mode: string;
             replication_primary_canary_age_ms: number;
             sealed: boolean;
-            /** @description Seconds since 1970. */
+            /** @description Unix time, in seconds. */
             server_time_utc: number;
             standby: boolean;
-            /** @description Of this server. */
+            /** @description Strongroom version of this server. */
             strongroom_version: string;
-            /** @description Of the API, as clients compare it. */
+            /** @description API version, which clients use for version checks. */
             version: string;
         };
         SysInitialized: {
@@ -2912,7 +2912,7 @@ export interface components {
             timestamp_installed: string;
         };
         SysIrrevocableCount: {
-            /** @description By mount. */
+            /** @description Number of leases for each mount. */
             counts: {
                 [key: string]: number;
             };
@@ -2935,7 +2935,7 @@ export interface components {
             term: number;
         };
         SysLeader: {
-            /** @description Since when this node leads. */
+            /** @description When this node became the active node. */
             active_time?: string;
             ha_enabled: boolean;
             is_self: boolean;
@@ -2947,7 +2947,7 @@ export interface components {
             raft_committed_index: number;
         };
         SysLeaseCount: {
-            /** @description Leases that there are. */
+            /** @description Current number of leases. */
             counter: number;
             inheritable: boolean;
             max_leases: number;
@@ -2962,7 +2962,7 @@ export interface components {
             issue_time: string;
             last_renewal: string | null;
             renewable: boolean;
-            /** @description Seconds left. */
+            /** @description Remaining lifetime, in seconds. */
             ttl: number;
         };
         SysLockedMount: {
@@ -2981,10 +2981,10 @@ export interface components {
             total: number;
         };
         SysLockoutTuning: {
-            /** @description Seconds. */
+            /** @description In seconds. */
             user_lockout_counter_reset_duration?: number;
             user_lockout_disable?: boolean;
-            /** @description Seconds. */
+            /** @description In seconds. */
             user_lockout_duration?: number;
             user_lockout_threshold?: number;
         };
@@ -2992,15 +2992,15 @@ export interface components {
             allowed_response_headers?: string[];
             audit_non_hmac_request_keys?: string[];
             audit_non_hmac_response_keys?: string[];
-            /** @description Seconds; 0: the server's. */
+            /** @description In seconds. 0 uses the server's setting. */
             default_lease_ttl: number;
             force_no_cache: boolean;
             /** @enum {string} */
             listing_visibility?: "unauth" | "hidden";
-            /** @description Seconds; 0: the server's. */
+            /** @description In seconds. 0 uses the server's setting. */
             max_lease_ttl: number;
             passthrough_request_headers?: string[];
-            /** @description Of an auth method. */
+            /** @description Type of the tokens that an auth method issues. */
             token_type?: string;
             trim_request_trailing_slashes?: boolean;
             user_lockout_config?: components["schemas"]["SysLockoutTuning"];
@@ -3026,13 +3026,13 @@ export interface components {
             allowed_response_headers?: string[];
             audit_non_hmac_request_keys?: string[];
             audit_non_hmac_response_keys?: string[];
-            /** @description Seconds. */
+            /** @description In seconds. */
             default_lease_ttl: number;
             description: string;
             force_no_cache: boolean;
             /** @enum {string} */
             listing_visibility?: "unauth" | "hidden";
-            /** @description Seconds. */
+            /** @description In seconds. */
             max_lease_ttl: number;
             options?: {
                 [key: string]: string;
@@ -3041,10 +3041,10 @@ export interface components {
             plugin_version?: string;
             token_type?: string;
             trim_request_trailing_slashes?: boolean;
-            /** @description Seconds. */
+            /** @description In seconds. */
             user_lockout_counter_reset_duration?: number;
             user_lockout_disable?: boolean;
-            /** @description Seconds. */
+            /** @description In seconds. */
             user_lockout_duration?: number;
             user_lockout_threshold?: number;
         };
@@ -3079,7 +3079,7 @@ export interface components {
             enrolled: boolean;
             error?: string;
             healthy: boolean;
-            /** @description Names the configured key. It is not a secret. */
+            /** @description Identifier of the configured key. It is not a secret. */
             key: string;
             key_changed: boolean;
             last_check?: string;
@@ -3091,7 +3091,7 @@ export interface components {
         };
         SysNodeSeals: {
             active: boolean;
-            /** @description Why the node gave no report. */
+            /** @description Why the node did not report its seals. */
             error?: string;
             node_id: string;
             sealed: boolean;
@@ -3108,7 +3108,7 @@ export interface components {
             args: string[] | null;
             builtin: boolean;
             command: string;
-            /** @description A plugin block of the server's configuration registers it. */
+            /** @description The plugin is registered by a plugin block in the server's configuration. */
             declarative?: boolean;
             deprecation_status?: string;
             name: string;
@@ -3118,7 +3118,7 @@ export interface components {
         };
         SysPluginInfo: {
             builtin: boolean;
-            /** @description A plugin block of the server's configuration registers it. */
+            /** @description The plugin is registered by a plugin block in the server's configuration. */
             declarative?: boolean;
             deprecation_status?: string;
             name: string;
@@ -3168,11 +3168,11 @@ export interface components {
             servers: components["schemas"]["SysServer"][];
         };
         SysRateLimit: {
-            /** @description Seconds. */
+            /** @description In seconds. */
             block_interval: number;
             group_by: string;
             inheritable: boolean;
-            /** @description Seconds. */
+            /** @description In seconds. */
             interval: number;
             name: string;
             path: string;
@@ -3250,7 +3250,7 @@ export interface components {
         };
         SysRestoreStatus: {
             snapshot?: components["schemas"]["SysRestoredSnapshot"];
-            /** @description waiting, no-snapshot or restored. */
+            /** @description State of the restore: waiting, no-snapshot or restored. */
             state: string;
         };
         SysRestored: {
@@ -3263,7 +3263,7 @@ export interface components {
             /** Format: date-time */
             created: string;
             id: string;
-            /** @description upload or bucket. */
+            /** @description Source of the snapshot: upload or bucket. */
             source: string;
         };
         SysResultantACL: {
@@ -3289,7 +3289,7 @@ export interface components {
         };
         SysRotateConfig: {
             enabled: boolean;
-            /** @description A duration such as "48h0m0s", or the number 0 for none. */
+            /** @description A duration such as "48h0m0s", or the number 0 if there is no interval. */
             interval: unknown;
             max_operations: number;
         };
@@ -3300,7 +3300,7 @@ export interface components {
             cluster_addr: string;
             cluster_name: string;
             declared_requests: number;
-            /** @description Seconds. */
+            /** @description In seconds. */
             default_lease_ttl: number;
             disable_mlock: boolean;
             disable_user_lockout: boolean;
@@ -3309,14 +3309,14 @@ export interface components {
             log_file: string;
             log_format: string;
             log_level: string;
-            /** @description Seconds. */
+            /** @description In seconds. */
             max_lease_ttl: number;
             pid_file: string;
             plugin_directory: string;
             seals: components["schemas"]["SysSanitizedSeal"][];
             service_registration?: components["schemas"]["SysSanitizedRegistration"];
             storage: components["schemas"]["SysSanitizedStorage"];
-            /** @description A file_path in audit_directories. Empty if the server could write none of them when it started. */
+            /** @description A suggested file_path in one of the audit_directories. Empty if none of them was writable when the server started. */
             suggested_audit_file: string;
             unsafe_allow_api_audit_creation: boolean;
             user_lockout: {
@@ -3335,9 +3335,9 @@ export interface components {
         };
         SysSanitizedLockouts: {
             disable_lockout: boolean;
-            /** @description Seconds. */
+            /** @description In seconds. */
             lockout_counter_reset: number;
-            /** @description Seconds. */
+            /** @description In seconds. */
             lockout_duration: number;
             lockout_threshold: number;
         };
@@ -3357,7 +3357,7 @@ export interface components {
             type: string;
         };
         SysSealBackend: {
-            /** @description This node's configuration has the seal. */
+            /** @description The seal is in this node's configuration. */
             configured: boolean;
             disabled: boolean;
             /** @description The cluster stores a copy of the unseal key for the seal. */
@@ -3365,16 +3365,16 @@ export interface components {
             healthy: boolean;
             last_check?: string;
             name: string;
-            /** @description The change that waits for consent: add, remove or change-key. */
+            /** @description The change that is waiting for approval: add, remove or change-key. */
             pending?: string;
-            /** @description The kind of failure, such as unreachable. The node's log has the error. */
+            /** @description The type of failure, such as unreachable. The node's log has the error. */
             problem?: string;
             type: string;
             unhealthy_since?: string;
         };
         SysSealBackendStatus: {
             backends: components["schemas"]["SysSealBackend"][];
-            /** @description No change of the seals is pending, and no migration. */
+            /** @description No seal change or seal migration is pending. */
             fully_wrapped: boolean;
             /** @description Every enabled seal works, and at least one enrolled seal does. */
             healthy: boolean;
@@ -3387,7 +3387,7 @@ export interface components {
             progress: number;
             required: number;
             started: boolean;
-            /** @description After completion: the nodes that have not confirmed their per-node copy. */
+            /** @description After the change completes, the nodes that have not yet confirmed their per-node copy. */
             waiting_nodes?: string[];
             warnings: string[] | null;
         };
@@ -3397,10 +3397,10 @@ export interface components {
             cluster_name?: string;
             initialized: boolean;
             migration: boolean;
-            /** @description Key shares that there are. */
+            /** @description Total number of key shares. */
             n: number;
             nonce: string;
-            /** @description Key shares entered so far. */
+            /** @description Number of key shares submitted so far. */
             progress: number;
             recovery_seal: boolean;
             recovery_seal_type?: string;
@@ -3408,26 +3408,26 @@ export interface components {
             /** @description Set on an empty node with a restore block, and until restored data is unsealed. */
             restore?: components["schemas"]["SysRestoreStatus"];
             sealed: boolean;
-            /** @description The health of each seal on this node. Left out if key shares are the only seal. */
+            /** @description The health of each seal on this node. Omitted if key shares are the only seal. */
             seals?: components["schemas"]["SysSealBackend"][];
-            /** @description The recovery keys unseal without any other seal, and open every snapshot. Left out without recovery keys. */
+            /** @description The recovery keys can unseal the cluster without any other seal, and decrypt every snapshot. Omitted if there are no recovery keys. */
             shares_unseal?: boolean;
             storage_type: string;
-            /** @description Of this server. */
+            /** @description Strongroom version of this server. */
             strongroom_version: string;
-            /** @description Key shares needed. */
+            /** @description Number of key shares required to unseal. */
             t: number;
-            /** @description Of the seal, such as shamir. */
+            /** @description Type of the seal, such as shamir. */
             type: string;
-            /** @description Set while the node does not serve because its storage directory has Vault's data: found or conflict. */
+            /** @description Set to found or conflict while the node does not serve requests because its storage directory contains Vault's data. */
             vault_data?: string;
-            /** @description Of the API, as clients compare it. */
+            /** @description API version, which clients use for version checks. */
             version: string;
-            /** @description What the node has found, and what to do. */
+            /** @description Problems that the node has found, and how to resolve them. */
             warnings?: string[];
         };
         SysSealStep: {
-            /** @description keep, add, remove or change key. */
+            /** @description Planned action: keep, add, remove or change key. */
             action: string;
             key: string;
             name: string;
@@ -3484,7 +3484,7 @@ export interface components {
             storage_type: string;
         };
         SysSnapshotPlanStatus: {
-            /** @description Age of the oldest change that is in no good snapshot; 0 if there is none. */
+            /** @description Age of the oldest change that no valid snapshot contains. 0 if there is no such change. */
             behind_seconds: number;
             consecutive_errors: number;
             /** Format: date-time */
@@ -3508,10 +3508,10 @@ export interface components {
             created: string;
             /** @description Whether this schedule's retention applies to the snapshot. */
             own: boolean;
-            /** @description Bytes. */
+            /** @description Size in bytes. */
             size: number;
             url: string;
-            /** @description Changes with every restore. Empty for a local file. */
+            /** @description Identifies the snapshot's writer. It changes with every restore. Empty for a local file. */
             writer_id: string;
         };
         SysStoredSnapshots: {
@@ -3523,38 +3523,38 @@ export interface components {
         SysTokenInfo: {
             accessor: string;
             bound_cidrs?: string[];
-            /** @description Seconds since 1970. */
+            /** @description Unix time, in seconds. */
             creation_time: number;
-            /** @description Seconds. */
+            /** @description In seconds. */
             creation_ttl: number;
             display_name: string;
             entity_id: string;
-            /** @description null: it does not expire. */
+            /** @description Expiry time, or null if the token never expires. */
             expire_time: string | null;
-            /** @description Seconds; 0: none. */
+            /** @description In seconds. 0 means no limit. */
             explicit_max_ttl: number;
-            /** @description The token, if the request had it. */
+            /** @description The token itself, if the request included it. */
             id: string;
             identity_policies?: string[];
             issue_time: string;
             last_renewal?: string;
-            /** @description Seconds since 1970. */
+            /** @description Unix time, in seconds. */
             last_renewal_time?: number;
             meta: {
                 [key: string]: string;
             } | null;
             namespace_path: string;
-            /** @description Uses left; 0: no limit. */
+            /** @description Remaining uses. 0 is unlimited. */
             num_uses: number;
             orphan: boolean;
-            /** @description Where it was made. */
+            /** @description API path that created the token. */
             path: string;
-            /** @description Seconds. */
+            /** @description In seconds. */
             period?: number;
             policies: string[];
             renewable: boolean;
             role?: string;
-            /** @description Seconds left. */
+            /** @description Remaining lifetime, in seconds. */
             ttl: number;
             /** @enum {string} */
             type: "service" | "batch";
@@ -3632,25 +3632,25 @@ export interface components {
         SysWrappingInfo: {
             creation_path: string;
             creation_time: string;
-            /** @description Seconds. */
+            /** @description In seconds. */
             creation_ttl: number;
         };
         TakeoverLoss: {
-            /** @description It was withheld because its restriction cannot be imported, or its loss is a security risk. */
+            /** @description Whether the loss is a security risk, or the object was skipped because a restriction on it cannot be imported. */
             dangerous?: boolean;
-            /** @description Of the API, with its namespace. */
+            /** @description API path, including its namespace. */
             path: string;
             reason: string;
         };
         TakeoverMount: {
-            /** @description With its namespace. */
+            /** @description Mount path, including its namespace. */
             path: string;
-            /** @description How many records the old server had for it. */
+            /** @description How many records the old server stored for the mount. */
             records: number;
             type: string;
         };
         TakeoverNote: {
-            /** @description Of the API, with its namespace. */
+            /** @description API path, including its namespace. */
             path: string;
             text: string;
         };
@@ -3662,7 +3662,7 @@ export interface components {
             dry_run: boolean;
             /** @description What was not imported, path by path. Dangerous losses come first. */
             lost: components["schemas"]["TakeoverLoss"][];
-            /** @description How many more there are than Lost lists. */
+            /** @description How many more losses were left out of the list. */
             more_lost: number;
             mounts: components["schemas"]["TakeoverMount"][];
             /** @description Notes and next steps. They are not losses. */
@@ -3675,7 +3675,7 @@ export interface components {
             code: string;
             /** @description Unix time at which the next code replaces this one. */
             expire_time: number;
-            /** @description Seconds between two codes. */
+            /** @description How long each code is valid, in seconds. */
             period: number;
         };
         TotpInfo: {
@@ -3688,9 +3688,9 @@ export interface components {
             period: number;
         };
         TotpMade: {
-            /** @description PNG of a QR code, in base64. */
+            /** @description QR code of the URL, as a base64-encoded PNG. */
             barcode?: string;
-            /** @description The same as text: otpauth://… */
+            /** @description The otpauth:// URL that contains the key. */
             url: string;
         };
         TransitBackupInfo: {
@@ -3713,7 +3713,7 @@ export interface components {
             key_version: number;
         };
         TransitExportedKey: {
-            /** @description By number. */
+            /** @description Keyed by version number. */
             keys: {
                 [key: string]: string;
             };
@@ -3732,9 +3732,9 @@ export interface components {
             imported_key: boolean;
             imported_key_allow_rotation?: boolean;
             kdf?: string;
-            /** @description Bytes of an HMAC key. */
+            /** @description Size of an HMAC key in bytes. */
             key_size?: number;
-            /** @description By number. */
+            /** @description Keyed by version number. */
             keys: {
                 [key: string]: number | components["schemas"]["TransitPair"];
             };
@@ -3798,7 +3798,7 @@ export interface components {
             creation_path: string;
             creation_time: string;
             token: string;
-            /** @description Seconds. */
+            /** @description In seconds. */
             ttl: number;
             wrapped_accessor?: string;
         };
@@ -6124,73 +6124,73 @@ export interface components {
             "pki/roles/{name}": {
                 answers: components["schemas"]["Envelope"] & {
                     data: {
-                        /** @description All names are allowed that enforce_hostnames and allow_wildcard_certificates let pass. */
+                        /** @description Allow any name. enforce_hostnames and allow_wildcard_certificates still apply. */
                         allow_any_name: boolean;
-                        /** @description Names may be an allowed domain itself. */
+                        /** @description Allow names that exactly match an allowed domain. */
                         allow_bare_domains: boolean;
-                        /** @description In allowed domains * stands for any text. */
+                        /** @description Treat * in allowed_domains as a wildcard. */
                         allow_glob_domains: boolean;
-                        /** @description IP addresses are allowed. */
+                        /** @description Allow IP addresses as SANs. */
                         allow_ip_sans: boolean;
-                        /** @description localhost and localdomain are allowed; with allow_subdomains also names below localhost. */
+                        /** @description Allow localhost and localdomain. With allow_subdomains, subdomains of localhost are also allowed. */
                         allow_localhost: boolean;
-                        /** @description Names may be below an allowed domain, wildcards included. */
+                        /** @description Allow subdomains of the allowed domains, including wildcard names. */
                         allow_subdomains: boolean;
-                        /** @description Names may have a wildcard in their first label, if they are allowed otherwise. */
+                        /** @description Allow a wildcard in the first label of a name. The role's other rules still apply. */
                         allow_wildcard_certificates: boolean;
-                        /** @description Domains that names may be of: see allow_bare_domains, allow_subdomains, allow_glob_domains. */
+                        /** @description Domains that certificates may be issued for. See allow_bare_domains, allow_subdomains and allow_glob_domains. */
                         allowed_domains: string[];
-                        /** @description Allowed domains may have templates of the caller's identity, such as {{identity.entity.name}}. */
+                        /** @description Allow identity templates, such as {{identity.entity.name}}, in allowed_domains. */
                         allowed_domains_template: boolean;
-                        /** @description Other names that are allowed, OID;UTF8:text, where * stands for any text; * alone for all. */
+                        /** @description Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard, and a single * allows all other SANs. */
                         allowed_other_sans: string[];
-                        /** @description Serial numbers of subjects that are allowed; * stands for any text. */
+                        /** @description Allowed serial numbers in the subject. * is a wildcard. */
                         allowed_serial_numbers: string[];
-                        /** @description URIs that are allowed; * stands for any text. */
+                        /** @description Allowed URI SANs. * is a wildcard. */
                         allowed_uri_sans: string[];
-                        /** @description The same for allowed_uri_sans. */
+                        /** @description Allow identity templates in allowed_uri_sans. */
                         allowed_uri_sans_template: boolean;
-                        /** @description User IDs of subjects that are allowed; * stands for any text. */
+                        /** @description Allowed user IDs in the subject. * is a wildcard. */
                         allowed_user_ids: string[];
-                        /** @description Certificates say that they are no CA's. */
+                        /** @description Include the basic constraints extension, marking certificates as non-CA. */
                         basic_constraints_valid_for_non_ca: boolean;
-                        /** @description Certificates are for clients. */
+                        /** @description Mark certificates for client authentication. */
                         client_flag: boolean;
-                        /** @description What a common name may be: email, hostname; disabled alone: any text. */
+                        /** @description Allowed formats of the common name: email, hostname or both. Set only disabled to allow any string. */
                         cn_validations: string[];
-                        /** @description Certificates are for signing code. */
+                        /** @description Mark certificates for code signing. */
                         code_signing_flag: boolean;
                         /** @description Countries in the subject. */
                         country: string[];
-                        /** @description Certificates are for e-mail. */
+                        /** @description Mark certificates for e-mail protection. */
                         email_protection_flag: boolean;
-                        /** @description Names must be those of hosts, or e-mail addresses at one. */
+                        /** @description Require valid host names, including in the domain part of e-mail addresses. */
                         enforce_hostnames: boolean;
-                        /** @description Extended key usages, by the names of Go's x509.ExtKeyUsage. */
+                        /** @description Extended key usages, named as in Go's x509.ExtKeyUsage, such as ServerAuth. */
                         ext_key_usage: string[];
-                        /** @description Extended key usages by OID. */
+                        /** @description OIDs of extended key usages. */
                         ext_key_usage_oids: string[];
-                        /** @description Certificates are leased: what ends the lease revokes them. */
+                        /** @description Attach a lease to each certificate. The certificate is revoked when its lease expires or is revoked. */
                         generate_lease: boolean;
-                        /** @description Issuer: name, ID or default. */
+                        /** @description Name or ID of the issuer, or default. */
                         issuer_ref: string;
                         /** @description RSA: 2048 (default), 3072, 4096 or 8192; EC: 224, 256 (default), 384 or 521. */
                         key_bits: number;
-                        /** @description Type of the key; with any, the role only signs requests. */
+                        /** @description Key type. With any, the role can sign CSRs but cannot generate keys. */
                         key_type: string;
-                        /** @description Key usages, by the names of Go's x509.KeyUsage. */
+                        /** @description Key usages, named as in Go's x509.KeyUsage, such as DigitalSignature. */
                         key_usage: string[];
                         /** @description Localities in the subject. */
                         locality: string[];
-                        /** @description How long certificates live at the most; 0: the mount's maximum. */
+                        /** @description Maximum lifetime of certificates. 0 uses the mount's maximum. */
                         max_ttl: number;
-                        /** @description Certificates are not stored: they cannot be listed, or revoked by their serial number. */
+                        /** @description Do not store certificates. They then cannot be listed, or revoked by serial number. */
                         no_store: boolean;
                         /** @description Without effect: no metadata is stored. */
                         no_store_metadata: boolean;
-                        /** @description When certificates expire, unless a request asks for less: YYYY-MM-ddTHH:MM:SSZ. */
+                        /** @description When certificates expire, as YYYY-MM-ddTHH:MM:SSZ. A request can set an earlier expiry. */
                         not_after: string;
-                        /** @description Certificates begin so long before they are issued, for clocks that are late. */
+                        /** @description Backdate certificates by this much, to allow for clock skew. */
                         not_before_duration: number;
                         /** @description Organizations in the subject. */
                         organization: string[];
@@ -6202,23 +6202,23 @@ export interface components {
                         postal_code: string[];
                         /** @description Provinces in the subject. */
                         province: string[];
-                        /** @description A common name is needed. */
+                        /** @description Require a common name. */
                         require_cn: boolean;
-                        /** @description The subject's serial number is that of the parameter or else of the request that is signed (json-csr), or of the parameter only (json). */
+                        /** @description Source of the subject's serial number. json-csr uses the request parameter and falls back to the CSR. json uses only the parameter. */
                         serial_number_source: string;
-                        /** @description Certificates are for servers. */
+                        /** @description Mark certificates for server authentication. */
                         server_flag: boolean;
-                        /** @description Of an RSA issuer: 256, 384 or 512 for SHA-2; 0: 256. */
+                        /** @description SHA-2 hash size for signatures by an RSA issuer: 256, 384 or 512. 0 means 256. */
                         signature_bits: number;
                         /** @description Street addresses in the subject. */
                         street_address: string[];
-                        /** @description How long certificates live; 0: the mount's default. */
+                        /** @description Default lifetime of certificates. 0 uses the mount's default. */
                         ttl: number;
-                        /** @description The common name is taken from the request that is signed. */
+                        /** @description When signing a CSR, use its common name. */
                         use_csr_common_name: boolean;
-                        /** @description Alternative names are taken from the request that is signed. */
+                        /** @description When signing a CSR, use its subject alternative names. */
                         use_csr_sans: boolean;
-                        /** @description An RSA issuer signs by PSS, not PKCS #1 v1.5. */
+                        /** @description Sign with PSS instead of PKCS #1 v1.5 if the issuer has an RSA key. */
                         use_pss: boolean;
                     };
                 };
