@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// InPlace founds a cluster from the data that Vault has left in this node's storage directory.
+// InPlace creates a cluster from the data that Vault left in this node's storage directory.
 type InPlace struct {
 	node   *Node
 	volume *inplace.Volume // may be nil
@@ -28,15 +28,16 @@ type InPlace struct {
 	stopPeers func() // nil unless the cluster port serves Vault's other nodes
 }
 
-// InPlaceRequest asks for an import in place.
+// InPlaceRequest holds the parameters of an in-place import.
 type InPlaceRequest struct {
-	Shares     [][]byte // of Vault's unseal key, or of its recovery key
-	LostNodes  []string // IDs of Vault's nodes that are lost for good
+	Shares     [][]byte // shares of Vault's unseal key or recovery key
+	LostNodes  []string // IDs of the Vault nodes that are permanently lost
 	DryRun     bool
 	FailOnLoss bool
 }
 
-// Notice says why this node does not serve Vault's data. It is nil if there is none, and once a cluster has invited the node.
+// Notice explains why this node is not serving Vault's data. It returns nil if there is no such data, or if the node belongs to a
+// cluster or has been invited to one.
 func (p *InPlace) Notice() *inplace.Notice {
 	if _, invited := p.node.Joiner.Invitation(); invited || p.node.Member() != nil {
 		return nil
@@ -44,8 +45,9 @@ func (p *InPlace) Notice() *inplace.Notice {
 	return p.volume.Notice()
 }
 
-// start logs what the node has found, and serves its peers. It reports whether the node waits with Vault's data.
-func (p *InPlace) start() (waits bool, err error) {
+// start logs the notice and starts serving peers on the cluster port. It reports whether the node has Vault data that is waiting
+// to be imported.
+func (p *InPlace) start() (waiting bool, err error) {
 	notice := p.Notice()
 	if notice == nil {
 		return false, nil
@@ -65,7 +67,7 @@ func (p *InPlace) listen() (err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.stopPeers == nil && p.node.ctx.Err() == nil {
-		p.stopPeers, err = p.volume.Listen(p.node.config.ClusterBind, p.self(), p.join)
+		p.stopPeers, err = p.volume.Listen(p.node.config.ClusterBind, p.self(), p.requestInvitation)
 	}
 	return err
 }
@@ -80,24 +82,25 @@ func (p *InPlace) releasePort() {
 	}
 }
 
-// join gets an invitation from the peer that has founded the cluster.
-func (p *InPlace) join(ctx context.Context, apiAddr string) {
+// requestInvitation requests an invitation to join from the peer that created the cluster.
+func (p *InPlace) requestInvitation(ctx context.Context, apiAddr string) {
 	if p.node.Joiner.Look(ctx) || apiAddr == "" {
 		return
 	}
 	if _, err := p.node.Joiner.Join(ctx, join.Order{Target: join.Target{LeaderAPIAddr: apiAddr}, Retry: true}); err != nil {
-		p.node.logger.Debug("cannot ask the new cluster for an invitation", "error", err)
+		p.node.logger.Debug("cannot request to join the new cluster", "error", err)
 	}
 }
 
-// Import founds the cluster from the newest copy of Vault's data, and unseals this node. After an error, or a crash, the node is as it was.
+// Import creates the cluster from the newest copy of Vault's data, and unseals this node. An error or a crash leaves the node
+// unchanged.
 func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Report, error) {
 	source, report, err := p.importLocked(ctx, r)
 	switch {
 	case errors.Is(err, foreign.ErrInUse):
 		return nil, engine.Invalidf("nothing was imported: %v", err)
 	case err != nil:
-		return nil, refused(err)
+		return nil, asRequestError(err)
 	}
 	if source.Warning != "" {
 		add := report.Note
@@ -118,28 +121,28 @@ func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Repor
 
 var (
 	errInitialized = engine.Invalidf("nothing was imported: this node already belongs to a Strongroom cluster. If it is sealed, run \"vault operator unseal\"")
-	errInvited     = engine.Invalidf("nothing was imported: another node has founded the cluster already. Run \"vault operator unseal\" here to join it")
+	errInvited     = engine.Invalidf("nothing was imported: another node has already created the cluster. Run \"vault operator unseal\" here to join it")
 )
 
-// keptSeal returns the one seal that the imported cluster starts with. With enable_multiseal, that is the first of Vault's type,
-// and the others await "vault operator seals apply".
-func (p *InPlace) keptSeal() seal.Named {
+// initialSeal returns the single seal that the imported cluster starts with. With enable_multiseal, this is the first seal of the
+// type that Vault used. The other seals are enrolled later, by "vault operator seals apply".
+func (p *InPlace) initialSeal() seal.Named {
 	seals := p.node.Unsealer.Seals()
 	enabled := seal.Enabled(seals.Configured)
-	vault, _ := p.volume.Seal()
-	if i := slices.IndexFunc(enabled, func(n seal.Named) bool { return n.Type == vault.Type }); i >= 0 {
+	vaultSeal, _ := p.volume.Seal()
+	if i := slices.IndexFunc(enabled, func(n seal.Named) bool { return n.Type == vaultSeal.Type }); i >= 0 {
 		return enabled[i]
 	}
-	if seals.Multi && !vault.Auto() {
+	if seals.Multi && !vaultSeal.Auto() {
 		return seal.Enabled(nil)[0]
 	}
-	return enabled[0] // Authorize refuses it
+	return enabled[0] // Authorize will reject this seal
 }
 
-// importLocked returns the source closed.
+// importLocked acquires the lock and runs the import. The source that it returns is already closed.
 func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.Source, *takeover.Report, error) {
-	n, kept := p.node, p.keptSeal()
-	keys := inplace.Keys{Shares: r.Shares, Auto: kept.Auto}
+	n, initial := p.node, p.initialSeal()
+	keys := inplace.Keys{Shares: r.Shares, Auto: initial.Auto}
 	release, err := p.lock.Acquire(ctx)
 	if err != nil {
 		return nil, nil, err
@@ -157,7 +160,7 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	if n.Joiner.Look(ctx) {
 		return nil, nil, errInvited
 	}
-	source, err := p.volume.Find(ctx, p.self(), r.LostNodes)
+	source, err := p.volume.FindNewest(ctx, p.self(), r.LostNodes)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -168,19 +171,20 @@ func (p *InPlace) importLocked(ctx context.Context, r InPlaceRequest) (*inplace.
 	if err := p.volume.BeginImport(n.config.NodeID); err != nil {
 		return nil, nil, err
 	}
-	defer p.finish()
+	defer p.cleanUp()
 	if err := source.Load(ctx, keys); err != nil {
 		return nil, nil, err
 	}
 	n.logger.Info("importing Vault's data in place", "from_node", source.NodeID, "records", source.Snapshot.Len(), "dry_run", r.DryRun)
-	report, err := p.found(ctx, source, kept, r)
+	report, err := p.foundCluster(ctx, source, initial, r)
 	return source, report, err
 }
 
-// found writes the import into a new cluster. Saving the identity commits it: until then, the node is not a member.
-func (p *InPlace) found(ctx context.Context, source *inplace.Source, kept seal.Named, r InPlaceRequest) (report *takeover.Report, err error) {
+// foundCluster creates a new cluster and writes the imported data to it. Saving the node's identity is the commit point: until
+// then, the node is not a member.
+func (p *InPlace) foundCluster(ctx context.Context, source *inplace.Source, initial seal.Named, r InPlaceRequest) (report *takeover.Report, err error) {
 	f := p.node.founder
-	made, err := f.bootstrap(ctx)
+	created, err := f.bootstrap(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -188,29 +192,29 @@ func (p *InPlace) found(ctx context.Context, source *inplace.Source, kept seal.N
 	if name.ID == "" || name.Name == "" {
 		name = f.name()
 	}
-	keys := seal.EnrollRequest{Seals: []seal.Named{kept}, Shares: source.Seal.Shares, Threshold: source.Seal.Threshold, Held: source.Key}
-	err = f.writeCluster(ctx, made, keys, name, func(inside *storage.Tx) (err error) {
-		config := over(p.node.config.Session, made.Barrier, true)
+	keys := seal.EnrollRequest{Seals: []seal.Named{initial}, Shares: source.Seal.Shares, Threshold: source.Seal.Threshold, Held: source.Key}
+	err = f.writeCluster(ctx, created, keys, name, func(tx *storage.Tx) (err error) {
+		config := over(p.node.config.Session, created.Barrier, true)
 		if report, err = active.ImportFounding(ctx, config, source.Snapshot, migrate.Options{InPlace: true, FailOnLoss: r.FailOnLoss && !r.DryRun}); err != nil {
 			return err
 		}
-		return storage.PutJSON(inside, member.OriginPath, source.Origin)
+		return storage.PutJSON(tx, member.OriginPath, source.Origin)
 	})
 	if err == nil && !r.DryRun {
-		err = f.files.SaveIdentity(made.identity)
+		err = f.files.SaveIdentity(created.identity)
 	}
 	if err != nil || r.DryRun {
-		made.Barrier.Seal()
-		f.abandon(made)
+		created.Barrier.Seal()
+		f.abandon(created)
 		return report, err
 	}
 	p.node.Unsealer.Forget()
-	p.node.adopt(made.Member)
+	p.node.adopt(created.Member)
 	return report, nil
 }
 
-// finish cleans up after an import. If the node is not a member now, it waits as before.
-func (p *InPlace) finish() {
+// cleanUp removes what an import left behind. If the node did not become a member, it goes back to waiting for an import.
+func (p *InPlace) cleanUp() {
 	var err error
 	if p.node.Member() != nil {
 		err = p.volume.FinishImport()
