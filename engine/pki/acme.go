@@ -11,20 +11,20 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// acme issues certificates to whoever proves to control the names in them: RFC 8555.
-// Clients prove who they are by signatures, not by tokens.
+// acme issues certificates to clients that prove control of the names in them (RFC 8555). Clients authenticate with signatures,
+// not with tokens.
 type acme struct {
-	configs *configStore
-	issuing *issuing
-	nonces  *nonces
-	prover  prover // looks whether a client controls a name
+	configs   *configStore
+	issuing   *issuing
+	nonces    *nonceSource
+	validator validator // checks whether a client controls a name
 }
 
-// directory is one of the places at which clients begin. Accounts belong to one.
+// directory is an ACME directory, the entry point for clients. Each account belongs to one directory.
 type directory struct {
-	path   string // below the mount: "acme", "roles/web/acme"
-	issuer string // "": the role says
-	role   string // "": the settings say
+	path   string // relative to the mount, such as "acme" or "roles/web/acme"
+	issuer string // if empty, the role selects the issuer
+	role   string // if empty, config/acme selects the role
 }
 
 // directoryOf returns the directory of a request. It uses the route's parameters, since a role or an issuer may have any name, even "acme".
@@ -39,33 +39,33 @@ func directoryOf(req *engine.Request) directory {
 	return d
 }
 
-// visit is one request of a client, once its signature has been checked.
-type visit struct {
+// acmeRequest is a request from an ACME client. authenticate sets key, account and payload when it verifies the signature.
+type acmeRequest struct {
 	*engine.Request
 	config    *config
 	directory directory
-	key       *accountKey // that signed
-	account   *account    // whose key it is; nil for those that have none yet
-	payload   []byte      // "": the client only reads
+	key       *accountKey // the key that signed the request
+	account   *account    // the key's account; nil if the request has a jwk instead of a kid
+	payload   []byte      // empty if the client only reads (POST-as-GET)
 }
 
-// url is where the client finds path of its directory.
-func (v *visit) url(path string) string {
+// url returns the absolute URL of path in the request's directory.
+func (v *acmeRequest) url(path string) string {
 	return v.config.Path + "/" + v.directory.path + "/" + path
 }
 
-// read takes the payload into out.
-func (v *visit) read(out any) error {
+// decodePayload decodes the JSON payload into out. An empty payload leaves out unchanged.
+func (v *acmeRequest) decodePayload(out any) error {
 	if len(v.payload) == 0 {
 		return nil
 	}
 	if json.Unmarshal(v.payload, out) != nil {
-		return troublef(malformed, "the payload is not the JSON object that this URL takes")
+		return problemf(malformed, "the payload is not the JSON object that this URL expects")
 	}
 	return nil
 }
 
-// routes are the same below each kind of directory.
+// routes returns the ACME routes. Every type of directory has the same set of routes.
 func (h *acme) routes() []engine.Route {
 	all := append(h.configRoutes(), accountRoutes()...)
 	issuer, role := ref("issuer_ref"), engine.Field{Name: "role", Required: true, Help: "Name of the role."}
@@ -77,33 +77,33 @@ func (h *acme) routes() []engine.Route {
 }
 
 func (h *acme) directoryRoutes(prefix string, fields []engine.Field) (all []engine.Route) {
-	open := func(path, help string, external bool, answer any, read engine.Handler) {
-		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, External: external, Fields: fields, Answers: engine.Answers{engine.Read: answer}, Read: read})
+	addPublicRoute := func(path, help string, external bool, response any, read engine.Handler) {
+		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, External: external, Fields: fields, Answers: engine.Answers{engine.Read: response}, Read: read})
 	}
-	open("directory", "Where an ACME client (RFC 8555) finds everything else.", false, engine.Bare{Data: directoryShown{}}, h.showDirectory)
-	open("new-nonce", "A nonce for the next request of an ACME client.", true, engine.Stream("*/*"), h.newNonce)
+	addPublicRoute("directory", "The ACME directory (RFC 8555), which lists the URLs of the other ACME endpoints.", false, engine.Bare{Data: directoryShown{}}, h.showDirectory)
+	addPublicRoute("new-nonce", "Get a nonce for an ACME client's next request.", true, engine.Stream("*/*"), h.newNonce)
 	all = append(all, engine.Route{Path: prefix + "renewal-info/{cert_id}", Help: "When to renew a certificate (RFC 9773).", Public: true, Answers: engine.Answers{engine.Read: engine.Bare{Data: renewalShown{}}}, Read: h.renewalInfo,
-		Fields: append(slices.Clip(fields), engine.Field{Name: "cert_id", Required: true, Help: "Key identifier of the issuer and serial number, base64url, with a dot between them."})})
-	signed := func(path, help string, handle handler, ids ...engine.Field) {
-		with := slices.Concat(fields, ids, []engine.Field{{Name: "protected", Help: "Header of the JWS, base64url."}, {Name: "payload", Help: "Base64url; empty to read."}, {Name: "signature", Help: "Base64url."}})
-		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, Fields: with, Answers: engine.Answers{engine.Update: engine.Stream("*/*")}, Write: h.signed(path, handle)})
+		Fields: append(slices.Clip(fields), engine.Field{Name: "cert_id", Required: true, Help: "The issuer's key identifier and the serial number, each base64url-encoded, joined by a dot."})})
+	addSignedRoute := func(path, help string, handle signedHandler, ids ...engine.Field) {
+		routeFields := slices.Concat(fields, ids, []engine.Field{{Name: "protected", Help: "Protected header of the JWS, base64url-encoded."}, {Name: "payload", Help: "Payload of the JWS, base64url-encoded. Empty for a read."}, {Name: "signature", Help: "Signature of the JWS, base64url-encoded."}})
+		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, Fields: routeFields, Answers: engine.Answers{engine.Update: engine.Stream("*/*")}, Write: h.requireSignature(path, handle)})
 	}
-	id := func(name string) engine.Field { return engine.Field{Name: name, Required: true, Help: "ID."} }
-	signed("new-account", "Register with ACME, or find one's account.", newAccount)
-	signed("account/{kid}", "An ACME account: read, change or deactivate it.", changeAccount, id("kid"))
-	signed("key-change", "Give an ACME account another key.", changeKey)
-	signed("new-order", "Ask for a certificate by ACME.", h.newOrder)
-	signed("orders", "The orders of an ACME account.", listOrders)
-	signed("order/{order_id}", "An order.", showOrder, id("order_id"))
-	signed("order/{order_id}/finalize", "Send the signing request of an order whose names are proved.", h.finalize, id("order_id"))
-	signed("order/{order_id}/cert", "The certificate of an order, with its chain.", h.download, id("order_id"))
-	signed("authorization/{auth_id}", "How to prove that one controls a name.", showAuthorization, id("auth_id"))
-	signed("challenge/{auth_id}/{challenge_type}", "Have the server look at a proof.", h.challenge, id("auth_id"), id("challenge_type"))
-	signed("revoke-cert", "Revoke a certificate by ACME.", h.revokeCert)
-	return append(all, engine.Route{Path: prefix + "new-eab", Help: "Make a key that binds a new ACME account to who may do this.", Fields: fields, Answers: engine.Answers{engine.Update: bindingMade{}}, Write: newBinding})
+	idField := func(name string) engine.Field { return engine.Field{Name: name, Required: true, Help: "ID."} }
+	addSignedRoute("new-account", "Register an ACME account, or look up an existing one.", newAccount)
+	addSignedRoute("account/{kid}", "Read, update or deactivate an ACME account.", updateAccount, idField("kid"))
+	addSignedRoute("key-change", "Change the key of an ACME account.", changeKey)
+	addSignedRoute("new-order", "Order a certificate through ACME.", h.newOrder)
+	addSignedRoute("orders", "List the orders of an ACME account.", listOrders)
+	addSignedRoute("order/{order_id}", "Read an ACME order.", showOrder, idField("order_id"))
+	addSignedRoute("order/{order_id}/finalize", "Submit the CSR for an order whose names have been validated.", h.finalize, idField("order_id"))
+	addSignedRoute("order/{order_id}/cert", "Download an order's certificate and its chain.", h.download, idField("order_id"))
+	addSignedRoute("authorization/{auth_id}", "An ACME authorization, with the challenges that prove control of a name.", showAuthorization, idField("auth_id"))
+	addSignedRoute("challenge/{auth_id}/{challenge_type}", "Ask the server to validate a challenge.", h.handleChallenge, idField("auth_id"), idField("challenge_type"))
+	addSignedRoute("revoke-cert", "Revoke a certificate through ACME.", h.revokeCert)
+	return append(all, engine.Route{Path: prefix + "new-eab", Help: "Generate an external account binding (EAB) key for a new ACME account.", Fields: fields, Answers: engine.Answers{engine.Update: bindingMade{}}, Write: newBinding})
 }
 
-// directoryShown is what a client sees first: RFC 8555, 7.1.1.
+// directoryShown is the directory object (RFC 8555, 7.1.1).
 type directoryShown struct {
 	NewNonce    string        `json:"newNonce"`
 	NewAccount  string        `json:"newAccount"`
@@ -115,92 +115,92 @@ type directoryShown struct {
 }
 
 type directoryMeta struct {
-	Bound    bool              `json:"externalAccountRequired"`
-	Profiles map[string]string `json:"profiles,omitempty"` // descriptions by name: draft-ietf-acme-profiles
+	EABRequired bool              `json:"externalAccountRequired"`
+	Profiles    map[string]string `json:"profiles,omitempty"` // maps profile names to descriptions (draft-ietf-acme-profiles)
 }
 
 func (h *acme) showDirectory(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	v, err := h.open(ctx, req)
+	v, err := h.resolveDirectory(ctx, req)
 	if err != nil {
-		return respondTrouble(err)
+		return problemResponse(err)
 	}
-	meta := directoryMeta{Bound: v.config.acme().EABPolicy != bindingFree}
+	meta := directoryMeta{EABRequired: v.config.acme().EABPolicy != eabNotRequired}
 	if v.directory.role == "" {
 		meta.Profiles = map[string]string{}
 		for _, name := range v.config.acme().Profiles {
-			meta.Profiles[name] = "Certificates as the role " + name + " describes them."
+			meta.Profiles[name] = "Certificates issued with the role " + name + "."
 		}
 	}
-	return jsonAnswer(http.StatusOK, directoryShown{NewNonce: v.url("new-nonce"), NewAccount: v.url("new-account"), NewOrder: v.url("new-order"), RevokeCert: v.url("revoke-cert"),
+	return jsonResponse(http.StatusOK, directoryShown{NewNonce: v.url("new-nonce"), NewAccount: v.url("new-account"), NewOrder: v.url("new-order"), RevokeCert: v.url("revoke-cert"),
 		KeyChange: v.url("key-change"), RenewalInfo: v.url("renewal-info"), Meta: meta}), nil
 }
 
 func (h *acme) newNonce(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	v, err := h.open(ctx, req)
+	v, err := h.resolveDirectory(ctx, req)
 	if err != nil {
-		return respondTrouble(err)
+		return problemResponse(err)
 	}
-	return h.finish(v, &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: "application/octet-stream"}}), nil
+	return h.addACMEHeaders(v, &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: "application/octet-stream"}}), nil
 }
 
-// open refuses requests of directories that are not served, or could not be.
-func (h *acme) open(ctx context.Context, req *engine.Request) (*visit, error) {
+// resolveDirectory loads the settings for the request's directory. It fails if that directory is disabled or misconfigured.
+func (h *acme) resolveDirectory(ctx context.Context, req *engine.Request) (*acmeRequest, error) {
 	c, err := h.configs.settings(ctx, req.Storage)
 	if err != nil {
 		return nil, err
 	}
 	if !c.acme().Enabled {
-		return nil, engine.Errorf(engine.NotFound, "ACME is off: an operator switches it on by enabled=true at config/acme")
+		return nil, engine.Errorf(engine.NotFound, "ACME is disabled: an operator can enable it by setting enabled=true at config/acme")
 	}
-	if lacks := c.lacksForACME(req); lacks != "" {
-		return nil, troublef(serverInternal, "%s", lacks)
+	if missing := c.missingACMESetup(req); missing != "" {
+		return nil, problemf(serverInternal, "%s", missing)
 	}
-	v := &visit{Request: req, config: c, directory: directoryOf(req)}
-	_, _, err = h.policy(ctx, v, "")
+	v := &acmeRequest{Request: req, config: c, directory: directoryOf(req)}
+	_, _, err = h.roleAndIssuer(ctx, v, "")
 	return v, err
 }
 
-// lacksForACME says what an operator has yet to set up before ACME works; "" if nothing.
-func (c *config) lacksForACME(req *engine.Request) string {
+// missingACMESetup describes what an operator must still configure before ACME works. It returns "" if the setup is complete.
+func (c *config) missingACMESetup(req *engine.Request) string {
 	if c.Path == "" {
-		return "ACME needs to know its own address: write the URL of this mount, https://…/v1/" + strings.TrimSuffix(req.Mount.Path, "/") + ", as path to config/cluster"
+		return "ACME needs the URL of this mount: write https://…/v1/" + strings.TrimSuffix(req.Mount.Path, "/") + " to the path field of config/cluster"
 	}
 	for _, name := range []string{"Replay-Nonce", "Link", "Location"} {
-		if !allowedHeader(req, name) {
-			return "ACME needs response headers that this mount does not allow: vault secrets tune -allowed-response-headers=Replay-Nonce -allowed-response-headers=Link -allowed-response-headers=Location " + req.Mount.Path
+		if !headerAllowed(req, name) {
+			return "ACME needs response headers that this mount does not allow: run vault secrets tune -allowed-response-headers=Replay-Nonce -allowed-response-headers=Link -allowed-response-headers=Location " + req.Mount.Path
 		}
 	}
 	return ""
 }
 
-// allowedHeader says whether the mount may send a header.
-func allowedHeader(req *engine.Request, name string) bool {
+// headerAllowed reports whether the mount may send the named response header.
+func headerAllowed(req *engine.Request, name string) bool {
 	return slices.ContainsFunc(req.Mount.ResponseHeaders, func(allowed string) bool { return strings.EqualFold(allowed, name) })
 }
 
-// finish gives an answer a nonce, and the other headers that clients want.
-func (h *acme) finish(v *visit, resp *engine.Response) *engine.Response {
+// addACMEHeaders adds a new nonce and the directory link to resp, and removes the headers that the mount does not allow.
+func (h *acme) addACMEHeaders(v *acmeRequest, resp *engine.Response) *engine.Response {
 	if resp.Raw.Header == nil {
 		resp.Raw.Header = http.Header{}
 	}
 	resp.Raw.Header.Set("Replay-Nonce", h.nonces.next())
 	resp.Raw.Header.Add("Link", "<"+v.url("directory")+`>;rel="index"`)
 	for name := range resp.Raw.Header {
-		if !allowedHeader(v.Request, name) {
+		if !headerAllowed(v.Request, name) {
 			resp.Raw.Header.Del(name)
 		}
 	}
 	return resp
 }
 
-// jsonAnswer is a bare JSON body.
-func jsonAnswer(status int, body any) *engine.Response {
-	text, _ := json.Marshal(body) // only our own types come here
-	return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Header: http.Header{}, Body: text}}
+// jsonResponse returns a response whose body is plain JSON, without the API's usual envelope.
+func jsonResponse(status int, body any) *engine.Response {
+	encoded, _ := json.Marshal(body) // callers pass only our own types, which always encode
+	return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Header: http.Header{}, Body: encoded}}
 }
 
-// located is resp with the URL of what it shows.
-func located(resp *engine.Response, url string) *engine.Response {
+// withLocation sets the Location header of resp, and returns resp.
+func withLocation(resp *engine.Response, url string) *engine.Response {
 	resp.Raw.Header.Set("Location", url)
 	return resp
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Which accounts need a binding to who made a key at new-eab.
+// These are the values of eab_policy, which decides which accounts need an external account binding with a key from new-eab.
 const (
-	bindingFree   = "not-required"
-	bindingNew    = "new-account-required"
-	bindingAlways = "always-required"
+	eabNotRequired        = "not-required"
+	eabNewAccountRequired = "new-account-required"
+	eabAlwaysRequired     = "always-required"
 )
 
 const (
@@ -35,21 +35,21 @@ type acmeConfig struct {
 	Policy     string   `json:"default_directory_policy"`
 	Resolver   string   `json:"dns_resolver,omitempty"`
 	EABPolicy  string   `json:"eab_policy"`
-	MaxTTL     int64    `json:"max_ttl,omitempty"`  // seconds; 0: the usual limit
+	MaxTTL     int64    `json:"max_ttl,omitempty"`  // in seconds; 0 means acmeTTL
 	Profiles   []string `json:"profiles,omitempty"` // roles
 	Permitted  []string `json:"challenge_permitted_ip_ranges,omitempty"`
 	Excluded   []string `json:"challenge_excluded_ip_ranges,omitempty"`
 }
 
-// acme are the settings, or their defaults.
+// acme returns the ACME settings, or the defaults if none are stored.
 func (c *config) acme() *acmeConfig {
 	if c.ACME != nil {
 		return c.ACME
 	}
-	return &acmeConfig{Issuers: []string{"*"}, Roles: []string{"*"}, Policy: policyVerbatim, EABPolicy: bindingFree}
+	return &acmeConfig{Issuers: []string{"*"}, Roles: []string{"*"}, Policy: policyVerbatim, EABPolicy: eabNotRequired}
 }
 
-// acmeInfo is how the server speaks ACME.
+// acmeInfo is the response of config/acme.
 type acmeInfo struct {
 	Enabled    bool     `json:"enabled"`
 	Issuers    []string `json:"allowed_issuers"`
@@ -65,22 +65,22 @@ type acmeInfo struct {
 }
 
 func (h *acme) configRoutes() []engine.Route {
-	shown := engine.Answers{engine.Read: acmeInfo{}, engine.Update: acmeInfo{}}
+	responses := engine.Answers{engine.Read: acmeInfo{}, engine.Update: acmeInfo{}}
 	return []engine.Route{
-		{Path: "config/acme", Help: "Issue certificates by ACME (RFC 8555).", Answers: shown, Read: h.readConfig, Write: writeACMEConfig, Fields: []engine.Field{
-			{Name: "enabled", Type: engine.Bool, Help: "Serve ACME. It also needs path at config/cluster, and response headers that the mount allows."},
-			{Name: "allowed_issuers", Type: engine.StringList, Help: "Issuers that may sign for ACME, at any directory, by name or ID; *: all."},
-			{Name: "allowed_roles", Type: engine.StringList, Help: "Roles whose directories are served; *: all."},
-			{Name: "allow_role_ext_key_usage", Type: engine.Bool, Help: "Certificates have the extended key usages of the role, instead of ServerAuth alone."},
-			{Name: "default_directory_policy", Help: "For directories without a role: sign-verbatim (any name that is proved), role:NAME or forbid."},
-			{Name: "dns_resolver", Help: "DNS server that names are looked up at, HOST or HOST:PORT; empty: that of the system."},
-			{Name: permittedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that http-01 and tls-alpn-01 may connect to; empty: all."},
-			{Name: excludedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that these challenges never connect to, even if they are permitted."},
+		{Path: "config/acme", Help: "Configure certificate issuance through ACME (RFC 8555).", Answers: responses, Read: h.readConfig, Write: writeACMEConfig, Fields: []engine.Field{
+			{Name: "enabled", Type: engine.Bool, Help: "Enable ACME. You must also set path at config/cluster, and allow the ACME response headers on the mount."},
+			{Name: "allowed_issuers", Type: engine.StringList, Help: "Names or IDs of the issuers that may sign ACME certificates, in any directory. * allows all issuers."},
+			{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that ACME may use. * allows all roles."},
+			{Name: "allow_role_ext_key_usage", Type: engine.Bool, Help: "Use the role's extended key usages in certificates, instead of only ServerAuth."},
+			{Name: "default_directory_policy", Help: "Policy for directories without a role: sign-verbatim (allow any validated name), role:NAME or forbid."},
+			{Name: "dns_resolver", Help: "DNS server used to validate challenges, as HOST or HOST:PORT. If empty, the system resolver is used."},
+			{Name: permittedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that http-01 and tls-alpn-01 challenges may connect to. If empty, all are permitted."},
+			{Name: excludedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that http-01 and tls-alpn-01 challenges never connect to, even if they are permitted."},
 			{Name: "eab_policy", Help: "External account binding: not-required, new-account-required or always-required."},
-			{Name: "max_ttl", Type: engine.Duration, Help: "How long certificates live at the most; 0: 90 days."},
-			{Name: "profiles", Type: engine.StringList, Help: "Roles that clients may choose for an order, as its profile, at directories without a role."}}},
-		{Path: "eab", Help: "The keys for new ACME accounts that nobody has used yet.", Answers: engine.Answers{engine.List: engine.Named[bindingListed]{}}, List: listBindings},
-		{Path: "eab/{key_id}", Help: "Delete a key for a new ACME account.", Fields: []engine.Field{{Name: "key_id", Required: true, Help: "ID."}}, Answers: engine.Answers{engine.Delete: engine.Nothing{}},
+			{Name: "max_ttl", Type: engine.Duration, Help: "Maximum lifetime of ACME certificates. 0 means 90 days."},
+			{Name: "profiles", Type: engine.StringList, Help: "Roles that clients may choose as an order's profile, in directories without a role."}}},
+		{Path: "eab", Help: "List the unused external account binding (EAB) keys.", Answers: engine.Answers{engine.List: engine.Named[bindingListed]{}}, List: listBindings},
+		{Path: "eab/{key_id}", Help: "Delete an external account binding (EAB) key.", Fields: []engine.Field{{Name: "key_id", Required: true, Help: "ID of the EAB key."}}, Answers: engine.Answers{engine.Delete: engine.Nothing{}},
 			Delete: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
 				req.Storage.Delete(bindingPrefix + req.Data.String("key_id"))
 				return nil, nil
@@ -88,13 +88,13 @@ func (h *acme) configRoutes() []engine.Route {
 	}
 }
 
-// describe is the answer that shows the settings, and says what is missing for them to work.
+// describeACME returns the ACME settings as a response, with warnings about incomplete or risky settings.
 func (c *config) describeACME(req *engine.Request) *engine.Response {
 	a := c.acme()
 	resp := &engine.Response{Data: acmeInfo{a.Enabled, a.Issuers, a.Roles, a.RoleUsages, a.Policy, a.Resolver, a.EABPolicy, int64(orDefault(a.MaxTTL, acmeTTL) / time.Second),
 		append([]string{}, a.Profiles...), append([]string(nil), a.Permitted...), append([]string(nil), a.Excluded...)}}
-	if lacks := c.lacksForACME(req); a.Enabled && lacks != "" {
-		resp.Warnings = []string{lacks}
+	if missing := c.missingACMESetup(req); a.Enabled && missing != "" {
+		resp.Warnings = []string{missing}
 	}
 	if f, err := a.addressFilter(); a.Enabled && err == nil && f.allowsLoopbackByDefault() {
 		resp.Warnings = append(resp.Warnings, "ACME challenges may connect to this server's own loopback addresses. To prevent that, set "+
@@ -115,7 +115,7 @@ func writeACMEConfig(ctx context.Context, req *engine.Request) (*engine.Response
 	c, err := configure(ctx, req.Storage, func(c *config) error {
 		a := *c.acme()
 		c.ACME = &a
-		return a.edit(ctx, req, c)
+		return a.applyRequest(ctx, req, c)
 	})
 	if err != nil {
 		return nil, err
@@ -123,20 +123,20 @@ func writeACMEConfig(ctx context.Context, req *engine.Request) (*engine.Response
 	return c.describeACME(req), nil
 }
 
-// edit sets what req gives.
-func (a *acmeConfig) edit(ctx context.Context, req *engine.Request, c *config) error {
+// applyRequest sets the fields that req contains, and validates the result.
+func (a *acmeConfig) applyRequest(ctx context.Context, req *engine.Request, c *config) error {
 	d := req.Data
-	for name, at := range map[string]*bool{"enabled": &a.Enabled, "allow_role_ext_key_usage": &a.RoleUsages} {
+	for name, field := range map[string]*bool{"enabled": &a.Enabled, "allow_role_ext_key_usage": &a.RoleUsages} {
 		if d.Has(name) {
-			*at = d.Bool(name)
+			*field = d.Bool(name)
 		}
 	}
-	for name, at := range map[string]*[]string{"allowed_issuers": &a.Issuers, "allowed_roles": &a.Roles} {
+	for name, field := range map[string]*[]string{"allowed_issuers": &a.Issuers, "allowed_roles": &a.Roles} {
 		if !d.Has(name) {
 			continue
 		}
-		if *at = slices.Clone(d.Strings(name)); len(*at) == 0 {
-			return engine.Invalidf("%s must name at least one, or be *", name)
+		if *field = slices.Clone(d.Strings(name)); len(*field) == 0 {
+			return engine.Invalidf("%s must not be empty: list at least one name, or use *", name)
 		}
 	}
 	for _, name := range a.Issuers {
@@ -144,14 +144,14 @@ func (a *acmeConfig) edit(ctx context.Context, req *engine.Request, c *config) e
 			return engine.Invalidf("allowed_issuers: %v", noIssuer(name))
 		}
 	}
-	for name, at := range map[string]*string{"default_directory_policy": &a.Policy, "dns_resolver": &a.Resolver, "eab_policy": &a.EABPolicy} {
+	for name, field := range map[string]*string{"default_directory_policy": &a.Policy, "dns_resolver": &a.Resolver, "eab_policy": &a.EABPolicy} {
 		if d.Has(name) {
-			*at = d.String(name)
+			*field = d.String(name)
 		}
 	}
-	for name, at := range map[string]*[]string{"profiles": &a.Profiles, permittedRanges: &a.Permitted, excludedRanges: &a.Excluded} {
+	for name, field := range map[string]*[]string{"profiles": &a.Profiles, permittedRanges: &a.Permitted, excludedRanges: &a.Excluded} {
 		if d.Has(name) {
-			*at = slices.Clone(d.Strings(name))
+			*field = slices.Clone(d.Strings(name))
 		}
 	}
 	if _, err := a.addressFilter(); err != nil {
@@ -160,8 +160,8 @@ func (a *acmeConfig) edit(ctx context.Context, req *engine.Request, c *config) e
 	if d.Has("max_ttl") {
 		a.MaxTTL = int64(d.Duration("max_ttl") / time.Second)
 	}
-	if !slices.Contains([]string{bindingFree, bindingNew, bindingAlways}, a.EABPolicy) {
-		return engine.Invalidf("unknown eab_policy %q: it must be %s, %s or %s", a.EABPolicy, bindingFree, bindingNew, bindingAlways)
+	if !slices.Contains([]string{eabNotRequired, eabNewAccountRequired, eabAlwaysRequired}, a.EABPolicy) {
+		return engine.Invalidf("unknown eab_policy %q: it must be %s, %s or %s", a.EABPolicy, eabNotRequired, eabNewAccountRequired, eabAlwaysRequired)
 	}
 	if a.Resolver != "" {
 		if _, err := resolverAddress(a.Resolver); err != nil {
@@ -171,7 +171,7 @@ func (a *acmeConfig) edit(ctx context.Context, req *engine.Request, c *config) e
 	return a.checkPolicy(ctx, req)
 }
 
-// checkPolicy refuses a policy and profiles for directories without a role that could not be followed.
+// checkPolicy validates default_directory_policy and profiles, which apply to directories without a role.
 func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error {
 	for _, name := range a.Profiles {
 		if err := a.checkRole(ctx, req, "profiles", name); err != nil {
@@ -183,17 +183,17 @@ func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error
 	case a.Policy == policyVerbatim || a.Policy == policyForbid:
 		return nil
 	case a.Policy == "sign-verbatim-unsafe":
-		return engine.Invalidf("default_directory_policy: sign-verbatim-unsafe is not offered, since it puts names into certificates that nobody has proved: use sign-verbatim")
+		return engine.Invalidf("default_directory_policy: sign-verbatim-unsafe is not supported, because it puts unvalidated names into certificates: use sign-verbatim")
 	case !ok:
 		return engine.Invalidf("unknown default_directory_policy %q: it must be %s, %s or %sNAME", a.Policy, policyVerbatim, policyForbid, policyRole)
 	}
 	return a.checkRole(ctx, req, "default_directory_policy", name)
 }
 
-// checkRole refuses a role that directories could not issue by. field is the parameter that names it.
+// checkRole returns an error if the role is not in allowed_roles or does not exist. field is the parameter that names the role.
 func (a *acmeConfig) checkRole(ctx context.Context, req *engine.Request, field, name string) error {
-	if !allowed(a.Roles, name) {
-		return engine.Invalidf("%s: the role %q is not among allowed_roles", field, name)
+	if !inAllowList(a.Roles, name) {
+		return engine.Invalidf("%s: the role %q is not in allowed_roles", field, name)
 	}
 	version, err := req.Storage.Version(ctx, rolePrefix+name)
 	if err == nil && version == 0 {
@@ -202,68 +202,68 @@ func (a *acmeConfig) checkRole(ctx context.Context, req *engine.Request, field, 
 	return err
 }
 
-// allowed says whether a list of names has one of names, or *.
-func allowed(list []string, names ...string) bool {
+// inAllowList reports whether list contains * or any of names.
+func inAllowList(list []string, names ...string) bool {
 	return slices.Contains(list, "*") || slices.ContainsFunc(names, func(name string) bool { return name != "" && slices.Contains(list, name) })
 }
 
-// resolverAddress is the address of a DNS server, with its port.
-func resolverAddress(text string) (string, error) {
-	host, port, err := net.SplitHostPort(text)
+// resolverAddress returns the address of a DNS server as host:port. The default port is 53.
+func resolverAddress(server string) (string, error) {
+	host, port, err := net.SplitHostPort(server)
 	if err != nil {
-		host, port = strings.Trim(text, "[]"), "53"
+		host, port = strings.Trim(server, "[]"), "53"
 	}
 	if n, err := strconv.Atoi(port); err != nil || n < 1 || n > 65535 || net.ParseIP(host) == nil && !isHost(host) {
-		return "", engine.Invalidf("dns_resolver must be a host, or a host and a port: 10.0.0.53 or 10.0.0.53:5353")
+		return "", engine.Invalidf("dns_resolver must be a host with an optional port, such as 10.0.0.53 or 10.0.0.53:5353")
 	}
 	return net.JoinHostPort(host, port), nil
 }
 
-// policy returns the role and the issuer that a directory issues with. profile is the role that the client chose, or "".
-func (h *acme) policy(ctx context.Context, v *visit, profile string) (*role, string, error) {
-	named := v.directory.issuer
-	if named != "" && v.config.issuer(named) == nil {
-		return nil, "", engine.Errorf(engine.NotFound, "no ACME directory here: there is no issuer %q", named)
+// roleAndIssuer returns the role and the issuer that a directory issues with. profile is the role that the client chose, or "".
+func (h *acme) roleAndIssuer(ctx context.Context, v *acmeRequest, profile string) (*role, string, error) {
+	pathIssuer := v.directory.issuer
+	if pathIssuer != "" && v.config.issuer(pathIssuer) == nil {
+		return nil, "", engine.Errorf(engine.NotFound, "ACME directory not found: the issuer %q does not exist", pathIssuer)
 	}
 	r, err := h.directoryRole(ctx, v, profile)
 	if err != nil {
 		return nil, "", err
 	}
-	issuer := cmp.Or(named, r.Issuer, "default")
+	issuer := cmp.Or(pathIssuer, r.Issuer, "default")
 	e := v.config.issuer(issuer)
 	if !slices.ContainsFunc(v.config.acme().Issuers, func(allowed string) bool { return allowed == "*" || e != nil && v.config.issuer(allowed) == e }) {
-		return nil, "", troublef(unauthorized, "the issuer %q is not among allowed_issuers of config/acme", issuer)
+		return nil, "", problemf(unauthorized, "the issuer %q is not in allowed_issuers at config/acme", issuer)
 	}
 	return r, issuer, nil
 }
 
 // directoryRole returns the role that the directory, the profile or default_directory_policy names.
-func (h *acme) directoryRole(ctx context.Context, v *visit, profile string) (*role, error) {
+func (h *acme) directoryRole(ctx context.Context, v *acmeRequest, profile string) (*role, error) {
 	a, name := v.config.acme(), v.directory.role
 	if profile != "" {
 		if name != "" || !slices.Contains(a.Profiles, profile) {
-			return nil, troublef(invalidProfile, "this directory has no profile %q: profiles in its meta lists those that there are", profile)
+			return nil, problemf(invalidProfile, "this directory has no profile %q: see meta.profiles in the directory for the available profiles", profile)
 		}
 		name = profile
 	}
 	if name == "" {
 		switch a.Policy {
 		case policyForbid:
-			return nil, troublef(unauthorized, "the directories without a role are closed (default_directory_policy): use roles/ROLE/acme/directory")
+			return nil, problemf(unauthorized, "directories without a role are disabled by default_directory_policy: use roles/ROLE/acme/directory")
 		case policyVerbatim:
 			return &role{AnyName: true, Hostnames: true, Wildcards: true, IPs: true, KeyType: "any", Before: 30, Server: true, CNValidations: []string{"hostname"}, KeyUsage: []string{"DigitalSignature", "KeyAgreement", "KeyEncipherment"}}, nil
 		}
 		name = strings.TrimPrefix(a.Policy, policyRole)
 	}
-	if !allowed(a.Roles, name) {
-		return nil, troublef(unauthorized, "the role %q is not among allowed_roles of config/acme", name)
+	if !inAllowList(a.Roles, name) {
+		return nil, problemf(unauthorized, "the role %q is not in allowed_roles at config/acme", name)
 	}
 	r, err := h.issuing.role(ctx, v.Storage, name)
 	if err != nil {
-		return nil, as(unauthorized, err)
+		return nil, asProblem(unauthorized, err)
 	}
 	if r.NoStore {
-		return nil, troublef(serverInternal, "the role %q has no_store=true: ACME clients fetch their certificates later, so set it to false", name)
+		return nil, problemf(serverInternal, "the role %q has no_store=true: set it to false, because ACME clients fetch their certificates after issuance", name)
 	}
 	return r.filled(engine.Caller{}), nil
 }
