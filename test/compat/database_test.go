@@ -157,44 +157,6 @@ func gone(t *testing.T, pg *pgtest.Cluster) {
 	})
 }
 
-// The commands of docs/guides/database.md do what it says, and print what it shows.
-func TestDatabaseGuide(t *testing.T) {
-	text, err := os.ReadFile("../../docs/guides/database.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	pg := pgtest.New(t)
-	pg.Query(t, `CREATE TABLE things (id int)`)
-	s := startDev(t)
-	here := strings.NewReplacer("db.example.com:5432", fmt.Sprintf("%s:%d", pg.Host, pg.Port), "sslmode=verify-full", "sslmode=disable")
-	blocks := regexp.MustCompile("(?ms)^```(sql|sh|text)\n(.*?)^```").FindAllStringSubmatch(string(text), -1)
-	ran, out := map[string]int{}, ""
-	for _, b := range blocks {
-		switch ran[b[1]]++; b[1] {
-		case "sql":
-			pg.Query(t, b[2])
-		case "sh":
-			stdout, stderr, code := s.shell(t, "export VAULT_TOKEN=root\nset -e\n"+here.Replace(b[2]))
-			if code != 0 {
-				t.Fatalf("%s\ncode %d\n%s%s", b[2], code, stdout, stderr)
-			}
-			out = stdout
-		case "text":
-			shown := regexp.MustCompile(`…\n`).ReplaceAllString(regexp.QuoteMeta(b[2]), `\S.*`+"\n")
-			if !regexp.MustCompile(shown).MatchString(out) {
-				t.Errorf("the guide shows\n%s\nand it is\n%s", b[2], out)
-			}
-		}
-	}
-	if ran["sql"] != 1 || ran["sh"] != 4 || ran["text"] != 2 {
-		t.Errorf("the guide has blocks %v", ran)
-	}
-	gone(t, pg)
-	if pg.Login("billing", "from-before") == nil || pg.Login("strongroom", "change-me") == nil {
-		t.Error("a password was not changed")
-	}
-}
-
 // The active node is killed while passwords change: within seconds the next one shows
 // those that work, changes them again at their time, and takes back what was lent.
 func TestDatabaseFailover(t *testing.T) {

@@ -11,9 +11,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -132,32 +129,6 @@ func asksWithoutToken(t *testing.T, active, node *api.Client) {
 	defer resp.Body.Close()
 	if got, err := ocsp.ParseResponse(must[[]byte](t)(io.ReadAll(resp.Body)), ca); err != nil || got.Status != ocsp.Good {
 		t.Errorf("%s: %+v, %v", node.Address(), got, err)
-	}
-}
-
-const pkiGuide = "../../docs/guides/pki.md"
-
-// TestPKIGuide types the commands of docs/guides/pki.md, one block after the other, and wants
-// each to print what stands below it; … stands for lines that differ from run to run.
-func TestPKIGuide(t *testing.T) {
-	page := string(must[[]byte](t)(os.ReadFile(pkiGuide)))
-	blocks := regexp.MustCompile("(?ms)^```shell\n(.*?)^```\n(?:```text\n(.*?)^```\n)?").FindAllStringSubmatch(page, -1)
-	if len(blocks) < 8 {
-		t.Fatalf("%s has only %d blocks to type", pkiGuide, len(blocks))
-	}
-	s := startDev(t)
-	if err := os.WriteFile(filepath.Join(s.home, ".vault-token"), []byte("root"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	for _, b := range blocks {
-		out, stderr, code := s.shell(t, "set -e\nexec 2>&1\n"+b[1])
-		if code != 0 || stderr != "" {
-			t.Fatalf("code %d\n%s\n%s\n%s", code, b[1], out, stderr)
-		}
-		want := regexp.QuoteMeta(strings.TrimSpace(b[2]))
-		if want = strings.ReplaceAll(want, "…\n", `(?s:.*)`); b[2] != "" && !regexp.MustCompile("^"+want+"$").MatchString(strings.TrimSpace(out)) {
-			t.Errorf("%s\nprints\n%s\nwant\n%s", b[1], out, b[2])
-		}
 	}
 }
 

@@ -1,5 +1,51 @@
 package guides_test
 
+import (
+	"regexp"
+	"testing"
+	"time"
+)
+
 func engineFixtures() map[string]fixture {
-	return map[string]fixture{}
+	return map[string]fixture{
+		"guides/acme":             {install: func(t *testing.T) { installPackage(t, "certbot", "certbot") }, setup: acmeGuideSetup},
+		"reference/pki-commands":  {setup: func(t *testing.T, s *session) { s.follow(t, "guides/pki", pkiGuideCASection) }},
+		"guides/database":         {install: postgresGuideInstall, setup: postgresGuideSetup},
+		"guides/mysql":            {install: mysqlGuideInstall, setup: mysqlGuideSetup},
+		"guides/redis":            {install: func(t *testing.T) { installPackage(t, "redis-tools", "redis-cli") }, setup: redisGuideSetup},
+		"guides/plugins":          {install: func(t *testing.T) { pluginGuideBuild(t, "sample") }, setup: pluginGuideSetup},
+		"guides/database-plugins": {install: func(t *testing.T) { pluginGuideBuild(t, "sampledb") }, setup: databasePluginGuideSetup},
+		"guides/agent":            {setup: agentGuideSetup},
+		"guides/proxy":            {setup: func(t *testing.T, s *session) { s.follow(t, "guides/agent", agentGuideAppRoleSection) }},
+		"guides/run":              {install: postgresGuideInstall, setup: runGuideSetup},
+	}
+}
+
+// engineCredentials returns the last password that the page printed for a username that starts with prefix.
+func engineCredentials(t *testing.T, s *session, prefix string) (username, password string) {
+	t.Helper()
+	pattern := regexp.MustCompile(`(?m)^password +(\S+)\n(?:\w+ +.*\n)*?username +(` + prefix + `\S*)$`)
+	matches := pattern.FindAllStringSubmatch(s.transcript, -1)
+	if matches == nil {
+		t.Fatalf("the page printed no credentials for %s", prefix)
+	}
+	last := matches[len(matches)-1]
+	return last[2], last[1]
+}
+
+// engineAwait polls until done returns true.
+func engineAwait(t *testing.T, what string, done func() bool) {
+	t.Helper()
+	for deadline := time.Now().Add(retryTimeout); !done(); time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatalf("timed out waiting until %s", what)
+		}
+	}
+}
+
+// engineScript installs a shell script. The shell writes it, because a file that this process wrote could still be open in a forked child.
+func engineScript(t *testing.T, s *session, path, commands string) {
+	t.Helper()
+	writeFile(t, "/run/script", "#!/bin/sh\n"+commands+"\n")
+	s.run(t, "install -D /run/script "+path)
 }
