@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// importedKey holds the clusterID of the imported config. Vault's leases do not name their cluster.
+	// importedKey stores the clusterID of the imported config, because Vault's leases do not identify their cluster.
 	importedKey = "imported-cluster"
 	// Vault puts this label on all objects that it creates.
 	vaultLabel      = "app.kubernetes.io/created-by"
@@ -21,7 +21,7 @@ const (
 )
 
 // Import implements takeover.Importer. It sends nothing to Kubernetes.
-func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record { return r }); err != nil {
 		return err
 	}
@@ -29,29 +29,29 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 		return err
 	}
 	generates := false
-	if err := takeover.Each(ctx, from, "roles/", func(name string, r takeover.Record) error {
+	if err := takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
 		old := role{ServiceAccount: r.Text("service_account_name"), RoleType: r.Text("kubernetes_role_type")}
 		_ = json.Unmarshal(r[namespacesParam], &old.Namespaces) // the route refuses a malformed list
 		generates = generates || old.ServiceAccount == ""
 		if old.restrictsClusterBinding() {
 			r.Set("allow_cluster_role_binding", true)
-			into.Note("roles/"+name, "as in Vault, callers can get rights in every namespace with cluster_role_binding: write allow_cluster_role_binding=false unless they need that")
+			into.Note("roles/"+name, "as in Vault, callers can use cluster_role_binding to get permissions in every namespace: set allow_cluster_role_binding=false unless they need that")
 		}
 		return into.Write(ctx, "roles/"+name, r.Drop("name"))
 	}); err != nil {
 		return err
 	}
 	if generates {
-		into.Note("config", "grant the engine's service account the verb get on the service accounts, roles and bindings that it creates: Vault did not need it")
+		into.Note("config", "grant the engine's service account the \"get\" verb on the service accounts, roles and bindings that it creates. Vault did not need this permission")
 	}
-	return takeover.Each(ctx, from, "wal/", func(_ string, r takeover.Record) error {
-		r.Lift("data")
-		into.Lost("creds/", "Vault had not finished with the "+r.Text("type")+" "+r.Text("Namespace")+"/"+r.Text("Name")+": delete it in Kubernetes if no lease uses it")
+	return takeover.EachRecord(ctx, from, "wal/", func(_ string, r takeover.Record) error {
+		r.Flatten("data")
+		into.ReportLoss("creds/", "Vault has an unfinished operation on the "+r.Text("type")+" "+r.Text("Namespace")+"/"+r.Text("Name")+": delete it in Kubernetes if no lease uses it")
 		return nil
 	})
 }
 
-// recordImportedCluster stores which cluster the imported leases belong to, and reports a config that cannot reach it from here.
+// recordImportedCluster stores which cluster the imported leases belong to. It reports a config that this server cannot use.
 func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Target) error {
 	var unusable error
 	var inPod bool
@@ -71,25 +71,25 @@ func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Targe
 		return storage.PutJSON(req.Storage, importedKey, c.id)
 	})
 	if unusable != nil {
-		into.Alert("config", "tokens can be neither issued nor revoked yet: "+unusable.Error())
+		into.Alert("config", "tokens cannot be issued or revoked yet: "+unusable.Error())
 	}
 	if inPod {
-		into.Note("config", "it now refers to the cluster that this server runs in. If Vault ran in another cluster, write that cluster's host, CA and token at once: "+
-			"until then, revoking an imported lease may succeed and leave its objects there")
+		into.Note("config", "the config now refers to the cluster that this server runs in. If Vault ran in another cluster, write that cluster's host, CA and token immediately. "+
+			"Until then, revoking an imported lease may succeed without deleting its objects")
 	}
 	return err
 }
 
-// Lent implements takeover.Lender.
-func (*backend) Lent(internal takeover.Record) ([]byte, error) {
+// ImportRevocation implements takeover.RevocationImporter.
+func (*backend) ImportRevocation(internal takeover.Record) ([]byte, error) {
 	namespace, roleType := internal.Text("service_account_namespace"), internal.Text("created_role_type")
-	if namespace == "" || !internal.Blank("created_role") && roleType != kube.Role && roleType != kube.ClusterRole {
-		return nil, errors.New("it does not say which objects of Kubernetes it is for")
+	if namespace == "" || !internal.IsBlank("created_role") && roleType != kube.Role && roleType != kube.ClusterRole {
+		return nil, errors.New("the lease does not identify its Kubernetes objects")
 	}
 	objects := slices.DeleteFunc([]kube.Ref{
 		kube.NewRef(roleType, namespace, internal.Text("created_role")),
 		kube.NewRef(kube.ServiceAccount, namespace, internal.Text("created_service_account")),
-		kube.NewRef(bindingKind(!internal.Blank("cluster_role_binding")), namespace, internal.Text("created_role_binding")),
+		kube.NewRef(bindingKind(!internal.IsBlank("cluster_role_binding")), namespace, internal.Text("created_role_binding")),
 	}, func(ref kube.Ref) bool { return ref.Name == "" })
 	return json.Marshal(leaseRecord{Objects: objects, Imported: true})
 }

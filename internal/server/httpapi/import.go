@@ -16,18 +16,19 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// An import arrives as a form (multipart/form-data): the unseal keys and options first, the snapshot or export last, so that it is never held in memory.
+// An import request is multipart/form-data. The unseal keys and options come first. The snapshot or export comes last, so that it
+// can be streamed and is never held in memory.
 
 const snapshotImportPath = "sys/storage/raft/snapshot-import"
 
-// maxImportKeys and maxImportField bound the fields before the snapshot.
+// maxImportKeys and maxImportField limit the number of keys and the size of each field before the snapshot.
 const (
 	maxImportKeys  = 255
 	maxImportField = 4 << 10 // bytes
 )
 
-// imported is the answer to an import. It has the members that all answers have.
-type imported struct {
+// importResponse is the response to an import request. It has the standard fields of an API response.
+type importResponse struct {
 	RequestID     string           `json:"request_id"`
 	LeaseID       string           `json:"lease_id"`
 	Renewable     bool             `json:"renewable"`
@@ -39,20 +40,20 @@ type imported struct {
 	MountType     string           `json:"mount_type"`
 }
 
-// importForm has the fields before the snapshot.
+// importForm holds the form fields that precede the snapshot.
 type importForm struct {
 	keys    foreign.Credentials
 	options migrate.Options
-	fields  map[string]any // as policies and the audit log see them
+	fields  map[string]any // the request data that policies and the audit log see
 }
 
-// take imports a snapshot of Vault or OpenBao, or an export.
-func (s *snapshots) take(x *exchange, session node.Session) error {
+// importSnapshot imports a snapshot of Vault or OpenBao, or an export.
+func (s *snapshots) importSnapshot(x *exchange, session node.Session) error {
 	if err := requireToken(x, session); err != nil {
 		return err
 	}
 	form := importForm{fields: map[string]any{}}
-	defer form.forget()
+	defer form.zeroKeys()
 	snapshot, formErr := form.readFields(x.r)
 	x.body, _ = json.Marshal(form.fields) // strings and booleans always encode
 	defer clear(x.body)
@@ -64,7 +65,7 @@ func (s *snapshots) take(x *exchange, session node.Session) error {
 	}
 	report, err := s.node.Snapshots.Import(x.ctx, session, snapshot, clientToken(x.r), form.keys, form.options)
 	if err == nil {
-		writeJSON(x.w, http.StatusOK, imported{RequestID: x.id, Data: report, MountType: "system"})
+		writeJSON(x.w, http.StatusOK, importResponse{RequestID: x.id, Data: report, MountType: "system"})
 	}
 	return err
 }
@@ -73,28 +74,28 @@ func (s *snapshots) take(x *exchange, session node.Session) error {
 func (f *importForm) readFields(r *http.Request) (io.Reader, error) {
 	parts, err := r.MultipartReader()
 	if err != nil {
-		return nil, engine.Invalidf("a form is needed (multipart/form-data): key, once for each unseal key, and snapshot as the last field")
+		return nil, engine.Invalidf("the body must be multipart/form-data, with one key field for each unseal key and snapshot as the last field")
 	}
 	for {
 		part, err := parts.NextPart()
 		if err != nil {
-			return nil, engine.Invalidf("the form has no field \"snapshot\", or was cut short: nothing was imported")
+			return nil, engine.Invalidf("the form has no field \"snapshot\", or was truncated: nothing was imported")
 		}
 		if part.FormName() == "snapshot" {
 			return part, nil
 		}
-		if err := f.read(part); err != nil {
+		if err := f.readField(part); err != nil {
 			return nil, err
 		}
 	}
 }
 
-// read takes one field.
-func (f *importForm) read(part *multipart.Part) error {
-	text, err := io.ReadAll(io.LimitReader(part, maxImportField+1))
-	defer clear(text)
-	if err != nil || len(text) > maxImportField {
-		return engine.Invalidf("the field %q has over %d bytes, or was cut short", part.FormName(), maxImportField)
+// readField parses one form field into f.
+func (f *importForm) readField(part *multipart.Part) error {
+	value, err := io.ReadAll(io.LimitReader(part, maxImportField+1))
+	defer clear(value)
+	if err != nil || len(value) > maxImportField {
+		return engine.Invalidf("the field %q exceeds %d bytes, or was truncated", part.FormName(), maxImportField)
 	}
 	if _, repeated := f.fields[part.FormName()]; repeated && part.FormName() != "key" {
 		return engine.Invalidf("the form has the field %q twice", part.FormName())
@@ -102,29 +103,29 @@ func (f *importForm) read(part *multipart.Part) error {
 	switch part.FormName() {
 	case "key":
 		keys, _ := f.fields["key"].([]string)
-		f.fields["key"] = append(keys, string(text))
-		share, err := decodeShare(string(text))
+		f.fields["key"] = append(keys, string(value))
+		share, err := decodeShare(string(value))
 		if err == nil && len(f.keys.Shares) == maxImportKeys {
 			err = errors.New("too many keys")
 		}
 		f.keys.Shares = append(f.keys.Shares, share)
 		return err
 	case "unwrapped_key":
-		f.fields["unwrapped_key"] = string(text)
-		if f.keys.Unwrapped, err = base64.StdEncoding.DecodeString(string(text)); err != nil {
+		f.fields["unwrapped_key"] = string(value)
+		if f.keys.Unwrapped, err = base64.StdEncoding.DecodeString(string(value)); err != nil {
 			return engine.Invalidf("unwrapped_key must be base64")
 		}
 	case "namespace":
-		f.options.Namespace = string(text)
+		f.options.Namespace = string(value)
 		f.fields["namespace"] = f.options.Namespace
 	case "dry_run":
-		f.options.DryRun, err = strconv.ParseBool(string(text))
+		f.options.DryRun, err = strconv.ParseBool(string(value))
 		f.fields["dry_run"] = f.options.DryRun
 	case "fail_on_loss":
-		f.options.FailOnLoss, err = strconv.ParseBool(string(text))
+		f.options.FailOnLoss, err = strconv.ParseBool(string(value))
 		f.fields["fail_on_loss"] = f.options.FailOnLoss
 	default:
-		return engine.Invalidf("the form has a field %q, which is not known: key, unwrapped_key, namespace, dry_run, fail_on_loss and snapshot are", part.FormName())
+		return engine.Invalidf("the form has an unsupported field %q: use key, unwrapped_key, namespace, dry_run, fail_on_loss or snapshot", part.FormName())
 	}
 	if err != nil {
 		return engine.Invalidf("%s must be true or false", part.FormName())
@@ -132,7 +133,7 @@ func (f *importForm) read(part *multipart.Part) error {
 	return nil
 }
 
-func (f *importForm) forget() {
+func (f *importForm) zeroKeys() {
 	f.keys.Unwrapped.Zero()
 	for _, share := range f.keys.Shares {
 		clear(share)
