@@ -22,7 +22,9 @@ func agentGuideSetup(t *testing.T, s *session) {
 		s.run(t, "test ! -e /etc/agent/secret-id")
 	}
 	s.before["Stop the agent"] = func() {
-		engineAwait(t, "the agent reloads", func() bool { return strings.Contains(readFile(t, "/run/job1.log"), "reloaded") })
+		engineAwait(t, "the agent reloads", func() bool {
+			return strings.Contains(readFile(t, "/run/job1.log"), "reloaded the configuration")
+		})
 	}
 	s.before["Write the files once"] = func() {
 		engineAwait(t, "the agent exits", func() bool { _, err := os.Stat("/run/job1.exited"); return err == nil })
