@@ -3,6 +3,7 @@ package server
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -39,6 +40,19 @@ func TestDeclareDocumented(t *testing.T) {
 	}
 	if c.Declared.Empty() {
 		t.Error("nothing was declared")
+	}
+	// The example has no root token, so its administrator must lack nothing.
+	if !regexp.MustCompile(`path "\*" \{ capabilities = \[.*"patch"`).MatchString(text) {
+		t.Error("the admin policy lacks the capability patch")
+	}
+	assigned := regexp.MustCompile(`token_policies += \["([\w-]+)"\]`).FindAllStringSubmatch(text, -1)
+	if len(assigned) != 2 {
+		t.Fatalf("found %d assigned policies, want 2", len(assigned))
+	}
+	for _, policy := range assigned {
+		if !strings.Contains(text, `"sys/policies/acl/`+policy[1]+`"`) {
+			t.Errorf("no request creates the policy %s", policy[1])
+		}
 	}
 }
 

@@ -12,9 +12,12 @@ import (
 	"github.com/strongroom/strongroom/test/s3test"
 )
 
-const backupPath = "../../docs/operations/backup.md"
+const (
+	backupPath  = "../../docs/operations/backup.md"
+	restorePath = "../../docs/operations/restore.md"
+)
 
-// testDisaster follows "Backup and restore" on the production guide's cluster. It then destroys that Kubernetes cluster with
+// testDisaster follows the backup page on the production guide's cluster. It then destroys that Kubernetes cluster with
 // all nodes and volumes, and restores on a new one from the bucket's credentials and the unseal keys.
 func testDisaster(t *testing.T, old *pods) {
 	if old.cluster == nil {
@@ -24,7 +27,7 @@ func testDisaster(t *testing.T, old *pods) {
 	old.connectBucket(t, s3)
 	old.awaitBucket(t)
 	old.kubectl(t, "delete", "pod", "writer", "-n", daysSpace, "--ignore-not-found") // so that the bucket can catch up
-	backupGuide(t, old, s3).follow(t, "Back up to Cloudflare R2", []expectation{
+	backupGuide(t, old, s3, backupPath).follow(t, "Back up to Cloudflare R2", []expectation{
 		{prints: []string{loggedIn}},
 		{prints: []string{written}},
 		{prints: []string{written + `auth/kubernetes/config$`}},
@@ -40,7 +43,7 @@ func testDisaster(t *testing.T, old *pods) {
 	p.startCluster(t)
 	p.importImages(t)
 	p.connectBucket(t, s3)
-	backupGuide(t, p, s3).follow(t, "Restore on Kubernetes", []expectation{
+	backupGuide(t, p, s3, restorePath).follow(t, "Restore on Kubernetes", []expectation{
 		{prints: []string{`^STATUS: deployed$`, `^Empty servers restore a snapshot from s3://`}},
 		{prints: []string{`^Snapshot Source +bucket$`}, sealed: true, before: awaitRestored},
 		{prints: []string{`(?s)^Sealed +false$.*^HA Mode +active$(.*^Sealed +false$.*^HA Mode +standby$){2}`}},
@@ -85,9 +88,9 @@ func writeLastSecrets(t *testing.T, p *pods) (secrets, rotated map[string]string
 	return secrets, rotated
 }
 
-// backupGuide opens a terminal for the page's commands, with s3 in place of R2.
-func backupGuide(t *testing.T, p *pods, s3 s3test.Access) *guide {
-	g := newGuide(t, p, backupPath, [][2]string{
+// backupGuide opens a terminal for a page's commands, with s3 in place of R2.
+func backupGuide(t *testing.T, p *pods, s3 s3test.Access, path string) *guide {
+	g := newGuide(t, p, path, [][2]string{
 		{"https://<YOUR_ACCOUNT_ID>.r2.cloudflarestorage.com", bucketEndpoint},
 		{"aws_s3_bucket=backups", "aws_s3_bucket=" + s3.Bucket},
 		{"s3://backups/", "s3://" + s3.Bucket + "/"},

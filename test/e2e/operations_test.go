@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,7 +18,8 @@ import (
 	"github.com/strongroom/strongroom/test/terminal"
 )
 
-const operationsPath = "../../docs/operations/README.md"
+// operationsMark is the value of the mark "run by" on the blocks that TestOperations types.
+const operationsMark = "TestOperations in test/e2e"
 
 // machine is what stands for `ssh MACHINE sudo COMMAND`: the command runs here,
 // with the machine's folders, and systemctl asks the test, which has the processes.
@@ -31,7 +33,7 @@ fi
 exec "$@"
 `
 
-// operations is the run of docs/operations/README.md.
+// operations is a run of the runbooks in docs/operations.
 type operations struct {
 	servers  *cluster.Cluster
 	logs     string // folder of the machines' audit logs
@@ -45,32 +47,36 @@ type operations struct {
 func TestOperations(t *testing.T) {
 	t.Parallel()
 	o := newOperations(t)
-	blocks, err := markdown.Parse(readFile(t, operationsPath))
+	for _, book := range slices.Concat(clusterRunbooks(), keyRunbooks(), recoveryRunbooks()) {
+		if book.before != nil {
+			book.before(t, o, "")
+		}
+		o.follow(t, book)
+	}
+}
+
+// follow types the blocks of a page that are marked for this test.
+func (o *operations) follow(t *testing.T, book runbook) {
+	t.Helper()
+	blocks, err := markdown.Parse(readFile(t, book.path))
 	if err != nil {
 		t.Fatal(err)
 	}
-	expected := operationsExpected()
+	expected := book.blocks
 	for _, b := range blocks {
-		if !b.IsShell() {
-			if b.Lang != "text" && notRun[b.Section] == "" {
-				t.Errorf("%s:%d: no rule for a block of language %q", operationsPath, b.Line, b.Lang)
-			}
-			continue
-		}
-		if notRun[b.Section] != "" {
+		if !b.IsShell() || b.Marks["run by"] != operationsMark {
 			continue
 		}
 		if len(expected) == 0 || expected[0].section != b.Section || expected[0].first != b.FirstLine() {
-			t.Fatalf("%s:%d: the block %q of section %q is not what operationsExpected() has next", operationsPath, b.Line, b.FirstLine(), b.Section)
+			t.Fatalf("%s:%d: the test does not expect the block %q of section %q next", book.path, b.Line, b.FirstLine(), b.Section)
 		}
-		e := expected[0]
-		expected = expected[1:]
-		if o.run(t, b, e); t.Failed() {
+		if o.run(t, book.path, b, expected[0]); t.Failed() {
 			t.FailNow()
 		}
+		expected = expected[1:]
 	}
 	for _, e := range expected {
-		t.Errorf("%s has lost the block %q of section %q", operationsPath, e.first, e.section)
+		t.Errorf("%s has lost the block %q of section %q", book.path, e.first, e.section)
 	}
 }
 
@@ -188,7 +194,7 @@ func (o *operations) systemctl(w http.ResponseWriter, r *http.Request) {
 // looks are the commands that may be typed again until they show what they should.
 var looks = regexp.MustCompile(`^(vault operator (members|raft (list-peers|autopilot (state|get-config)|rotate-ca -status))|vault (read|kv get) |ssh vault-\d sudo ls |curl )`)
 
-func (o *operations) run(t *testing.T, b *markdown.Block, e seen) {
+func (o *operations) run(t *testing.T, path string, b *markdown.Block, e seen) {
 	t.Helper()
 	text := b.Text
 	text = regexp.MustCompile(`ssh (vault-\d) (.*)/var/(lib|log)/strongroom`).ReplaceAllStringFunc(text, func(s string) string {
@@ -198,7 +204,7 @@ func (o *operations) run(t *testing.T, b *markdown.Block, e seen) {
 	})
 	text = strings.NewReplacer(o.pairs...).Replace(text)
 	if left := regexp.MustCompile(`<[A-Z][A-Z0-9_]*>`).FindString(text); left != "" {
-		t.Fatalf("%s:%d: nothing to fill in for %s", operationsPath, b.Line, left)
+		t.Fatalf("%s:%d: nothing to fill in for %s", path, b.Line, left)
 	}
 	again := true
 	for _, c := range markdown.Commands(b.Text) {
@@ -220,9 +226,9 @@ func (o *operations) run(t *testing.T, b *markdown.Block, e seen) {
 			break
 		}
 	}
-	t.Logf("%s:%d\n%s", operationsPath, b.Line, output)
+	t.Logf("%s:%d\n%s", path, b.Line, output)
 	if wrong != "" {
-		t.Errorf("%s:%d: %s\n--- typed\n%s", operationsPath, b.Line, wrong, text)
+		t.Errorf("%s:%d: %s\n--- typed\n%s", path, b.Line, wrong, text)
 		return
 	}
 	if e.learn != nil {
@@ -238,92 +244,147 @@ func find(pattern, output string) (found []string) {
 	return found
 }
 
-// notRun are the sections whose blocks are shown only, and why.
-var notRun = map[string]string{"Peer unseal on K3s": "it needs pods that run, which a control plane without nodes has none of"}
+// runbook is a page, with all blocks that TestOperations types, in order.
+type runbook struct {
+	path   string
+	before runbookHook // creates the situation that the page describes; may be nil
+	blocks []seen
+}
 
 // seen is what a block must print.
 type seen struct {
 	section, first string   // as in expectation
 	prints         []string // regular expressions ((?m) is set)
-	learn          func(t *testing.T, o *operations, output string)
+	learn          runbookHook
 }
 
-// operationsExpected has every shell block of the document, in its order.
-func operationsExpected() []seen {
-	const (
-		unsealed = `(?s)^Unseal Progress +1/3$.*^Unseal Progress +2/3$.*^Sealed +false$`
-		replace  = "Replace a node, or let it join again"
-		again    = "New unseal keys (rekey)"
-		root     = "A new root token"
-		restore  = "Restore"
-		lost     = "Recover from a lost quorum"
-		at2      = "vault operator unseal -address=https://vault-2.example.com:8200 <UNSEAL_KEY_1>"
-		new0     = "vault operator unseal -address=https://new-0.example.com:8200 "
-	)
-	newKeys := func(_ *testing.T, o *operations, output string) {
+// runbookHook runs between blocks, and receives the output of the block before it.
+type runbookHook func(t *testing.T, o *operations, output string)
+
+// captureValue fills in <name> with the pattern's group.
+func captureValue(name, pattern string) runbookHook {
+	return func(_ *testing.T, o *operations, output string) {
+		if m := find(pattern, output); len(m) == 1 {
+			o.pairs = append([]string{"<" + name + ">", m[0]}, o.pairs...)
+		}
+	}
+}
+
+// alsoType types a command that is not on the page, and checks its output.
+func alsoType(command, prints string) runbookHook {
+	return func(t *testing.T, o *operations, _ string) {
+		out, err := o.terminal.Type(t.Context(), command)
+		if err != nil || len(find("("+prints+")", out)) == 0 {
+			t.Errorf("%s: %v\n%s", command, err, out)
+		}
+	}
+}
+
+const (
+	unsealedByThreeKeys = `(?s)^Unseal Progress +1/3$.*^Unseal Progress +2/3$.*^Sealed +false$`
+	listPeers           = "vault operator raft list-peers"
+)
+
+// unsealBlock expects a block that unseals the machine.
+func unsealBlock(section, machine string) seen {
+	return seen{section, "vault operator unseal -address=https://" + machine + ".example.com:8200 <UNSEAL_KEY_1>", []string{unsealedByThreeKeys}, nil}
+}
+
+// clusterRunbooks log in, restart nodes and change the members.
+func clusterRunbooks() []runbook {
+	const standbys, active, replace = "Upgrade the standbys", "Upgrade the active node", "Replace or rejoin a node"
+	return []runbook{
+		{path: "../../docs/operations/README.md", blocks: []seen{
+			{"Conventions", "export VAULT_ADDR=https://vault-0.example.com:8200", []string{loggedIn}, nil},
+		}},
+		{path: "../../docs/operations/health.md", blocks: []seen{
+			{"Check a cluster's health", listPeers, []string{`^vault-0 +\S+ +leader +true$`, `^Healthy: +true$`, `^Failure Tolerance: +1$`}, nil},
+			{"Check one node", `curl -s -o /dev/null -w '%{http_code}\n' https://vault-0.example.com:8200/v1/sys/health`, []string{`\A200\n429\n\z`}, nil},
+		}},
+		{path: "../../docs/operations/unseal.md", blocks: []seen{
+			{"Restart a node", "ssh vault-2 sudo systemctl restart strongroom", []string{nothing}, nil},
+			unsealBlock("Unseal a node", "vault-2"),
+		}},
+		{path: "../../docs/operations/upgrade.md", blocks: []seen{
+			{standbys, listPeers, []string{`^vault-0 +\S+ +leader +true$`}, nil},
+			{standbys, "ssh vault-1 sudo systemctl restart strongroom", []string{nothing}, nil},
+			unsealBlock(standbys, "vault-1"),
+			{standbys, "vault operator raft autopilot state", []string{`^Healthy: +true$`}, nil},
+			{active, "vault operator step-down", []string{`^Success! Stepped down: `}, nil},
+			{active, "vault operator members", []string{`^\S+ +https://vault-[12]\S+ +\S+ +true `}, nil},
+		}},
+		{path: "../../docs/operations/nodes.md", blocks: []seen{
+			{"Add a node", "vault operator raft join -address=https://vault-3.example.com:8200 https://vault-0.example.com:8200", []string{`^Joined +true$`}, nil},
+			unsealBlock("Add a node", "vault-3"),
+			{"Add a node", listPeers, []string{`^vault-3 +\S+ +follower +true$`}, nil},
+			{"Remove a node", "vault operator raft remove-peer vault-3", []string{`^Peer removed successfully!$`}, nil},
+			{"Remove a node", listPeers, []string{`^vault-2 `}, nil},
+			{replace, "vault operator raft remove-peer vault-2", []string{`^Peer removed successfully!$`}, nil},
+			unsealBlock(replace, "vault-2"),
+			{replace, listPeers, []string{`^vault-2 +\S+ +follower +true$`}, nil},
+			{"Remove dead nodes automatically", "vault operator raft autopilot set-config -cleanup-dead-servers=true -dead-server-last-contact-threshold=24h -min-quorum=3",
+				[]string{`^Cleanup Dead Servers +true$`}, nil},
+		}},
+	}
+}
+
+// keyRunbooks replace keys, and rotate the audit log. Later runbooks use the new unseal keys.
+func keyRunbooks() []runbook {
+	const root, rekey, ca = "Generate a root token", "Replace the unseal keys (rekey)", "Rotate the cluster CA"
+	saveNewKeys := func(_ *testing.T, o *operations, output string) {
 		o.shares("NEW_UNSEAL_KEY", find(`^Key \d: (\S+)$`, output))
 	}
-	inForce := func(_ *testing.T, o *operations, _ string) {
+	useNewKeys := func(_ *testing.T, o *operations, _ string) {
 		for i := range 5 {
 			now := strings.NewReplacer(o.pairs...).Replace(fmt.Sprintf("<NEW_UNSEAL_KEY_%d>", i+1))
 			o.pairs = append([]string{fmt.Sprintf("<UNSEAL_KEY_%d>", i+1), now}, o.pairs...)
 		}
 	}
-	one := func(name, pattern string) func(*testing.T, *operations, string) {
-		return func(_ *testing.T, o *operations, output string) {
-			if m := find(pattern, output); len(m) == 1 {
-				o.pairs = append([]string{"<" + name + ">", m[0]}, o.pairs...)
-			}
-		}
+	return []runbook{
+		{path: "../../docs/operations/keys.md", blocks: []seen{
+			{root, "vault operator generate-root -init", []string{`^OTP +\S+$`}, captureValue("OTP", `^OTP +(\S+)$`)},
+			{root, "vault operator generate-root <UNSEAL_KEY_1>", []string{`^Encoded Token +\S+$`}, captureValue("ENCODED_TOKEN", `^Encoded Token +(\S+)$`)},
+			{root, "vault operator generate-root -decode=<ENCODED_TOKEN> -otp=<OTP>", []string{`\Ahvs\.\w+\n\z`}, nil},
+			{rekey, "vault operator rekey -init -key-shares=5 -key-threshold=3 -verify", []string{`^Rekey Progress +0/3$`}, nil},
+			{rekey, "vault operator rekey <UNSEAL_KEY_1>", []string{`(^Key [1-5]: \S+\n){5}`}, saveNewKeys},
+			{rekey, "vault operator rekey -verify <NEW_UNSEAL_KEY_1>", []string{`(?i)verif`}, useNewKeys},
+			{"Rotate the encryption key", "vault operator rotate", []string{`^Key Term +2$`}, nil},
+			{ca, "vault operator raft rotate-ca", []string{`^phase +\w+$`}, nil},
+			{ca, "vault operator raft rotate-ca -status", []string{`^phase +idle$`, `^waiting_for +\[\]$`}, nil},
+		}},
+		{path: "../../docs/operations/audit.md", blocks: []seen{
+			{"Enable an audit device", "vault audit list", []string{`^main/ +file +n/a$`}, nil},
+			{"Rotate the file", "ssh vault-0 sudo mv /var/log/strongroom/audit.log /var/log/strongroom/audit.log.1", []string{nothing}, nil},
+			{"Rotate the file", "ssh vault-0 sudo ls /var/log/strongroom", []string{`\Aaudit\.log\s+audit\.log\.1\n\z`}, nil},
+		}},
 	}
-	types := func(command, prints string) func(*testing.T, *operations, string) {
-		return func(t *testing.T, o *operations, _ string) {
-			out, err := o.terminal.Type(t.Context(), command)
-			if err != nil || len(find("("+prints+")", out)) == 0 {
-				t.Errorf("%s: %v\n%s", command, err, out)
-			}
-		}
+}
+
+// recoveryRunbooks take a snapshot, restore it, and recover from the loss of two nodes.
+func recoveryRunbooks() []runbook {
+	const directory, newCluster = "Back up to a directory", "Restore to a new cluster"
+	checkCanary := alsoType("vault kv get secret/canary", `^sings +yes$`)
+	loseTwoNodes := func(_ *testing.T, o *operations, _ string) {
+		o.servers.Nodes[1].Kill()
+		o.servers.Nodes[2].Kill()
 	}
-	return []seen{
-		{"Operations", "export VAULT_ADDR=https://vault-0.example.com:8200", []string{loggedIn}, nil},
-		{"What to watch", "vault operator raft list-peers", []string{`^vault-0 +\S+ +leader +true$`, `^Healthy: +true$`, `^Failure Tolerance: +1$`}, nil},
-		{"What to watch", `curl -s -o /dev/null -w '%{http_code}\n' https://vault-0.example.com:8200/v1/sys/health`, []string{`\A200\n429\n\z`}, nil},
-		{"Restart and unseal", "ssh vault-2 sudo systemctl restart strongroom", []string{nothing}, nil},
-		{"Restart and unseal", at2, []string{unsealed}, nil},
-		{"Planned maintenance", "vault operator step-down", []string{`^Success! Stepped down: `}, nil},
-		{"Planned maintenance", "vault operator members", []string{`^\S+ +https://vault-[12]\S+ +\S+ +true `}, nil},
-		{"Add a node", "vault operator raft join -address=https://vault-3.example.com:8200 https://vault-0.example.com:8200", []string{`^Joined +true$`}, nil},
-		{"Add a node", "vault operator unseal -address=https://vault-3.example.com:8200 <UNSEAL_KEY_1>", []string{unsealed}, nil},
-		{"Add a node", "vault operator raft list-peers", []string{`^vault-3 +\S+ +follower +true$`}, nil},
-		{"Remove a node", "vault operator raft remove-peer vault-3", []string{`^Peer removed successfully!$`}, nil},
-		{"Remove a node", "vault operator raft list-peers", []string{`^vault-2 `}, nil},
-		{replace, "vault operator raft remove-peer vault-2", []string{`^Peer removed successfully!$`}, nil},
-		{replace, at2, []string{unsealed}, nil},
-		{replace, "vault operator raft list-peers", []string{`^vault-2 +\S+ +follower +true$`}, nil},
-		{replace, "vault operator raft autopilot set-config -cleanup-dead-servers=true -dead-server-last-contact-threshold=24h -min-quorum=3", []string{`^Cleanup Dead Servers +true$`}, nil},
-		{"Rotate the encryption key", "vault operator rotate", []string{`^Key Term +2$`}, nil},
-		{again, "vault operator rekey -init -key-shares=5 -key-threshold=3 -verify", []string{`^Rekey Progress +0/3$`}, nil},
-		{again, "vault operator rekey <UNSEAL_KEY_1>", []string{`(^Key [1-5]: \S+\n){5}`}, newKeys},
-		{again, "vault operator rekey -verify <NEW_UNSEAL_KEY_1>", []string{`(?i)verif`}, inForce},
-		{root, "vault operator generate-root -init", []string{`^OTP +\S+$`}, one("OTP", `^OTP +(\S+)$`)},
-		{root, "vault operator generate-root <UNSEAL_KEY_1>", []string{`^Encoded Token +\S+$`}, one("ENCODED_TOKEN", `^Encoded Token +(\S+)$`)},
-		{root, "vault operator generate-root -decode=<ENCODED_TOKEN> -otp=<OTP>", []string{`\Ahvs\.\w+\n\z`}, nil},
-		{"Replace the CA between the nodes", "vault operator raft rotate-ca", []string{`^phase +\w+$`}, nil},
-		{"Replace the CA between the nodes", "vault operator raft rotate-ca -status", []string{`^phase +idle$`, `^waiting_for +\[\]$`}, nil},
-		{"Audit", "vault audit list", []string{`^main/ +file +n/a$`}, nil},
-		{"Audit", "ssh vault-0 sudo mv /var/log/strongroom/audit.log /var/log/strongroom/audit.log.1", []string{nothing}, nil},
-		{"Audit", "ssh vault-0 sudo ls /var/log/strongroom", []string{`\Aaudit\.log\s+audit\.log\.1\n\z`}, nil},
-		{"Snapshots", "vault operator raft snapshot save backup.snap", []string{`^Cluster ID +\S+$`}, types("vault kv put secret/canary sings=no", `^Success!`)},
-		{"Snapshots", "vault write sys/storage/raft/snapshot-auto/config/daily storage_type=local path_prefix=/var/backups/strongroom interval=24h retain=7", []string{`^Success! `}, nil},
-		{"Snapshots", "vault read sys/storage/raft/snapshot-auto/status/daily", []string{`^consecutive_errors +0$`, `^last_snapshot_url +\S*/vault-snapshot\S+$`}, nil},
-		{restore, "vault operator raft snapshot restore backup.snap", []string{nothing}, types("vault kv get secret/canary", `^sings +yes$`)},
-		{restore, "vault operator raft snapshot restore -address=https://new-0.example.com:8200 backup.snap", []string{`the server is sealed now`}, nil},
-		{restore, new0 + "<UNSEAL_KEY_1>", []string{unsealed}, nil},
-		{restore, "vault kv get -address=https://new-0.example.com:8200 secret/canary", []string{`^sings +yes$`}, nil},
-		{lost, "ssh vault-1 sudo systemctl stop strongroom", []string{nothing}, nil},
-		{lost, "ssh vault-0 sudo tee /var/lib/strongroom/raft/peers.json <<'END'", []string{`"id": "vault-0"`}, nil},
-		{lost, "ssh vault-0 sudo systemctl start strongroom", []string{unsealed}, nil},
-		{lost, "vault operator raft list-peers", []string{`\ANode +.*\n.*\nvault-0 +\S+ +leader +true\n\z`},
-			types("vault kv get secret/canary", `^sings +yes$`)},
+	return []runbook{
+		{path: "../../docs/operations/backup.md", blocks: []seen{
+			{"Save a snapshot to a file", "vault operator raft snapshot save backup.snap", []string{`^Cluster ID +\S+$`}, alsoType("vault kv put secret/canary sings=no", `^Success!`)},
+			{directory, "vault write sys/storage/raft/snapshot-auto/config/daily storage_type=local path_prefix=/var/backups/strongroom interval=24h retain=7", []string{`^Success! `}, nil},
+			{directory, "vault read sys/storage/raft/snapshot-auto/status/daily", []string{`^consecutive_errors +0$`, `^last_snapshot_url +\S*/vault-snapshot\S+$`}, nil},
+		}},
+		{path: "../../docs/operations/restore.md", blocks: []seen{
+			{"Roll back a running cluster", "vault operator raft snapshot restore backup.snap", []string{nothing}, checkCanary},
+			{newCluster, "vault operator raft snapshot restore -address=https://new-0.example.com:8200 backup.snap", []string{`the server is sealed now`}, nil},
+			unsealBlock(newCluster, "new-0"),
+			{newCluster, "vault kv get -address=https://new-0.example.com:8200 secret/canary", []string{`^sings +yes$`}, nil},
+		}},
+		{path: "../../docs/operations/lost-quorum.md", before: loseTwoNodes, blocks: []seen{
+			{"1. Stop all nodes", "ssh vault-0 sudo systemctl stop strongroom", []string{nothing}, nil},
+			{"2. List the survivors in peers.json", "ssh vault-0 sudo tee /var/lib/strongroom/raft/peers.json <<'END'", []string{`"id": "vault-0"`}, nil},
+			{"3. Start and unseal the survivors", "ssh vault-0 sudo systemctl start strongroom", []string{unsealedByThreeKeys}, nil},
+			{"4. Check the cluster", listPeers, []string{`\ANode +.*\n.*\nvault-0 +\S+ +leader +true\n\z`}, checkCanary},
+		}},
 	}
 }
