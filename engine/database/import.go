@@ -10,33 +10,33 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// importing imports what another server has stored.
-type importing struct {
-	plugins engine.DatabasePlugins // nil: the server runs none
+// importer imports the database engine's data that Vault or OpenBao has stored.
+type importer struct {
+	plugins engine.DatabasePlugins // nil if plugins are disabled
 }
 
-// credentialTypes are the kinds of credentials by the numbers that they are stored as.
+// credentialTypes lists the credential types, indexed by the number that the old server stores.
 var credentialTypes = []string{"password", "rsa_private_key", "client_certificate"}
 
-// Import implements takeover.Importer. It connects to no database.
-func (i importing) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	refused := map[string]*connection{} // their plugins and allowed roles
-	if err := takeover.Each(ctx, from, "config/", func(name string, r takeover.Record) error {
+// Import implements takeover.Importer. It does not connect to any database.
+func (i importer) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+	refused := map[string]*connection{} // the connections that were not imported, with only their plugin and allowed roles
+	if err := takeover.EachRecord(ctx, from, "config/", func(name string, r takeover.Record) error {
 		stored, err := i.importConnection(ctx, into, name, r)
 		if !stored {
 			refused[name] = &connection{Plugin: r.Text("plugin_name")}
-			_ = json.Unmarshal(r["allowed_roles"], &refused[name].AllowedRoles) // otherwise it allows none
+			_ = json.Unmarshal(r["allowed_roles"], &refused[name].AllowedRoles) // on error, no roles are allowed
 		}
 		return err
 	}); err != nil {
 		return err
 	}
-	if err := takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
+	if err := takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
 		if refused[r.Text("db_name")] != nil {
-			into.Lost("roles/"+name, "not imported, because its connection is not")
+			into.ReportLoss("roles/"+name, "not imported, because its connection was not imported")
 			return nil
 		}
-		return into.Write(ctx, "roles/"+name, credential(r.Lift("statements").Rename("creation", "creation_statements", "revocation", "revocation_statements",
+		return into.Write(ctx, "roles/"+name, convertCredentialType(r.Flatten("statements").Rename("creation", "creation_statements", "revocation", "revocation_statements",
 			"rollback", "rollback_statements", "renewal", "renew_statements")).Drop("static_account", "skip_import_rotation"))
 	}); err != nil {
 		return err
@@ -48,16 +48,16 @@ func (i importing) Import(ctx context.Context, from takeover.Foreign, into takeo
 }
 
 // importConnection stores a connection without verifying it, and reports whether it was stored.
-func (i importing) importConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record) (bool, error) {
-	at := "config/" + name
+func (i importer) importConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record) (bool, error) {
+	path := "config/" + name
 	_, builtin := kinds()[r.Text("plugin_name")]
 	details, external := r["connection_details"], !builtin && i.plugins != nil
 	if external {
 		r.Drop("connection_details")
 	}
-	r.Lift("connection_details").Rename("root_credentials_rotate_statements", "root_rotation_statements")
-	verify := !r.Blank("verify_connection")
-	scheduled := r.Blank("disable_automated_rotation") && !(r.Blank("rotation_period") && r.Blank("rotation_schedule") && r.Blank("rotation_policy"))
+	r.Flatten("connection_details").Rename("root_credentials_rotate_statements", "root_rotation_statements")
+	verify := !r.IsBlank("verify_connection")
+	scheduled := r.IsBlank("disable_automated_rotation") && !(r.IsBlank("rotation_period") && r.IsBlank("rotation_schedule") && r.IsBlank("rotation_policy"))
 	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "skip_static_role_import_rotation")
 	r.Drop("backend", "name") // Vault stores whatever a client sends, and clients send these
 	if strings.Contains(r.Text("plugin_version"), "+builtin") {
@@ -67,7 +67,7 @@ func (i importing) importConnection(ctx context.Context, into takeover.Target, n
 		importRedis(r)
 	}
 	var seconds json.Number
-	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // as the client sent it, so not in nanoseconds
+	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // stored as the client sent it, so a number is in seconds, not nanoseconds
 		r.Set("max_connection_lifetime", seconds.String())
 	}
 	var stored bool
@@ -75,20 +75,20 @@ func (i importing) importConnection(ctx context.Context, into takeover.Target, n
 	if external {
 		stored, err = i.importPluginConnection(ctx, into, name, r, details)
 	} else {
-		stored, err = into.TryWrite(ctx, at, r.Set("verify_connection", false))
+		stored, err = into.TryWrite(ctx, path, r.Set("verify_connection", false))
 	}
 	if err != nil {
 		return false, err
 	}
 	if !stored {
-		into.Alert(at, "this server cannot drop the users that the old one has created in this database: revoke their leases there before the switch")
+		into.Alert(path, "this server cannot drop the users that the old server created in this database: revoke their leases on the old server before the switch")
 		return false, nil
 	}
 	if paramsOf(r.Text("plugin_name")) == (mysqlParams{}) {
-		into.Note(at, "its user needs GRANT SELECT (User, Host) ON mysql.user, which the old server did not: without it, no user is created or revoked")
+		into.Note(path, "the connection's user needs GRANT SELECT (User, Host) ON mysql.user to create and revoke users. The old server did not need this grant")
 	}
 	if scheduled {
-		into.Alert(at, "imported without the scheduled rotation of its own password: write to rotate-root on your own schedule")
+		into.Alert(path, "imported without scheduled rotation of the root password: write to rotate-root on your own schedule")
 	}
 	return true, into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		c, err := needConnection(ctx, req.Storage, name)
@@ -96,15 +96,15 @@ func (i importing) importConnection(ctx context.Context, into takeover.Target, n
 			return err
 		}
 		if c.params() == (redisParams{}) && c.Redis.Persistence == "" {
-			into.Note(at, "every change of a user is now followed by ACL SAVE, and fails if that fails: set persistence_mode=none if the server has an ACL file that it cannot write")
+			into.Note(path, "ACL SAVE now runs after every change to a user, and the change fails if the save fails. If the server cannot write its ACL file, set persistence_mode=none")
 		}
 		c.Verify, c.Rotation = verify, importedRotation(c.Plugin, c.Rotation)
 		return c.save(req.Storage)
 	})
 }
 
-// credential replaces the number of the credential type with its name.
-func credential(r takeover.Record) takeover.Record {
+// convertCredentialType replaces the number of the credential type with its name.
+func convertCredentialType(r takeover.Record) takeover.Record {
 	var kind int
 	if json.Unmarshal(r["credential_type"], &kind) == nil && kind >= 0 && kind < len(credentialTypes) {
 		r.Set("credential_type", credentialTypes[kind])
@@ -112,12 +112,12 @@ func credential(r takeover.Record) takeover.Record {
 	return r
 }
 
-// Lent implements takeover.Lender.
-func (importing) Lent(internal takeover.Record) ([]byte, error) {
+// ImportRevocation implements takeover.RevocationImporter.
+func (importer) ImportRevocation(internal takeover.Record) ([]byte, error) {
 	l := lent{Connection: internal.Text("db_name"), Role: internal.Text("role"), Name: internal.Text("username")}
-	_ = json.Unmarshal(internal["revocation_statements"], &l.Revocation) // older servers kept none
+	_ = json.Unmarshal(internal["revocation_statements"], &l.Revocation) // older servers did not store these
 	if l.Connection == "" || l.Name == "" {
-		return nil, errors.New("it does not say which user of which database it is for")
+		return nil, errors.New("the lease does not identify its database user and connection")
 	}
 	return json.Marshal(l)
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importing takes over what another server has stored.
-type importing struct{ issuers *issuerStore }
+// importer imports the PKI data that Vault or OpenBao has stored.
+type importer struct{ issuers *issuerStore }
 
 // oldIssuer is an issuer as the old server stores it.
 type oldIssuer struct {
@@ -36,17 +36,17 @@ type oldIssuer struct {
 }
 
 // Import implements takeover.Importer.
-func (m importing) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	// These are prefixes of Vault's bookkeeping, and of what this server builds again.
-	for _, rebuilt := range []string{"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/", "tidy-status", "config/auto-tidy-last-run", "config/legacyMigrationBundleLog"} {
-		if err := from.Pass(rebuilt); err != nil {
+func (m importer) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+	// Skip Vault's bookkeeping, and the data that this server rebuilds.
+	for _, prefix := range []string{"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/", "tidy-status", "config/auto-tidy-last-run", "config/legacyMigrationBundleLog"} {
+		if err := from.Skip(prefix); err != nil {
 			return err
 		}
 	}
 	if err := checkMigrated(from); err != nil {
 		return err
 	}
-	authorities, err := m.importIssuers(ctx, from, into)
+	cas, err := m.importIssuers(ctx, from, into)
 	if err != nil {
 		return err
 	}
@@ -55,25 +55,26 @@ func (m importing) Import(ctx context.Context, from takeover.Foreign, into takeo
 			return err
 		}
 	}
-	if err := takeover.Write(ctx, from, into, "config/auto-tidy", "config/auto-tidy", oldAutoTidy); err != nil {
+	if err := takeover.Write(ctx, from, into, "config/auto-tidy", "config/auto-tidy", convertAutoTidy); err != nil {
 		return err
 	}
-	if err := takeover.Each(ctx, from, "role/", func(name string, r takeover.Record) error {
-		if !r.Blank("allow_token_displayname") {
-			into.Lost("roles/"+name, "allow_token_displayname is not supported, so the role refuses those names: use allowed_domains_template")
+	if err := takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
+		if !r.IsBlank("allow_token_displayname") {
+			into.ReportLoss("roles/"+name, "allow_token_displayname is not supported, so the role rejects the names that it allowed: use allowed_domains_template")
 		}
-		return into.Write(ctx, "roles/"+name, oldRole(r.Drop("allow_token_displayname")))
+		return into.Write(ctx, "roles/"+name, convertRole(r.Drop("allow_token_displayname")))
 	}); err != nil {
 		return err
 	}
 	if err := importACME(ctx, from, into); err != nil {
 		return err
 	}
-	return authorities.importCertificates(ctx, from, into)
+	return cas.importCertificates(ctx, from, into)
 }
 
-// checkMigrated withholds a mount whose CA is only in the form of Vault before 1.11. Later versions keep that record beside the issuer.
-func checkMigrated(from takeover.Foreign) error {
+// checkMigrated withholds the mount if its CA exists only in the format that Vault used before 1.11. Later versions keep that
+// record after they migrate it to an issuer.
+func checkMigrated(from takeover.Source) error {
 	bundle, err := from.Get("config/ca_bundle")
 	if err != nil {
 		return err
@@ -84,39 +85,39 @@ func checkMigrated(from takeover.Foreign) error {
 		return err
 	}
 	if bundle != nil && log == nil {
-		return takeover.WithholdMount("its CA is stored in the form of Vault before 1.11: upgrade the old server first")
+		return takeover.WithholdMount("its CA is stored in the format that Vault used before 1.11: upgrade the old server first")
 	}
-	return from.Pass("config/ca_bundle")
+	return from.Skip("config/ca_bundle")
 }
 
-// oldAutoTidy converts the settings of auto-tidy. It drops those that only tune Vault's start and its metrics.
-func oldAutoTidy(r takeover.Record) takeover.Record {
-	if r.Blank("tidy_cert_store") && r.Blank("tidy_revoked_certs") && r.Blank("tidy_expired_issuers") {
-		r.Set("enabled", false) // the rest needs no tidying here
+// convertAutoTidy converts the auto-tidy settings. It drops the settings that only affect Vault's startup and metrics.
+func convertAutoTidy(r takeover.Record) takeover.Record {
+	if r.IsBlank("tidy_cert_store") && r.IsBlank("tidy_revoked_certs") && r.IsBlank("tidy_expired_issuers") {
+		r.Set("enabled", false) // the other tidy options have no effect on this server
 	}
 	for _, name := range []string{"safety_buffer", "issuer_safety_buffer", "interval_duration"} {
-		if r.Blank(name) { // saved before Vault had it
+		if r.IsBlank(name) { // the record predates this setting
 			r.Drop(name)
 		}
 	}
 	return r.Drop("min_startup_backoff_duration", "max_startup_backoff_duration", "maintain_stored_certificate_counts", "publish_stored_certificate_count_metrics")
 }
 
-// oldRole brings a role into the words of the API.
-func oldRole(r takeover.Record) takeover.Record {
+// convertRole converts a stored role to the parameters of the API.
+func convertRole(r takeover.Record) takeover.Record {
 	for _, bound := range []string{"not_before_bound", "not_after_bound"} {
 		if r.Text(bound) == "permit" { // no bound
 			r.Drop(bound)
 		}
 	}
-	if !r.Blank("ttl_duration") {
+	if !r.IsBlank("ttl_duration") {
 		r.Drop("ttl")
 	}
-	if !r.Blank("max_ttl_duration") {
+	if !r.IsBlank("max_ttl_duration") {
 		r.Drop("max_ttl")
 	}
 	for _, name := range []string{"ttl", "max_ttl", "not_after"} {
-		if r.Blank(name) {
+		if r.IsBlank(name) {
 			r.Drop(name)
 		}
 	}
@@ -124,21 +125,21 @@ func oldRole(r takeover.Record) takeover.Record {
 		"ou_list", "ou", "organization_list", "organization", "ttl_duration", "ttl", "max_ttl_duration", "max_ttl")
 }
 
-// authority is what certificates are told apart by, and its certificate.
-type authority struct {
+// importedCA is an imported issuer. name is the CA's identifier, under which its certificates and revocations are stored.
+type importedCA struct {
 	name   string
 	cert   *x509.Certificate
 	issuer string   // ID
-	chain  []string // as the old server showed it, PEM; nil for a manual one
+	chain  []string // the PEM chain that the old server returned; nil if the chain is manual
 }
 
-type authorities []authority
+type importedCAs []importedCA
 
 // issuersOf returns the IDs of the issuers that have these certificates.
-func (all authorities) issuersOf(chain []string) (ids []string) {
+func (all importedCAs) issuersOf(chain []string) (ids []string) {
 	for _, text := range chain {
 		block, _ := pem.Decode([]byte(text))
-		if n := slices.IndexFunc(all, func(a authority) bool { return block != nil && slices.Equal(a.cert.Raw, block.Bytes) }); n >= 0 {
+		if n := slices.IndexFunc(all, func(a importedCA) bool { return block != nil && slices.Equal(a.cert.Raw, block.Bytes) }); n >= 0 {
 			ids = append(ids, all[n].issuer)
 		}
 	}
@@ -146,16 +147,16 @@ func (all authorities) issuersOf(chain []string) (ids []string) {
 }
 
 // importKeys imports the private keys, and adds them to c.
-func (c *config) importKeys(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	return takeover.Each(ctx, from, "config/key/", func(id string, r takeover.Record) error {
+func (c *config) importKeys(ctx context.Context, from takeover.Source, into takeover.Target) error {
+	return takeover.EachRecord(ctx, from, "config/key/", func(id string, r takeover.Record) error {
 		block, _ := pem.Decode([]byte(r.Text("private_key")))
 		if block == nil {
-			into.Lost("key/"+id, "not imported: it is a managed key, which stays in its device or service. Its issuers cannot sign")
+			into.ReportLoss("key/"+id, "not imported: this is a managed key, which stays in its external device or service. Issuers that use it cannot sign")
 			return nil
 		}
 		signer, err := parsePrivate(block.Bytes)
 		if err != nil {
-			into.Lost("key/"+id, err.Error())
+			into.ReportLoss("key/"+id, err.Error())
 			return nil
 		}
 		public, err := fingerprint(signer.Public())
@@ -174,8 +175,8 @@ func (c *config) importKeys(ctx context.Context, from takeover.Foreign, into tak
 	})
 }
 
-// importIssuers imports keys, issuers and which of them are the defaults.
-func (m importing) importIssuers(ctx context.Context, from takeover.Foreign, into takeover.Target) (all authorities, err error) {
+// importIssuers imports the keys, the issuers, and the default key and issuer.
+func (m importer) importIssuers(ctx context.Context, from takeover.Source, into takeover.Target) (all importedCAs, err error) {
 	c := &config{}
 	if err := c.importKeys(ctx, from, into); err != nil {
 		return nil, err
@@ -192,15 +193,15 @@ func (m importing) importIssuers(ctx context.Context, from takeover.Foreign, int
 		if json.Unmarshal(value, &old) != nil {
 			return nil, takeover.Malformed("the stored issuer at %s", key)
 		}
-		e, r, err := old.record(c)
+		e, r, err := old.convert(c)
 		if err != nil {
-			into.Lost("issuer/"+old.ID, err.Error())
+			into.ReportLoss("issuer/"+old.ID, err.Error())
 			continue
 		}
 		if len(old.ManualChain) > 0 {
 			old.Chain = nil
 		}
-		c.Issuers, all = append(c.Issuers, e), append(all, authority{r.authority(), r.cert, e.ID, old.Chain})
+		c.Issuers, all = append(c.Issuers, e), append(all, importedCA{r.authority(), r.cert, e.ID, old.Chain})
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 			return storage.PutJSON(req.Storage, issuerPrefix+e.ID, r)
 		}); err != nil {
@@ -221,11 +222,11 @@ func (m importing) importIssuers(ctx context.Context, from takeover.Foreign, int
 	})
 }
 
-// record is the issuer as it is stored here.
-func (old *oldIssuer) record(c *config) (issuerEntry, *issuerRecord, error) {
+// convert returns the issuer in this server's storage format.
+func (old *oldIssuer) convert(c *config) (issuerEntry, *issuerRecord, error) {
 	block, _ := pem.Decode([]byte(old.Certificate))
 	if block == nil {
-		return issuerEntry{}, nil, engine.Invalidf("its certificate is no PEM")
+		return issuerEntry{}, nil, engine.Invalidf("its certificate is not in PEM format")
 	}
 	cert, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {
@@ -254,7 +255,7 @@ func (old *oldIssuer) record(c *config) (issuerEntry, *issuerRecord, error) {
 }
 
 // importDefaults reads which issuer and key are the defaults.
-func (c *config) importDefaults(from takeover.Foreign) error {
+func (c *config) importDefaults(from takeover.Source) error {
 	for key, to := range map[string]*string{"config/issuers": &c.DefaultIssuer, "config/keys": &c.DefaultKey} {
 		value, err := from.Get(key)
 		if err != nil {
@@ -272,11 +273,11 @@ func (c *config) importDefaults(from takeover.Foreign) error {
 	return nil
 }
 
-// unknownAuthority is that of certificates whose issuer is not here.
+// unknownAuthority is the CA identifier for certificates whose issuer is not in the mount.
 var unknownAuthority = strings.Repeat("00", authoritySize)
 
-// of is the authority whose signature cert bears.
-func (all authorities) of(cert *x509.Certificate) string {
+// authorityOf returns the identifier of the CA that signed cert, or unknownAuthority.
+func (all importedCAs) authorityOf(cert *x509.Certificate) string {
 	for _, a := range all {
 		if string(a.cert.RawSubject) == string(cert.RawIssuer) && cert.CheckSignatureFrom(a.cert) == nil {
 			return a.name
@@ -285,8 +286,8 @@ func (all authorities) of(cert *x509.Certificate) string {
 	return unknownAuthority
 }
 
-// importCertificates takes over the certificates that were issued, and which of them are revoked.
-func (all authorities) importCertificates(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+// importCertificates imports the issued certificates and their revocations.
+func (all importedCAs) importCertificates(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	for key, err := range from.Keys("certs/") {
 		if err != nil {
 			return err
@@ -297,14 +298,16 @@ func (all authorities) importCertificates(ctx context.Context, from takeover.For
 		}
 		cert, err := x509.ParseCertificate(value)
 		if err != nil {
-			into.Lost("cert/"+strings.TrimPrefix(key, "certs/"), "not imported: this server cannot parse the certificate, so it cannot list or revoke it")
+			into.ReportLoss("cert/"+strings.TrimPrefix(key, "certs/"), "not imported: this server cannot parse the certificate, so it cannot list or revoke it")
 			continue
 		}
-		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error { return keep(req.Storage, cert, all.of(cert)) }); err != nil {
+		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
+			return keep(req.Storage, cert, all.authorityOf(cert))
+		}); err != nil {
 			return err
 		}
 	}
-	last, err := all.listNumbers(ctx, from, into)
+	last, err := all.importCRLNumbers(ctx, from, into)
 	if err != nil {
 		return err
 	}
@@ -319,9 +322,9 @@ func (all authorities) importCertificates(ctx context.Context, from takeover.For
 	return nil
 }
 
-// importRevocation puts a revoked certificate on the CRL, also one that this server cannot parse or verify, such as one signed with SHA-1.
-// If that is impossible, it withholds the mount: its next CRL would make the certificate valid again.
-func (all authorities) importRevocation(ctx context.Context, from takeover.Foreign, into takeover.Target, key string, list int64) error {
+// importRevocation adds a revoked certificate to the CRL, even if this server cannot parse or verify it, as with SHA-1
+// signatures. If the record is unreadable, it withholds the mount, because the next CRL would make the certificate valid again.
+func (all importedCAs) importRevocation(ctx context.Context, from takeover.Source, into takeover.Target, key string, crlNumber int64) error {
 	value, err := from.Get(key)
 	if err != nil {
 		return err
@@ -333,13 +336,13 @@ func (all authorities) importRevocation(ctx context.Context, from takeover.Forei
 	}
 	digits := serialDigits(path.Base(key))
 	if json.Unmarshal(value, &old) != nil || digits == "" {
-		return takeover.WithholdMount("the revocation of the certificate %s cannot be read, so the CRL would lack it", path.Base(key))
+		return takeover.WithholdMount("the revocation record of certificate %s cannot be read, so the CRL would omit that certificate", path.Base(key))
 	}
-	v := revocation{At: old.At, Authority: unknownAuthority, From: list, NotAfter: math.MaxUint32}
+	v := revocation{At: old.At, Authority: unknownAuthority, From: crlNumber, NotAfter: math.MaxUint32}
 	if cert, err := x509.ParseCertificate(old.Certificate); err == nil {
-		digits, v.Authority, v.NotAfter = hex.EncodeToString(cert.SerialNumber.Bytes()), all.of(cert), cert.NotAfter.Unix()
+		digits, v.Authority, v.NotAfter = hex.EncodeToString(cert.SerialNumber.Bytes()), all.authorityOf(cert), cert.NotAfter.Unix()
 	}
-	if n := slices.IndexFunc(all, func(a authority) bool { return a.issuer == old.Issuer }); n >= 0 && v.Authority == unknownAuthority {
+	if n := slices.IndexFunc(all, func(a importedCA) bool { return a.issuer == old.Issuer }); n >= 0 && v.Authority == unknownAuthority {
 		v.Authority = all[n].name
 	}
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
@@ -348,8 +351,9 @@ func (all authorities) importRevocation(ctx context.Context, from takeover.Forei
 	})
 }
 
-// listNumbers has the lists of all authorities go on behind the highest number that one had: clients take no lower one.
-func (all authorities) listNumbers(ctx context.Context, from takeover.Foreign, into takeover.Target) (last int64, err error) {
+// importCRLNumbers continues the CRL numbers of all CAs above the highest number that the old server used, because clients reject
+// a lower number. It returns the new number.
+func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Source, into takeover.Target) (last int64, err error) {
 	value, err := from.Get("crls/config")
 	if err != nil {
 		return 0, err
@@ -364,7 +368,7 @@ func (all authorities) listNumbers(ctx context.Context, from takeover.Foreign, i
 		last = max(last, n)
 	}
 	last++
-	if err := from.Pass("crls/"); err != nil {
+	if err := from.Skip("crls/"); err != nil {
 		return 0, err
 	}
 	var names []string
@@ -389,11 +393,11 @@ func (all authorities) listNumbers(ctx context.Context, from takeover.Foreign, i
 	})
 }
 
-// Lent implements takeover.Lender.
-func (importing) Lent(internal takeover.Record) ([]byte, error) {
+// ImportRevocation implements takeover.RevocationImporter.
+func (importer) ImportRevocation(internal takeover.Record) ([]byte, error) {
 	digits := serialDigits(internal.Text("serial_number"))
 	if digits == "" {
-		return nil, engine.Invalidf("it does not say which certificate it is for")
+		return nil, engine.Invalidf("the lease does not identify its certificate")
 	}
 	return []byte(digits), nil
 }
