@@ -112,7 +112,7 @@ func opsChangeSeals(t *testing.T, s *session) {
 	config := opsBlock(t, "change-seals", "enable_multiseal").Text
 	opsReload(t, s, strings.Replace(config, `seal "tpm" {`, "seal \"tpm\" {\n  device = \""+tpm.Socket+"\"", 1))
 	opsEnterKeys(s)
-	// The page shows the first and the last of three key holders.
+	// Three key holders run the same command. The page shows it twice.
 	s.before["3. Approve the change"] = func() { s.run(t, "vault operator seals apply") }
 	opsAfterPage(t, s, "vault status", "Seal tpm healthy")
 }
@@ -172,6 +172,9 @@ func opsQuotas(t *testing.T, s *session) {
 // opsDiagnose creates the package's user and directories. It skips the checks that depend on the machine that runs the test.
 func opsDiagnose(t *testing.T, s *session) {
 	check(t, s.server.Stop())
+	data, err := os.MkdirTemp("/var/tmp", "strongroom") // diagnose warns about tmpfs, and only root can enter t.TempDir.
+	check(t, err)
+	t.Cleanup(func() { os.RemoveAll(data) })
 	writeFile(t, "/etc/strongroom/strongroom.hcl", `
 api_addr      = "https://vault.example.com:8200"
 cluster_addr  = "https://vault.example.com:8201"
@@ -182,12 +185,12 @@ listener "tcp" {
   tls_key_file  = "/etc/strongroom/tls.key"
 }
 storage "raft" {
-  path    = "/srv/strongroom"
+  path    = "`+data+`"
   node_id = "vault-0"
 }
 `)
 	s.run(t, "useradd --system --no-log-init strongroom\n"+
-		"install -d -m 700 -o strongroom /srv/strongroom\n"+
+		"chown strongroom "+data+"\n"+
 		"install -m 600 -o strongroom "+s.tlsDir+"/tls.* /etc/strongroom\n"+
 		"install "+s.server.BinDir+"/strongroom /usr/local/bin/vault")
 	s.fill("operator diagnose", "operator diagnose -skip=system -skip=clock")
