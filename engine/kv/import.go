@@ -18,22 +18,22 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// compact is data without space between tokens, or why it cannot be stored.
-func compact(data []byte) ([]byte, error) {
+// compactData removes insignificant whitespace from a JSON object. It returns an error if the data cannot be stored.
+func compactData(data []byte) ([]byte, error) {
 	var out bytes.Buffer
 	if err := json.Compact(&out, data); err != nil || out.Len() == 0 || out.Bytes()[0] != '{' {
-		return nil, engine.Invalidf("the stored data is no JSON object")
+		return nil, engine.Invalidf("the stored data is not a JSON object")
 	}
 	return out.Bytes(), checkData(out.Bytes())
 }
 
-// Import implements takeover.Importer: each record is a secret's data, at its path.
-func (plain) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+// Import implements takeover.Importer. Each record contains a secret's data, and its key is the secret's path.
+func (plain) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	return importPlain(ctx, from, into, func(string) bool { return false })
 }
 
-// importPlain imports the version 1 values at all keys that it does not skip.
-func importPlain(ctx context.Context, from takeover.Foreign, into takeover.Target, skip func(key string) bool) error {
+// importPlain imports the version 1 secrets, except those for which skip returns true.
+func importPlain(ctx context.Context, from takeover.Source, into takeover.Target, skip func(key string) bool) error {
 	for path, err := range from.Keys("") {
 		if err != nil {
 			return err
@@ -45,12 +45,12 @@ func importPlain(ctx context.Context, from takeover.Foreign, into takeover.Targe
 		if err != nil {
 			return err
 		}
-		data, err := compact(value)
+		data, err := compactData(value)
 		if err == nil {
 			err = checkPath(path)
 		}
 		if err != nil {
-			into.Lost(path, err.Error())
+			into.ReportLoss(path, err.Error())
 			continue
 		}
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
@@ -63,27 +63,26 @@ func importPlain(ctx context.Context, from takeover.Foreign, into takeover.Targe
 	return nil
 }
 
-// Import implements takeover.Importer. A secret's metadata is one record, whose name
-// is encrypted but which says the path itself. Each version's data is another, under
-// a hash of path and version.
-func (versioned) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
-	below := from.Backend() + "/"
-	salt, err := from.Get(below + "salt")
+// Import implements takeover.Importer. A secret's metadata is one record, which has an encrypted key but contains the secret's
+// path. Each version's data is a separate record, stored under a hash of the path and version.
+func (versioned) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
+	prefix := from.BackendUUID() + "/"
+	salt, err := from.Get(prefix + "salt")
 	if err != nil {
 		return err
 	}
 	for _, known := range []string{"policy/metadata", "archive/metadata"} {
-		if err := from.Pass(below + known); err != nil {
+		if err := from.Skip(prefix + known); err != nil {
 			return err
 		}
 	}
-	if err := importUnconverted(ctx, from, into, below); err != nil {
+	if err := importUnconverted(ctx, from, into, prefix); err != nil {
 		return err
 	}
-	if err := importConfig(ctx, from, into, below+"config"); err != nil {
+	if err := importConfig(ctx, from, into, prefix+"config"); err != nil {
 		return err
 	}
-	for key, err := range from.Keys(below + "metadata/") {
+	for key, err := range from.Keys(prefix + "metadata/") {
 		if err != nil {
 			return err
 		}
@@ -91,45 +90,46 @@ func (versioned) Import(ctx context.Context, from takeover.Foreign, into takeove
 		if err != nil {
 			return err
 		}
-		s, err := readForeign(value)
+		s, err := parseOldSecret(value)
 		if err != nil {
 			return fmt.Errorf("kv: read the metadata at %s: %w", key, err)
 		}
-		s.at = func(n uint64) string {
+		s.versionKey = func(n uint64) string {
 			sum := sha256.Sum256(fmt.Appendf(nil, "%s%s|%d", salt, s.path, n))
 			name := hex.EncodeToString(sum[:])
-			return below + "versions/" + name[:3] + "/" + name[3:]
+			return prefix + "versions/" + name[:3] + "/" + name[3:]
 		}
 		if err := s.store(ctx, from, into); err != nil {
 			return err
 		}
 	}
-	return from.Pass(below + "versions/") // data that no metadata names was unreadable in Vault too
+	return from.Skip(prefix + "versions/") // data without metadata was unreadable in Vault too
 }
 
-// importUnconverted imports the secrets that an unfinished upgrade to version 2 has not reached. Converted ones overwrite them later.
-func importUnconverted(ctx context.Context, from takeover.Foreign, into takeover.Target, below string) error {
-	value, err := from.Get(below + "upgrading")
+// importUnconverted imports the secrets that an unfinished upgrade to version 2 has not converted. If a secret also has a
+// converted copy, that copy overwrites it later.
+func importUnconverted(ctx context.Context, from takeover.Source, into takeover.Target, prefix string) error {
+	value, err := from.Get(prefix + "upgrading")
 	if err != nil {
 		return err
 	}
 	done := false
-	if err := takeover.Message(value, func(f takeover.Field) error {
+	if err := takeover.EachField(value, func(f takeover.Field) error {
 		done = done || f.ID == 2 && f.Number != 0
 		return nil
 	}); err != nil || done {
 		return err
 	}
-	return importPlain(ctx, from, into, func(key string) bool { return strings.HasPrefix(key, below) })
+	return importPlain(ctx, from, into, func(key string) bool { return strings.HasPrefix(key, prefix) })
 }
 
-func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Target, key string) error {
+func importConfig(ctx context.Context, from takeover.Source, into takeover.Target, key string) error {
 	value, err := from.Get(key)
 	if err != nil || value == nil {
 		return err
 	}
 	var c config
-	err = takeover.Message(value, func(f takeover.Field) (err error) {
+	err = takeover.EachField(value, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
 			c.MaxVersions = uint32(min(f.Number, mostVersions))
@@ -148,21 +148,21 @@ func importConfig(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error { return storage.PutJSON(req.Storage, configKey, c) })
 }
 
-// foreign is a secret as the other server has it.
-type foreign struct {
+// oldSecret is a secret as the old server stores it.
+type oldSecret struct {
 	record
-	path     string
-	versions map[uint64]version
-	authors  authors
-	upgraded bool                  // oldest_version is 1
-	last     []byte                // last_updated_by
-	at       func(n uint64) string // where the data of version n is
+	path       string
+	versions   map[uint64]version
+	authors    authors
+	upgraded   bool                  // oldest_version is 1
+	lastAuthor []byte                // last_updated_by
+	versionKey func(n uint64) string // returns the storage key of version n's data
 }
 
-// readForeign reads a secret's metadata.
-func readForeign(b []byte) (*foreign, error) {
-	s, custom := &foreign{versions: map[uint64]version{}}, map[string]string{}
-	err := takeover.Message(b, func(f takeover.Field) (err error) {
+// parseOldSecret parses a secret's metadata record.
+func parseOldSecret(b []byte) (*oldSecret, error) {
+	s, custom := &oldSecret{versions: map[uint64]version{}}, map[string]string{}
+	err := takeover.EachField(b, func(f takeover.Field) (err error) {
 		switch f.ID {
 		case 1:
 			s.path = string(f.Bytes)
@@ -189,10 +189,10 @@ func readForeign(b []byte) (*foreign, error) {
 			s.deleteAfter = time.Duration(after)
 		case 10:
 			var name, value string
-			name, value, err = f.Pair()
+			name, value, err = f.MapEntry()
 			custom[name] = value
-		case 11: // OpenBao has a number here
-			s.last, err = readAuthor(f.Bytes)
+		case 11: // OpenBao stores a number in this field
+			s.lastAuthor, err = readAuthor(f.Bytes)
 		}
 		return err
 	})
@@ -202,11 +202,11 @@ func readForeign(b []byte) (*foreign, error) {
 	return s, err
 }
 
-// readAuthor converts an attribution to JSON. It returns nil for an empty one.
+// readAuthor converts an attribution record to JSON. It returns nil if the record is empty.
 func readAuthor(b []byte) ([]byte, error) {
 	var a Author
 	fields := []*string{&a.Actor, &a.Operation, &a.EntityID, &a.ClientID}
-	err := takeover.Message(b, func(f takeover.Field) error {
+	err := takeover.EachField(b, func(f takeover.Field) error {
 		if f.ID <= len(fields) {
 			*fields[f.ID-1] = string(f.Bytes)
 		}
@@ -219,14 +219,14 @@ func readAuthor(b []byte) ([]byte, error) {
 }
 
 // readVersion reads an entry of the map from numbers to versions, and collects its authors.
-func (s *foreign) readVersion(b []byte) (n uint64, v version, err error) {
+func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	var creator, deleter []byte
-	err = takeover.Message(b, func(f takeover.Field) error {
+	err = takeover.EachField(b, func(f takeover.Field) error {
 		if f.ID == 1 {
 			n = f.Number
 			return nil
 		}
-		return takeover.Message(f.Bytes, func(f takeover.Field) (err error) {
+		return takeover.EachField(f.Bytes, func(f takeover.Field) (err error) {
 			switch f.ID {
 			case 1:
 				v.created, err = f.Nanoseconds()
@@ -251,11 +251,11 @@ func (s *foreign) readVersion(b []byte) (n uint64, v version, err error) {
 	return n, v, err
 }
 
-// store brings the secret with the data of its versions into the mount.
-func (s *foreign) store(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+// store writes the secret and the data of its versions to the mount.
+func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := checkPath(s.path); err != nil {
-		into.Lost("data/"+s.path, err.Error())
-		return s.pass(from)
+		into.ReportLoss("data/"+s.path, err.Error())
+		return s.skipVersions(from)
 	}
 	first := s.current + 1
 	for ; first > 1; first-- {
@@ -265,14 +265,14 @@ func (s *foreign) store(ctx context.Context, from takeover.Foreign, into takeove
 	}
 	for n := range s.versions {
 		if n < first || n > s.current {
-			into.Lost("data/"+s.path+"?version="+strconv.FormatUint(n, 10), "other versions between it and the current one are missing")
+			into.ReportLoss("data/"+s.path+"?version="+strconv.FormatUint(n, 10), "versions are missing between this version and the current one")
 		}
 	}
 	for n := first; n <= s.current; n++ {
 		v := s.versions[n]
-		data, err := s.load(from, n, &v)
+		data, err := s.loadVersionData(from, n, &v)
 		if err != nil {
-			into.Lost("data/"+s.path+"?version="+strconv.FormatUint(n, 10), err.Error())
+			into.ReportLoss("data/"+s.path+"?version="+strconv.FormatUint(n, 10), err.Error())
 			v.destroyed = true
 		}
 		s.history = v.append(s.history)
@@ -300,28 +300,28 @@ func (s *foreign) store(ctx context.Context, from takeover.Foreign, into takeove
 	})
 }
 
-// allAuthors are the entries to store, once the history is complete.
-func (s *foreign) allAuthors() authors {
+// allAuthors returns the author entries to store. The history must be complete before it is called.
+func (s *oldSecret) allAuthors() authors {
 	slices.SortFunc(s.authors, func(a, b authorEntry) int { return cmp.Compare(a.at, b.at) })
 	if s.upgraded {
 		s.authors = slices.Insert(s.authors, 0, authorEntry{kind: upgraded, at: s.created})
 	}
-	if current, _ := s.version(s.current); s.last != nil {
-		s.authors = append(s.authors, authorEntry{updatedBy, current.created, s.last})
+	if current, _ := s.version(s.current); s.lastAuthor != nil {
+		s.authors = append(s.authors, authorEntry{updatedBy, current.created, s.lastAuthor})
 	}
 	return s.authors.prune(&s.record)
 }
 
-// load is the data of version n.
-func (s *foreign) load(from takeover.Foreign, n uint64, v *version) (data []byte, err error) {
-	value, err := from.Get(s.at(n))
+// loadVersionData returns the data of version n, or nil if that version is destroyed.
+func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) (data []byte, err error) {
+	value, err := from.Get(s.versionKey(n))
 	if err != nil || v.destroyed {
 		return nil, err
 	}
 	if value == nil {
 		return nil, engine.Invalidf("its data is not in the snapshot")
 	}
-	if err := takeover.Message(value, func(f takeover.Field) error {
+	if err := takeover.EachField(value, func(f takeover.Field) error {
 		if f.ID == 1 {
 			data = f.Bytes
 		}
@@ -329,16 +329,16 @@ func (s *foreign) load(from takeover.Foreign, n uint64, v *version) (data []byte
 	}); err != nil {
 		return nil, err
 	}
-	if strings.TrimSpace(string(data)) == "null" { // as older versions of Vault store no data
+	if strings.TrimSpace(string(data)) == "null" { // older versions of Vault store empty data as null
 		data = []byte("{}")
 	}
-	return compact(data)
+	return compactData(data)
 }
 
-// pass notes that the versions of the secret are known.
-func (s *foreign) pass(from takeover.Foreign) error {
+// skipVersions marks the secret's version records as handled, so that they are not also reported as lost.
+func (s *oldSecret) skipVersions(from takeover.Source) error {
 	for n := range s.versions {
-		if err := from.Pass(s.at(n)); err != nil {
+		if err := from.Skip(s.versionKey(n)); err != nil {
 			return err
 		}
 	}

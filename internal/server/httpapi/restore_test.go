@@ -162,9 +162,9 @@ func TestRefusedSnapshotLeavesTheServerEmpty(t *testing.T) {
 		data []byte
 		want string
 	}{
-		{nil, nil, "cut short"},
+		{nil, nil, "truncated"},
 		{nil, []byte("not a snapshot at all"), "damaged"},
-		{nil, shamir.data[:len(shamir.data)-1], "cut short"},
+		{nil, shamir.data[:len(shamir.data)-1], "truncated"},
 		{nil, flipped, "damaged"},
 		{nil, rewritten(t, shamir.data, func(m *snapshot.Meta) { m.ServerVersion = "" })[:len(shamir.data)/2], "vault operator import"},
 		{nil, auto.data, `seal is \"static\", but this server's seal is \"shamir\"`},
@@ -227,7 +227,7 @@ func TestUploadNeverReplacesData(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.start()
-	p.restore(400, "Raft data without an identity", "snapshot-force", "", b.data)
+	p.restore(400, "Raft data but no node identity", "snapshot-force", "", b.data)
 	p.stop()
 	if err := os.Rename(identity+".moved", identity); err != nil {
 		t.Fatal(err)
