@@ -52,12 +52,17 @@ type options struct {
 	conns  int    // for costs, growth and writes; 0: the most of connections
 	log    io.Writer
 
-	before   string // folder with another version's programs, to compare costs with; "": none
-	vault    string // Vault's binary, to compare with; "" skips the comparison
+	baselines
 	profiles string // folder that gets profiles; "": none
 
 	patience     int // performance_multiplier of servers at rest; 0: the default
 	certificates int // for the figures of revocation; 0: none
+}
+
+// baselines are other binaries to measure in the same run. Both are optional.
+type baselines struct {
+	before string // directory with the binaries of another version of Strongroom
+	vault  string // Vault's binary
 }
 
 func main() {

@@ -32,7 +32,7 @@ func TestVersus(t *testing.T) {
 }
 
 func TestVersusRefusesAnotherProgram(t *testing.T) {
-	b := &bench{options: options{vault: "/bin/true"}}
+	b := &bench{options: options{baselines: baselines{vault: "/bin/true"}}}
 	if _, err := b.measureVersus(t.Context()); err == nil || !strings.Contains(err.Error(), "must name Vault's binary") {
 		t.Errorf("got %v", err)
 	}

@@ -16,9 +16,9 @@ func checkPublicLimits(v *visit) error {
 	case v.route == nil || !v.route.Public:
 		return nil
 	case len(v.req.Body) > maxPublicBytes:
-		return engine.Errorf(engine.TooLarge, "the request body is over the limit of %d bytes for a request without a token", maxPublicBytes)
+		return engine.Errorf(engine.TooLarge, "the request body exceeds the limit of %d bytes for a request without a token", maxPublicBytes)
 	case overPublicValues(v):
-		return engine.Errorf(engine.TooLarge, "the request is over the limit of %d values for a request without a token", maxPublicValues)
+		return engine.Errorf(engine.TooLarge, "the request exceeds the limit of %d values for a request without a token", maxPublicValues)
 	}
 	return nil
 }
