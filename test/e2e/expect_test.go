@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -57,29 +58,29 @@ func expectations() []expectation {
 		{section: "Part 3: Install the operator", first: "kubectl get pods -n vault-secrets-operator", prints: []string{`^vault-secrets-operator-\S+ +1/1 +Running +0 `}},
 
 		{section: "Log in as root", first: shell, prints: []string{loggedIn, `^token_policies +\["root"\]$`}},
-		{section: "Turn on storage for secrets and the login", first: "vault secrets enable -path=secret kv-v2", prints: []string{
+		{section: "Enable the KV engine and Kubernetes auth", first: "vault secrets enable -path=secret kv-v2", prints: []string{
 			`^Success! Enabled the kv-v2 secrets engine at: secret/$`, `^Success! Enabled kubernetes auth method at: kubernetes/$`, written + `auth/kubernetes/config$`,
 		}},
-		{section: "Say what may be read", first: "vault policy write longhorn-r2-policy - <<EOF", prints: []string{`^Success! Uploaded policy: longhorn-r2-policy$`}},
-		{section: "Say what may be read", first: "vault policy write argocd-secrets-reader - <<EOF", prints: []string{`^Success! Uploaded policy: argocd-secrets-reader$`}},
-		{section: "Say who gets which policy", first: `vault write auth/kubernetes/role/longhorn-role \`, prints: []string{written + `auth/kubernetes/role/longhorn-role$`}},
-		{section: "Say who gets which policy", first: `vault write auth/kubernetes/role/argocd \`, prints: []string{written + `auth/kubernetes/role/argocd$`}},
+		{section: "Write policies", first: "vault policy write longhorn-r2-policy - <<EOF", prints: []string{`^Success! Uploaded policy: longhorn-r2-policy$`}},
+		{section: "Write policies", first: "vault policy write argocd-secrets-reader - <<EOF", prints: []string{`^Success! Uploaded policy: argocd-secrets-reader$`}},
+		{section: "Create roles", first: `vault write auth/kubernetes/role/longhorn-role \`, prints: []string{written + `auth/kubernetes/role/longhorn-role$`}},
+		{section: "Create roles", first: `vault write auth/kubernetes/role/argocd \`, prints: []string{written + `auth/kubernetes/role/argocd$`}},
 
 		{section: "On the command line", first: shell, prints: []string{loggedIn}},
 		{section: "On the command line", first: `vault kv put secret/longhorn-r2 \`, prints: []string{`^secret/data/longhorn-r2$`, `^version +1$`}},
 		{section: "In the browser", first: "kubectl port-forward -n vault svc/vault 8200:8200", meanwhile: browse, prints: []string{`^Forwarding from 127\.0\.0\.1:8200 -> 8200$`}},
 
-		{section: "Where the servers are", first: "kubectl apply -f k3s-vault/vault-connection.yaml", prints: []string{`/vault-connection created$`}},
-		{section: "How to log in", first: "kubectl apply -f k3s-vault/vault-auth.yaml", prints: []string{`/vault-auth-kubernetes created$`}},
-		{section: "What to fetch", first: "kubectl apply -f k3s-vault/longhorn-r2-vault-secret.yaml", prints: []string{`/longhorn-r2-secret-from-vault created$`}},
-		{section: "See that it arrived", first: "kubectl get secret r2-longhorn-secret -n longhorn-system", after: arrived, prints: []string{
+		{section: "Create a VaultConnection", first: "kubectl apply -f k3s-vault/vault-connection.yaml", prints: []string{`/vault-connection created$`}},
+		{section: "Create a VaultAuth", first: "kubectl apply -f k3s-vault/vault-auth.yaml", prints: []string{`/vault-auth-kubernetes created$`}},
+		{section: "Create a VaultSecret", first: "kubectl apply -f k3s-vault/longhorn-r2-vault-secret.yaml", prints: []string{`/longhorn-r2-secret-from-vault created$`}},
+		{section: "Check the Secret", first: "kubectl get secret r2-longhorn-secret -n longhorn-system", after: arrived, prints: []string{
 			`^r2-longhorn-secret +Opaque +3 `, `^NAME +STATUS +VERSION +LAST SYNC +NEXT SYNC +AGE\nlonghorn-r2-secret-from-vault +Valid +1 +\d+s( +[0-9TZ:-]+)? +\d+s$`,
 		}},
 
 		{section: "Using the web UI", first: "kubectl port-forward -n vault svc/vault 8200:8200", meanwhile: browse, prints: []string{`^Forwarding from 127\.0\.0\.1:8200 -> 8200$`}},
 
-		{section: "Rotate what is stored", first: shell, after: mend, prints: []string{loggedIn, `^secret/data/longhorn-r2$`, `^version +2$`}},
-		{section: "Rotate what is stored", first: "vault kv metadata patch -rotate-after=90d secret/longhorn-r2", prints: []string{`^Success! Data written to: secret/metadata/longhorn-r2$`, `^No stale secrets `}},
+		{section: "Rotate secrets", first: shell, after: mend, prints: []string{loggedIn, `^secret/data/longhorn-r2$`, `^version +2$`}},
+		{section: "Rotate secrets", first: "vault kv metadata patch -rotate-after=90d secret/longhorn-r2", prints: []string{`^Success! Data written to: secret/metadata/longhorn-r2$`, `^No stale secrets `}},
 		{section: "Keep policies narrow", first: "vault policy who secret/longhorn-r2", after: lacksArgoCD, prints: []string{`^role longhorn-role .*\n +for +longhorn-system/default$`}},
 		{section: "Keep policies narrow", first: "vault policy write -dry-run argocd-secrets-reader - <<EOF", prints: []string{`Nothing was written\.$`}},
 		{section: "Keep policies narrow", first: "vault policy review", after: lacksArgoCD, prints: []string{`^  root token: `}},
@@ -114,6 +115,22 @@ func expectations() []expectation {
 			`^vault-secrets-operator-\S+ +1/1 +Running +0 `, `^longhorn-system +longhorn-r2-secret-from-vault +Valid `,
 		}},
 		{section: "Verification", first: "kubectl get secrets -n longhorn-system | grep r2", prints: []string{`\Ar2-longhorn-secret +Opaque +3 `}},
+	}
+}
+
+// TestExpectationsMatchGuide finds a renamed heading or a changed block without starting pods.
+func TestExpectationsMatchGuide(t *testing.T) {
+	var got, want []string
+	for _, b := range readGuide(t) {
+		if b.IsShell() {
+			got = append(got, b.Section+": "+b.FirstLine())
+		}
+	}
+	for _, e := range expectations() {
+		want = append(want, e.section+": "+e.first)
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("the guide has the blocks\n%s\n\nbut expectations() has\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 	}
 }
 
