@@ -43,16 +43,16 @@ type oldOrder struct {
 	} `json:"identifiers"`
 }
 
-// importACME imports the settings, EAB keys, accounts and completed orders. It runs after roles and issuers, which the settings name.
-// If the settings are refused, ACME stays disabled.
-func importACME(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+// importACME imports the settings, EAB keys, accounts and completed orders. It must run after roles and issuers are imported,
+// because the settings refer to them. If the settings are rejected, ACME stays disabled.
+func importACME(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := takeover.Write(ctx, from, into, "config/acme", "config/acme", func(r takeover.Record) takeover.Record {
-		return r.Rename("allowed_issuers=", "allowed_issuers", "eab_policy_name", "eab_policy") // the = is in Vault's record
+		return r.Rename("allowed_issuers=", "allowed_issuers", "eab_policy_name", "eab_policy") // Vault's record really has this trailing =
 	}); err != nil {
 		return err
 	}
-	for _, rebuilt := range []string{"acme/account-thumbprints/", "acme/validations/"} {
-		if err := from.Pass(rebuilt); err != nil {
+	for _, prefix := range []string{"acme/account-thumbprints/", "acme/validations/"} {
+		if err := from.Skip(prefix); err != nil {
 			return err
 		}
 	}
@@ -69,8 +69,8 @@ func importACME(ctx context.Context, from takeover.Foreign, into takeover.Target
 			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldAccount) error { return old.store(req, into, parts[2]) })
 		case len(parts) == 5 && parts[1] == "accounts" && parts[3] == "orders":
 			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldOrder) error { return old.store(req, parts[2], parts[4]) })
-		case len(parts) == 5 && parts[1] == "accounts": // authorizations, which clients repeat, and an index of the orders
-			err = from.Pass(key)
+		case len(parts) == 5 && parts[1] == "accounts": // skip the order index and the authorizations; clients validate again
+			err = from.Skip(key)
 		}
 		if err != nil {
 			return err
@@ -79,20 +79,20 @@ func importACME(ctx context.Context, from takeover.Foreign, into takeover.Target
 	return nil
 }
 
-// importRecord decodes the JSON at key and has store write it. A record that does not decode is left for the report.
-func importRecord[T any](ctx context.Context, from takeover.Foreign, into takeover.Target, key string, store func(*engine.Request, *T) error) error {
+// importRecord decodes the JSON at key and passes it to store. A record that cannot be decoded is reported as lost.
+func importRecord[T any](ctx context.Context, from takeover.Source, into takeover.Target, key string, store func(*engine.Request, *T) error) error {
 	value, err := from.Get(key)
 	if err != nil {
 		return err
 	}
 	old := new(T)
 	if json.Unmarshal(value, old) != nil {
-		return from.Return(key)
+		return from.MarkUnread(key)
 	}
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error { return store(req, old) })
 }
 
-// store keeps the account's ID, since clients remember its URL.
+// store imports the account under its original ID, because clients remember the account URL.
 func (old *oldAccount) store(req *engine.Request, into takeover.Target, id string) error {
 	now := time.Now()
 	a := &account{
@@ -104,27 +104,27 @@ func (old *oldAccount) store(req *engine.Request, into takeover.Target, id strin
 	}
 	k, err := a.key()
 	if err != nil || uuid.Validate(id) != nil {
-		into.Lost("acme/mgmt/account/keyid/"+id, "not imported: this server does not accept the key of the ACME account. The client must register again")
+		into.ReportLoss("acme/mgmt/account/keyid/"+id, "not imported: this server does not accept the ACME account's key. The client must register again")
 		return nil
 	}
-	req.Storage.Put(accountKeyPrefix+k.print+"/"+a.Directory, []byte(id))
-	req.Due.Add(now.Add(accountIdle).Unix(), a.due())
-	return storage.PutJSON(req.Storage, a.place(), a)
+	req.Storage.Put(accountKeyPrefix+k.thumbprint+"/"+a.Directory, []byte(id))
+	req.Due.Add(now.Add(accountIdleTimeout).Unix(), a.dueID())
+	return storage.PutJSON(req.Storage, a.storageKey(), a)
 }
 
-// store keeps an order whose certificate is still valid, so that its account can download, replace and revoke that.
-// An order in flight is dropped: its client starts a new one.
+// store imports an order whose certificate is still valid, so that the account can download, replace and revoke the certificate.
+// An order in flight is dropped, and its client starts a new one.
 func (old *oldOrder) store(req *engine.Request, account, id string) error {
 	o := &acmeOrder{Status: valid, Serial: serialDigits(old.Serial), Issuer: old.Issuer, Expires: old.Expires.Unix(), account: account, id: id}
 	if o.Serial == "" || old.Expires.Before(time.Now()) {
 		return nil
 	}
 	for _, i := range old.Identifiers {
-		o.Proofs = append(o.Proofs, &authorization{Kind: i.Type, Value: i.Value, Wildcard: i.Wildcard, Status: valid})
+		o.Authorizations = append(o.Authorizations, &authorization{Type: i.Type, Value: i.Value, Wildcard: i.Wildcard, Status: valid})
 	}
-	req.Due.Add(o.Expires, o.due())
-	if err := storage.PutJSON(req.Storage, orderedPrefix+o.Serial, ordered{Account: account}); err != nil {
+	req.Due.Add(o.Expires, o.dueID())
+	if err := storage.PutJSON(req.Storage, certOwnerPrefix+o.Serial, certOwner{Account: account}); err != nil {
 		return err
 	}
-	return storage.PutJSON(req.Storage, o.place(), o)
+	return storage.PutJSON(req.Storage, o.storageKey(), o)
 }

@@ -15,7 +15,7 @@ type accountInfo struct {
 	Contacts  []string        `json:"contacts"`
 	Directory string          `json:"directory"`
 	Created   string          `json:"created_time" help:"RFC 3339."`
-	Revoked   string          `json:"revoked_time" help:"RFC 3339; empty if it is not revoked."`
+	Revoked   string          `json:"revoked_time" help:"Revocation time in RFC 3339 format. Empty if the account is not revoked."`
 	Binding   *accountBinding `json:"eab,omitempty"`
 	Orders    []orderInfo     `json:"orders" help:"At most 1000."`
 }
@@ -32,16 +32,16 @@ type orderInfo struct {
 	Identifiers []string `json:"identifiers"`
 	Expires     string   `json:"order_expiry" help:"RFC 3339."`
 	Serial      string   `json:"cert_serial_number"`
-	CertExpires string   `json:"cert_expiry" help:"RFC 3339; empty until there is a certificate."`
+	CertExpires string   `json:"cert_expiry" help:"Expiry of the certificate in RFC 3339 format. Empty until the certificate is issued."`
 }
 
-// accountRoutes let an operator see and revoke ACME accounts.
+// accountRoutes returns the routes with which an operator reads and revokes ACME accounts.
 func accountRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "acme/mgmt/account/keyid", Help: "The IDs of all ACME accounts.", Answers: engine.Answers{engine.List: engine.Keys{}}, List: listAccounts},
-		{Path: "acme/mgmt/account/keyid/{keyid}", Help: "An ACME account with its orders: read or revoke it.",
+		{Path: "acme/mgmt/account/keyid", Help: "List the IDs of all ACME accounts.", Answers: engine.Answers{engine.List: engine.Keys{}}, List: listAccounts},
+		{Path: "acme/mgmt/account/keyid/{keyid}", Help: "Read an ACME account and its orders, or revoke the account.",
 			Fields: []engine.Field{{Name: "keyid", Required: true, Help: "ID of the account."},
-				{Name: "status", Enum: []string{valid, revoked}, Help: "revoked refuses the account's requests; valid accepts them again."}},
+				{Name: "status", Enum: []string{valid, revoked}, Help: "Set to revoked to reject the account's requests, or to valid to accept them again."}},
 			Answers: engine.Answers{engine.Read: accountInfo{}, engine.Update: engine.Nothing{}}, Read: readAccount, Write: setAccountStatus},
 	}
 }
@@ -57,18 +57,18 @@ func listAccounts(ctx context.Context, req *engine.Request) (*engine.Response, e
 	return &engine.Response{Data: engine.Keys{Keys: ids}}, nil
 }
 
-// namedAccount loads the account in the request's path.
-func namedAccount(ctx context.Context, req *engine.Request) (*account, error) {
+// loadAccountFromPath loads the account in the request's path.
+func loadAccountFromPath(ctx context.Context, req *engine.Request) (*account, error) {
 	a := &account{id: req.Data.String("keyid")}
-	found, err := storage.GetJSON(ctx, req.Storage, a.place(), a)
+	found, err := storage.GetJSON(ctx, req.Storage, a.storageKey(), a)
 	if err == nil && !found {
-		err = engine.Errorf(engine.NotFound, "there is no ACME account %q: list acme/mgmt/account/keyid", a.id)
+		err = engine.Errorf(engine.NotFound, "the ACME account %q does not exist: list the accounts at acme/mgmt/account/keyid", a.id)
 	}
 	return a, err
 }
 
 func readAccount(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	a, err := namedAccount(ctx, req)
+	a, err := loadAccountFromPath(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -79,29 +79,29 @@ func readAccount(ctx context.Context, req *engine.Request) (*engine.Response, er
 	if a.Binding != "" {
 		info.Binding = &accountBinding{a.Binding, info.Directory, "hs"}
 	}
-	ids, err := req.Storage.List(ctx, orderPrefix+a.id+"/", "", ordersShown)
+	ids, err := req.Storage.List(ctx, orderPrefix+a.id+"/", "", maxListedOrders)
 	if err != nil {
 		return nil, err
 	}
 	for _, id := range ids {
 		o := &acmeOrder{account: a.id, id: id}
-		if _, err := storage.GetJSON(ctx, req.Storage, o.place(), o); err != nil {
+		if _, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o); err != nil {
 			return nil, err
 		}
-		shown := orderInfo{ID: id, Status: o.state(), Identifiers: []string{}, Expires: rfc3339(o.Expires), Serial: colons(o.Serial)}
+		entry := orderInfo{ID: id, Status: o.state(), Identifiers: []string{}, Expires: rfc3339(o.Expires), Serial: colons(o.Serial)}
 		if o.Serial != "" {
-			shown.CertExpires = shown.Expires
+			entry.CertExpires = entry.Expires
 		}
-		for _, p := range o.Proofs {
-			shown.Identifiers = append(shown.Identifiers, p.name())
+		for _, p := range o.Authorizations {
+			entry.Identifiers = append(entry.Identifiers, p.name())
 		}
-		info.Orders = append(info.Orders, shown)
+		info.Orders = append(info.Orders, entry)
 	}
 	return &engine.Response{Data: info}, nil
 }
 
 func setAccountStatus(ctx context.Context, req *engine.Request) (*engine.Response, error) {
-	a, err := namedAccount(ctx, req)
+	a, err := loadAccountFromPath(ctx, req)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func setAccountStatus(ctx context.Context, req *engine.Request) (*engine.Respons
 	case status != valid && status != revoked:
 		return nil, engine.Invalidf("status must be valid or revoked")
 	case a.Status == deactivated: // RFC 8555, 7.3.6: its key may be compromised
-		return nil, engine.Invalidf("the client has deactivated this account, which cannot be undone: it must register a new one")
+		return nil, engine.Invalidf("the client has permanently deactivated this account, and must register a new one")
 	case status == a.Status:
 		return nil, nil
 	case status == revoked:
@@ -117,5 +117,5 @@ func setAccountStatus(ctx context.Context, req *engine.Request) (*engine.Respons
 	default:
 		a.Status, a.Revoked = valid, 0
 	}
-	return nil, storage.PutJSON(req.Storage, a.place(), a)
+	return nil, storage.PutJSON(req.Storage, a.storageKey(), a)
 }

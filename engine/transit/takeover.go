@@ -11,27 +11,27 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// Import implements takeover.Importer. A key is stored there as a backup has it, but in two records.
-func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+// Import implements takeover.Importer. The old server stores each key in the backup format, split into two records.
+func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := importUpsert(ctx, from, into); err != nil {
 		return err
 	}
 	if err := takeover.Write(ctx, from, into, "config/cache", "cache-config", func(r takeover.Record) takeover.Record { return r }); err != nil {
 		return err
 	}
-	for at, err := range from.Keys("policy/") {
+	for key, err := range from.Keys("policy/") {
 		if err != nil {
 			return err
 		}
-		name := strings.TrimPrefix(at, "policy/")
-		in, err := readKey(from, name)
+		name := strings.TrimPrefix(key, "policy/")
+		in, err := readOldKey(from, name)
 		if err != nil {
 			return err
 		}
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
-			err := in.take(ctx, req, name)
+			err := in.storeImported(ctx, req, name)
 			if refused, ok := errors.AsType[*engine.Error](err); ok {
-				into.Lost("keys/"+name, "not imported, so its ciphertexts and signatures cannot be used here: "+refused.Error())
+				into.ReportLoss("keys/"+name, "not imported, so its ciphertexts and signatures cannot be used here: "+refused.Error())
 				return nil
 			}
 			return err
@@ -42,8 +42,9 @@ func (b *backend) Import(ctx context.Context, from takeover.Foreign, into takeov
 	return nil
 }
 
-// importUpsert imports config/keys, or withholds the mount: without disable_upsert, whoever may encrypt could create keys.
-func importUpsert(ctx context.Context, from takeover.Foreign, into takeover.Target) error {
+// importUpsert imports config/keys. If that fails, it withholds the mount: without disable_upsert, a caller who may encrypt could
+// create keys.
+func importUpsert(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	value, err := from.Get("config/keys")
 	if err != nil || value == nil {
 		return err
@@ -54,40 +55,41 @@ func importUpsert(ctx context.Context, from takeover.Foreign, into takeover.Targ
 	}
 	stored, err := into.TryWrite(ctx, "config/keys", r)
 	if err == nil && !stored {
-		err = takeover.WithholdMount("config/keys, which restricts the whole mount, cannot be imported")
+		err = takeover.WithholdMount("config/keys cannot be imported, and it restricts the whole mount")
 	}
 	return err
 }
 
-// readKey reads the two records of a key.
-func readKey(from takeover.Foreign, name string) (*backup, error) {
+// readOldKey reads the two records of a key.
+func readOldKey(from takeover.Source, name string) (*backup, error) {
 	in := new(backup)
 	for _, part := range []struct {
-		at  string
+		key string
 		out any
 	}{{"policy/" + name, &in.Policy}, {"archive/" + name, &in.Archive}} {
-		value, err := from.Get(part.at)
+		value, err := from.Get(part.key)
 		if err != nil {
 			return nil, err
 		}
 		if value != nil && json.Unmarshal(value, part.out) != nil {
-			return nil, takeover.Malformed("the stored key at %s", part.at)
+			return nil, takeover.Malformed("the stored key at %s", part.key)
 		}
 		clear(value)
 	}
 	return in, nil
 }
 
-// oldWrappingKey is the name of the key that imported keys are wrapped for.
+// oldWrappingKey is the old server's name for the key that wraps keys for import.
 const oldWrappingKey = "import/wrapping-key"
 
-// openBaoXChaCha is OpenBao's number of a type of keys; HMAC keys have it in Vault, and a size.
+// openBaoXChaCha is OpenBao's key type number for xchacha20-poly1305. Vault uses the same number for HMAC keys, which also have a
+// size.
 const openBaoXChaCha = 11
 
-// take stores the key.
-func (in *backup) take(ctx context.Context, req *engine.Request, name string) error {
+// storeImported stores the imported key under name.
+func (in *backup) storeImported(ctx context.Context, req *engine.Request, name string) error {
 	if in.Policy.Kind == openBaoXChaCha && in.Policy.Size == 0 {
-		return engine.Invalidf("this server has no keys of the type xchacha20-poly1305")
+		return engine.Invalidf("this server does not support the key type xchacha20-poly1305")
 	}
 	k, versions, err := in.parse()
 	if err != nil {
