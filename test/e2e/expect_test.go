@@ -42,7 +42,7 @@ func expectations() []expectation {
 		{section: "Initialize once", first: shell, prints: []string{`^BusyBox `}},
 		{section: "Initialize once", first: "vault operator init", after: keepKeys, prints: []string{
 			`(^Unseal Key [1-5]: [A-Za-z0-9+/=]{44}\n){5}`, `^Initial Root Token: hvs\.[A-Za-z0-9]{24,}$`,
-			`^3 of the 5 shares\. With fewer than 3 left, `,
+			`^3 of the 5 shares\. If fewer than 3 remain, `,
 		}},
 		{section: "Unseal the first server", first: "vault operator unseal <UNSEAL_KEY_1>", prints: []string{
 			`(?s)^Unseal Progress +1/3$.*^Unseal Progress +2/3$.*^Sealed +false$`, `^HA Mode +active$`,

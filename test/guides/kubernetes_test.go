@@ -44,7 +44,9 @@ func kubeSecretKindsSetup(t *testing.T, s *session) {
 
 func kubeGenerateSetup(t *testing.T, s *session) {
 	kubeSyncSecret(t, s)
-	const inSync = `kubectl wait secret/db -n shop --for=jsonpath={.data.password}="$(vault kv get -field=password secret/shop/db | base64)"`
+	// kubectl wait cannot compare with a value that contains "=".
+	const inSync = `want=$(vault kv get -field=password secret/shop/db | base64)
+timeout 30 sh -c "until kubectl get secret db -n shop -o jsonpath={.data.password} | grep -qxF ${want:?}; do :; done"`
 	s.before["Rotate the value"] = func() { s.run(t, inSync) }
 	s.before["When the operator refuses to generate"] = func() {
 		s.run(t, `test "$(vault kv get -version=1 secret/shop/db | tail -1)" != "$(vault kv get secret/shop/db | tail -1)"`+"\n"+inSync)
@@ -60,7 +62,7 @@ func kubePluginSetup(t *testing.T, s *session) {
 // kubeConfigResourcesSetup installs the operator's chart for the page to upgrade. No pod can run, so the CRD job is disabled.
 func kubeConfigResourcesSetup(t *testing.T, s *session) {
 	kubeStartOperator(t, s, "--config-resources")
-	s.run(t, "helm install vault-secrets-operator ./charts/vault-secrets-operator -n vault-secrets-operator --create-namespace --set hooks.upgradeCRDs=false")
+	s.run(t, "helm install vault-secrets-operator ./charts/vault-secrets-operator -n vault-secrets-operator --create-namespace --set hooks.upgradeCRDs.enabled=false")
 	kubeAfterPage(t, s, "kubectl get deployment vault-secrets-operator -n vault-secrets-operator -o yaml | grep -e --config-resources")
 }
 
