@@ -105,6 +105,9 @@ deleted in the background. Delete its child namespaces first.`,
 			}
 			if secret != nil {
 				c.warnings(secret.Warnings)
+				if len(secret.Warnings) > 0 && len(secret.Data) == 0 {
+					return nil // The warning says that the namespace does not exist.
+				}
 			}
 			c.printf("Success! Namespace deleted at: %s", mountPath(c.args[0]))
 			return nil

@@ -91,7 +91,7 @@ func basicNamespaces(t *testing.T, s *session) {
 	// A reader may have set the variable after reading "Choose a namespace".
 	s.before["Lock"] = func() { s.run(t, "export VAULT_NAMESPACE=team-a") }
 	s.before["Delete"] = func() {
-		basicExpect(t, s, "export VAULT_NAMESPACE=team-a\nvault namespace delete team-a\nvault secrets list", "Success! …\nsecret/ kv …")
+		basicExpect(t, s, "export VAULT_NAMESPACE=team-a\nvault namespace delete team-a\nvault secrets list", `…"team-a/team-a/" does not exist, so nothing was deleted.`+"\nsecret/ kv …")
 	}
 	basicExpectAtEnd(t, s, "vault secrets list -namespace=team-a", "Code: 404.…")
 }

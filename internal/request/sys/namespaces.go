@@ -2,6 +2,7 @@ package sys
 
 import (
 	"context"
+	"fmt"
 	"encoding/json"
 	"maps"
 	"slices"
@@ -201,16 +202,20 @@ func patchNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	return &engine.Response{Data: told}, err
 }
 
-// deleteNamespace has a namespace deleted behind the answer; see
-// gateway.NamespaceDeleter. One that is not there is no error.
+// deleteNamespace marks a namespace for deletion by gateway.NamespaceDeleter.
+// A missing namespace is not an error, so that callers can retry. It gets a warning, because the caller may be in the wrong namespace.
 func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	tree, err := namespace.Load(ctx, c.Tx)
 	if err != nil {
 		return nil, err
 	}
 	n, err := child(ctx, c, tree, req)
-	if err != nil || n == nil {
+	if err != nil {
 		return nil, err
+	}
+	if n == nil {
+		path := tree.ByID(c.Namespace).Path + strings.Trim(req.Data.String("path"), "/") + "/"
+		return &engine.Response{Warnings: []string{fmt.Sprintf("The namespace %q does not exist, so nothing was deleted.", path)}}, nil
 	}
 	if err := tree.Doom(c.Tx, n); err != nil {
 		return nil, err
