@@ -25,7 +25,7 @@ var help = `Usage: vault %s -config=PATH [options]
 
 %s
   Existing files and processes are kept while the server is unreachable. SIGHUP reloads the configuration.
-  docs/guides/agent.md explains the configuration.
+  See docs/guides/agent.md and docs/reference/agent.md.
 
 Options:
 

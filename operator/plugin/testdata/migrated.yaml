@@ -69,7 +69,7 @@ spec:
 # NOT CARRIED OVER: dataFrom.rewrite.merge
 # CHECK find in secret/shop/keys: each key of each secret becomes a key named PATH_KEY, instead of one JSON value per secret
 # NOT CARRIED OVER: find.tags
-# CHECK the functions in spec.target.template: docs/guides/operator.md lists the supported ones
+# CHECK the functions in spec.target.template: docs/guides/operator-templates.md lists the supported ones
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultSecret
 metadata:
