@@ -38,7 +38,7 @@ type fixture struct {
 // fixtures returns the fixtures by page, such as "guides/kv". Most pages need none.
 func fixtures() map[string]fixture {
 	all := map[string]fixture{}
-	for _, group := range []map[string]fixture{basicFixtures(), authFixtures(), engineFixtures(), kubernetesFixtures(), operationsFixtures()} {
+	for _, group := range []map[string]fixture{basicFixtures(), authFixtures(), engineFixtures(), kubernetesFixtures(), operationsFixtures(), migrationFixtures()} {
 		maps.Copy(all, group)
 	}
 	return all

@@ -28,7 +28,8 @@ var (
 	goBack            = section{inPlaceGuide, "Go back to Vault", 2}
 	tryAgain          = section{inPlaceGuide, "Try again", 1}
 	deleteVaultFiles  = section{inPlaceGuide, "Delete Vault's files", 2}
-	switchOver        = section{importGuide, "Switch", 3}
+	switchOver        = section{importGuide, "Switch to the new cluster", 2}
+	importDirectory   = section{importGuide, "If you cannot block the clients", 1}
 )
 
 var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)\n *```")
@@ -52,6 +53,7 @@ func (s section) lines(t *testing.T) (lines []string) {
 // TestGuidesHaveTheTypedCommands needs no Vault. It notices a change of the guides that the other tests do not follow.
 func TestGuidesHaveTheTypedCommands(t *testing.T) {
 	switchOver.lines(t)
+	importDirectory.lines(t)
 	typed := 0
 	for _, s := range []section{prepare, upgradeRelease, replacePods, importInPod, unsealPods, withoutKubernetes, goBack, tryAgain, deleteVaultFiles} {
 		typed += len(s.lines(t))

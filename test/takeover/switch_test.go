@@ -17,17 +17,16 @@ func TestSwitch(t *testing.T) {
 			check(t, fresh.Ready(t.Context()))
 
 			lines, term := switchOver.lines(t), old.terminal(t, old.active(t))
-			term.env = append(term.env, "VAULT_TOKEN="+old.Keys.Root)
 			importLine := lines[1]
 			if source == "snapshot" {
 				w.balancer.route(nil)
-				term.run(t, strings.ReplaceAll(lines[0], "https://old:8200", old.active(t).Addr))
+				term.run(t, strings.NewReplacer("<OLD_ADDRESS>", old.active(t).Addr, "<OLD_TOKEN>", old.Keys.Root).Replace(lines[0]))
 				old.stop(t)
 			} else {
-				importLine = strings.ReplaceAll(lines[2], "/opt/vault/data", w.stopVault(t, old).Data)
+				importLine = strings.ReplaceAll(importDirectory.lines(t)[0], "/opt/vault/data", w.stopVault(t, old).Data)
 			}
-			term.env = append(term.env, "VAULT_TOKEN="+fresh.Keys.Root)
-			term.run(t, strings.ReplaceAll(importLine, "https://new:8200", fresh.Nodes[0].Addr))
+			term.env = append(term.env, "VAULT_ADDR="+fresh.Nodes[0].Addr, "VAULT_TOKEN="+fresh.Keys.Root)
+			term.run(t, importLine)
 			w.balancer.route(fresh.Nodes)
 
 			w.awaitProgress(t)
