@@ -287,7 +287,7 @@ func TestRedisWithoutACLFile(t *testing.T) {
 			t.Error("the configuration file was rewritten without being asked for")
 		}
 		m.server.Restart(t)
-		m.fails(engine.Read, "creds/reader", nil, engine.Upstream, "write the earlier one")
+		m.fails(engine.Read, "creds/reader", nil, engine.Upstream, "write the earlier password")
 
 		m.wantWarning("config/r", object{"password": redistest.Password, "persistence_mode": "rewrite"}, "")
 		m.wantWarning("rotate-root/r", nil, "")
@@ -358,8 +358,8 @@ func TestRedisSettings(t *testing.T) {
 		{"persistence_mode must be", object{"persistence_mode": "yes"}},
 		{"need tls=true", object{"ca_cert": "x"}},
 		{"ca_cert: ", object{"ca_cert": "x", "tls": true}},
-		{"does not take tls_ca", object{"tls_ca": "x"}},
-		{"does not take tls:", object{"plugin_name": plugin, "tls": true}},
+		{"does not accept tls_ca", object{"tls_ca": "x"}},
+		{"does not accept tls:", object{"plugin_name": plugin, "tls": true}},
 		{"either connection_url", object{"connection_url": "rediss://127.0.0.1"}},
 		{"without options", object{"host": "", "connection_url": "redis://127.0.0.1?tls=true"}},
 		{"random characters", object{"username_template": "app"}},

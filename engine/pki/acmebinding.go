@@ -14,13 +14,14 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// bindingPrefix: acme/eab/<id> is a key that binds one new account to who made it: RFC 8555, 7.3.4.
+// bindingPrefix is the storage prefix of external account binding (EAB) keys: acme/eab/<id>. Each key lets one new account
+// register (RFC 8555, 7.3.4).
 const bindingPrefix = "acme/eab/"
 
 type binding struct {
 	Key       []byte `json:"key"`
 	Directory string `json:"directory"`
-	Created   int64  `json:"created"` // Unix, seconds
+	Created   int64  `json:"created"` // Unix time in seconds
 }
 
 type bindingListed struct {
@@ -31,19 +32,19 @@ type bindingListed struct {
 
 type bindingMade struct {
 	ID  string `json:"id"`
-	Key string `json:"key" help:"For the client, base64url."`
+	Key string `json:"key" help:"The key to give to the ACME client, base64url-encoded."`
 	bindingListed
 }
 
-func (b *binding) listed() bindingListed {
+func (b *binding) listEntry() bindingListed {
 	return bindingListed{"hs", b.Directory + "/directory", time.Unix(b.Created, 0).UTC().Format(time.RFC3339)}
 }
 
 func newBinding(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	b := &binding{Key: make([]byte, 32), Directory: directoryOf(req).path, Created: time.Now().Unix()}
-	rand.Read(b.Key) // never fails: crypto/rand
+	rand.Read(b.Key) // crypto/rand never fails
 	id := uuid.NewString()
-	return &engine.Response{Data: bindingMade{id, base64.RawURLEncoding.EncodeToString(b.Key), b.listed()}}, storage.PutJSON(req.Storage, bindingPrefix+id, b)
+	return &engine.Response{Data: bindingMade{id, base64.RawURLEncoding.EncodeToString(b.Key), b.listEntry()}}, storage.PutJSON(req.Storage, bindingPrefix+id, b)
 }
 
 func listBindings(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -60,20 +61,21 @@ func listBindings(ctx context.Context, req *engine.Request) (*engine.Response, e
 		if _, err := storage.GetJSON(ctx, req.Storage, bindingPrefix+id, b); err != nil {
 			return nil, err
 		}
-		info[id] = b.listed()
+		info[id] = b.listEntry()
 	}
 	return &engine.Response{Data: engine.Named[bindingListed]{Keys: ids, Info: info}}, nil
 }
 
-// bind checks the binding that a new account brings, and uses its key up. It returns the key's ID.
-func (v *visit) bind(ctx context.Context, text json.RawMessage) (string, error) {
-	jws, err := parseSigned(string(text), []jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512})
+// consumeBinding verifies the external account binding of a new account, and deletes the single-use EAB key. It returns the key's
+// ID.
+func (v *acmeRequest) consumeBinding(ctx context.Context, encoded json.RawMessage) (string, error) {
+	jws, err := parseJWS(string(encoded), []jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512})
 	if err != nil {
 		return "", err
 	}
 	id := jws.header.KeyID
 	if uuid.Validate(id) != nil {
-		return "", troublef(unauthorized, "the key of the external account binding is unknown, or was used")
+		return "", problemf(unauthorized, "the external account binding key is unknown or has already been used")
 	}
 	b := &binding{}
 	found, err := storage.GetJSON(ctx, v.Storage, bindingPrefix+id, b)
@@ -82,15 +84,15 @@ func (v *visit) bind(ctx context.Context, text json.RawMessage) (string, error) 
 	}
 	defer clear(b.Key)
 	if !found || b.Directory != v.directory.path {
-		return "", troublef(unauthorized, "the key of the external account binding is unknown, was used, or is for another directory")
+		return "", problemf(unauthorized, "the external account binding key is unknown, has already been used, or is for another directory")
 	}
 	signed, err := jws.Verify(b.Key)
 	if err != nil {
-		return "", troublef(unauthorized, "the external account binding is not signed by the key that it names")
+		return "", problemf(unauthorized, "the external account binding is not signed by the key that its kid specifies")
 	}
 	var bound jose.JSONWebKey
 	if json.Unmarshal(signed, &bound) != nil || !samePublic(v.key.Key, bound.Key) || jws.url != v.url("new-account") {
-		return "", troublef(malformed, "the external account binding must hold the key of the account, and have the url of the request")
+		return "", problemf(malformed, "the external account binding must contain the account's key and have the same url as the request")
 	}
 	v.Storage.Delete(bindingPrefix + id)
 	return id, nil

@@ -24,7 +24,7 @@ import (
 
 // backend is one mounted engine.
 type backend struct {
-	importing
+	importer
 	config      *configHandlers
 	keys        *keyHandlers
 	issuers     *issuerHandlers
@@ -49,7 +49,7 @@ func Factory(env engine.Env) (engine.Engine, error) {
 	lists := &revocationLists{configs: configs, issuers: issuers, keys: keys}
 	issuing := &issuing{signers, storage.NewCache[*role](256)}
 	return &backend{
-		importing:   importing{issuers},
+		importer:    importer{issuers},
 		config:      &configHandlers{configs},
 		keys:        &keyHandlers{configs, keys, lists},
 		issuers:     &issuerHandlers{configs, issuers, keys, lists},
@@ -57,7 +57,7 @@ func Factory(env engine.Env) (engine.Engine, error) {
 		authorities: &authorityHandlers{keys, issuers, lists, signers},
 		publishing:  &publishing{configs, issuers, lists},
 		revoking:    &revoking{configs, issuers},
-		acme:        &acme{configs: configs, issuing: issuing, nonces: newNonces(), prover: newProver()},
+		acme:        &acme{configs: configs, issuing: issuing, nonces: newNonceSource(), validator: newValidator()},
 		tidying:     &tidying{configs, issuers, lists, env.Logger},
 		responder:   &responder{configs: configs, issuers: issuers, keys: keys},
 		signing:     &listSigning{issuers, lists},
@@ -82,7 +82,7 @@ func (*backend) MoveKeepsLeases() {}
 
 // ref is the path parameter that names an issuer or a key.
 func ref(name string) engine.Field {
-	return engine.Field{Name: name, Required: true, Help: `Name or ID; "default" is the one that is configured.`}
+	return engine.Field{Name: name, Required: true, Help: `Name or ID, or "default" for the configured default.`}
 }
 
 // cachedAt is what stands at place, decoded once a change and shared; zero if nothing does.

@@ -12,18 +12,18 @@ import (
 
 const exportPath = "sys/storage/export"
 
-// maxExportBody bounds the parameters of an export, in bytes: public keys.
+// maxExportBody is the maximum size of an export request in bytes. The body consists mainly of public keys.
 const maxExportBody = 1 << 20
 
-// export sends all that the cluster keeps, decrypted for those whom the request names. Once it has begun, a failure
-// breaks the connection: half an export must not look whole.
+// export streams all cluster data, decrypted from storage and encrypted for the recipients in the request. If it fails after the
+// response has started, it aborts the connection, so that a partial export does not look complete.
 func (s *snapshots) export(x *exchange, session node.Session) error {
 	if err := requireToken(x, session); err != nil {
 		return err
 	}
 	body, err := io.ReadAll(io.LimitReader(x.r.Body, maxExportBody+1))
 	if err != nil || len(body) > maxExportBody {
-		return engine.Errorf(engine.TooLarge, "the parameters have over %d bytes, or were cut short", maxExportBody)
+		return engine.Errorf(engine.TooLarge, "the parameters exceed %d bytes, or were truncated", maxExportBody)
 	}
 	if x.body, err = x.bodyAsJSON(body); err != nil {
 		return err
@@ -31,25 +31,25 @@ func (s *snapshots) export(x *exchange, session node.Session) error {
 	if err := authorize(x, session); err != nil {
 		return withoutRetry(err)
 	}
-	in, err := sys.ParseExport(x.body)
+	params, err := sys.ParseExport(x.body)
 	if err != nil {
 		return err
 	}
-	to, err := plain.ParseRecipients(in.AgeRecipients, in.PGPKeys)
+	recipients, err := plain.ParseRecipients(params.AgeRecipients, params.PGPKeys)
 	switch {
 	case err != nil:
 		return engine.Invalidf("%v", err)
-	case to.None() && !in.Unencrypted:
-		return engine.Invalidf("an export holds every secret in plain text: name who can open it with age_recipients or pgp_keys, or set unencrypted")
-	case !to.None() && in.Unencrypted:
-		return engine.Invalidf("unencrypted is set, and so are recipients: give one of the two")
+	case recipients.IsEmpty() && !params.Unencrypted:
+		return engine.Invalidf("an export contains every secret in plaintext: specify who can decrypt it with age_recipients or pgp_keys, or set unencrypted")
+	case !recipients.IsEmpty() && params.Unencrypted:
+		return engine.Invalidf("unencrypted cannot be combined with age_recipients or pgp_keys")
 	}
 	w := &archiveWriter{to: x.w, kind: "application/octet-stream", name: "vault.export"}
-	s.logger.Warn("exporting all data of the cluster", "request_id", x.id, "unencrypted", to.None())
-	err = s.node.Snapshots.Export(x.ctx, w, to)
+	s.logger.Warn("exporting all cluster data", "request_id", x.id, "unencrypted", recipients.IsEmpty())
+	err = s.node.Snapshots.Export(x.ctx, w, recipients)
 	if err == nil || !w.begun {
 		return err
 	}
-	s.logger.Error("an export broke off", "request_id", x.id, "error", err)
+	s.logger.Error("an export was interrupted", "request_id", x.id, "error", err)
 	panic(http.ErrAbortHandler)
 }
