@@ -228,3 +228,21 @@ func TestErrorsAreAsDocumented(t *testing.T) {
 		}
 	}
 }
+
+// A reader must be able to reach every page of the manual from the index, or from the list of runbooks.
+func TestIndexListsEveryPage(t *testing.T) {
+	all := pages(t)
+	for path := range all {
+		page, inManual := strings.CutPrefix(path, "docs/")
+		if !inManual || page == "README.md" || strings.HasPrefix(page, "adr/") || strings.HasPrefix(page, "format/") {
+			continue
+		}
+		index := "docs/README.md"
+		if runbook, ok := strings.CutPrefix(page, "operations/"); ok && runbook != "README.md" {
+			index, page = "docs/operations/README.md", runbook
+		}
+		if !strings.Contains(all[index], "]("+page+")") {
+			t.Errorf("%s does not link to %s", index, path)
+		}
+	}
+}
