@@ -50,13 +50,11 @@ VAULT_TOKEN=$(vault token create -policy=auditor -field=token) vault policy expl
 }
 
 func basicAppRole(t *testing.T, s *session) {
-	s.before["Replace or revoke a secret ID"] = func() {
-		basicExpect(t, s, "vault write -field=token auth/approle/login role_id=@role-id secret_id=@secret-id", "hvs.…")
-	}
-	basicExpectAtEnd(t, s, `vault policy write deploy-shop deploy-shop.hcl
+	basicExpectAtEnd(t, s, `vault write -field=token auth/approle/login role_id=@role-id secret_id=@new-secret-id
+echo; vault list -format=json auth/approle/role/shop/secret-id | jq -M length
 export VAULT_TOKEN=$(vault token create -policy=deploy-shop -field=token)
 vault write -f auth/approle/role/shop/secret-id
-vault write -f -wrap-ttl=5m -field=wrapping_token auth/approle/role/shop/secret-id`, "Code: 403.…\nhvs.…")
+vault write -f -wrap-ttl=5m -field=wrapping_token auth/approle/role/shop/secret-id`, "hvs.…\n1\nCode: 403.…\nhvs.…")
 }
 
 func basicEvents(t *testing.T, s *session) {
@@ -100,7 +98,8 @@ func basicPolicies(t *testing.T, s *session) {
 	basicExpectAtEnd(t, s, `vault write auth/userpass/users/ada password=example token_policies=personal
 export VAULT_TOKEN=$(vault write -field=token auth/userpass/login/ada password=example)
 vault kv put secret/users/ada/note text=example
-vault kv put secret/users/bob/note text=example`, "version 1\nCode: 403.…")
+vault kv list secret/users/ada
+vault kv put secret/users/bob/note text=example`, "version 1\nnote\nCode: 403.…")
 }
 
 func basicTransit(t *testing.T, s *session) {
@@ -113,7 +112,7 @@ VAULT_TOKEN=$TOKEN vault write -f transit/keys/orders/rotate`, "12 Main Street\n
 }
 
 func basicUserpass(t *testing.T, s *session) {
-	s.fill("<ADMIN_TOKEN>", s.server.Keys.Root)
+	s.terminal.ReplyTo(regexp.MustCompile(`Token \(will be hidden\): $`), func() string { return s.server.Keys.Root })
 	s.terminal.ReplyTo(regexp.MustCompile(`Password \(will be hidden\): $`), func() string {
 		return readFile(t, s.terminal.Dir+"/password.txt")
 	})

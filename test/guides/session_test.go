@@ -174,10 +174,10 @@ func (s *session) startJob(t *testing.T, commands, readyText string) (poll strin
 	writeFile(t, job+".ready", readyText+"\n")
 	s.run(t, fmt.Sprintf("(bash -e %[1]s.sh </dev/null >%[1]s.log 2>&1; touch %[1]s.exited) & disown", job))
 	poll = fmt.Sprintf("cat %[1]s.log && test ! -e %[1]s.exited", job)
-	if readyText != "" {
-		poll += fmt.Sprintf(" && grep -qFf %[1]s.ready %[1]s.log", job)
+	if readyText == "" {
+		return "sleep 2; " + poll // The commands print no sign of life, so give them time to fail.
 	}
-	return poll
+	return poll + fmt.Sprintf(" && grep -qFf %[1]s.ready %[1]s.log", job)
 }
 
 // expectFailure returns nil if the block's last line failed, and no line before it.
