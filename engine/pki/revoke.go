@@ -47,7 +47,7 @@ func (h *revoking) target(ctx context.Context, req *engine.Request) (*x509.Certi
 	case serial == "" && text == "":
 		return nil, "", false, engine.Invalidf("specify the certificate to revoke: set serial_number or certificate")
 	case serial != "" && text != "":
-		return nil, "", false, engine.Invalidf("set serial_number or certificate, not both")
+		return nil, "", false, engine.Invalidf("serial_number and certificate cannot both be set")
 	case serial != "":
 		cert, authority, err := kept(ctx, req.Storage, serialDigits(serial))
 		if err == nil && cert == nil {

@@ -393,6 +393,10 @@ func TestTidy(t *testing.T) {
 		if got := must(t, m, "GET tidy-status", ""); got["state"] != "Running" || !strings.Contains(field(got, "message"), "Tidying certificate store") {
 			t.Errorf("begun: %v", got)
 		}
+		// The web UI matches this phrase, to report that no new tidy has started.
+		if resp, err := call(m, "PUT tidy", with("tidy_cert_store", true)); err != nil || !strings.Contains(strings.Join(resp.Warnings, " "), "still running") {
+			t.Errorf("a second tidy: %+v, %v", resp, err)
+		}
 		if steps := run(); steps < 3 {
 			t.Errorf("%d steps", steps)
 		}

@@ -164,7 +164,8 @@ func startTidy(ctx context.Context, req *engine.Request) (*engine.Response, erro
 		return nil, err
 	}
 	if t.State == running {
-		return &engine.Response{Accepted: true, Warnings: []string{"A tidy is already running, so a new one was not started. Read tidy-status to follow its progress."}}, nil
+		// The web UI matches "still running".
+		return &engine.Response{Accepted: true, Warnings: []string{"A tidy is still running, so a new one was not started. Read tidy-status to follow its progress."}}, nil
 	}
 	var does tidyConfig
 	if err := does.edit(req.Data, true); err != nil {

@@ -45,10 +45,11 @@ func (m *mountFlags) declareTune(f *flag.FlagSet, what string) {
 func (m *mountFlags) declareEnable(f *flag.FlagSet, what string) {
 	m.declareTune(f, what)
 	f.StringVar(&m.path, "path", "", "Path of the "+what+". The default is its type.")
-	f.BoolVar(&m.forceNoCache, "force-no-cache", false, "Disable caching for the "+what+".")
-	f.BoolVar(&m.local, "local", false, "Exclude the "+what+" from replication.")
-	f.BoolVar(&m.sealWrap, "seal-wrap", false, "Also encrypt the critical values of the "+what+" with the seal.")
-	f.BoolVar(&m.externalEntropy, "external-entropy-access", false, "Let the "+what+" use the seal's source of randomness.")
+	f.BoolVar(&m.forceNoCache, "force-no-cache", false, "Tell a plugin not to cache. It has no effect on built-in types.")
+	const noEffect = "Accepted for compatibility with Vault. It has no effect in Strongroom."
+	f.BoolVar(&m.local, "local", false, noEffect)
+	f.BoolVar(&m.sealWrap, "seal-wrap", false, noEffect)
+	f.BoolVar(&m.externalEntropy, "external-entropy-access", false, noEffect)
 	f.StringVar(&m.pluginName, "plugin-name", "", "Name of the plugin to run, if it differs from the type.")
 }
 

@@ -50,7 +50,7 @@ func (t *tokenCreate) declare(f *flag.FlagSet) {
 	f.StringVar(&t.displayName, "display-name", "", "Name that identifies the token in the audit log.")
 	f.Var(&t.lifetime, "ttl", "Initial lifetime of the token.")
 	f.Var(&t.explicitMax, "explicit-max-ttl", "Hard limit on the token's lifetime, including renewals.")
-	f.Var(&t.period, "period", "Create a periodic token. Each renewal resets its TTL to this duration, and no maximum TTL applies.")
+	f.Var(&t.period, "period", "Create a periodic token. Each renewal resets its TTL to this duration. Only an explicit maximum TTL limits its lifetime.")
 	f.BoolVar(&t.renewable, "renewable", true, "Allow the token to be renewed.")
 	f.BoolVar(&t.orphan, "orphan", false, "Create the token without a parent, so that it can outlive the token in use.")
 	f.BoolVar(&t.noDefaultPolicy, "no-default-policy", false, "Do not attach the \"default\" policy.")

@@ -45,7 +45,7 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 			return err
 		}
 	case len(m.Config.unknown) > 0:
-		m.lossReason, report = unknownTuningReason(m), r.report.Alert
+		m.lossReason, report = "not imported: "+unknownTuningReason(m), r.report.Alert
 	default:
 		if err := ns.table.Add(e); err != nil {
 			m.lossReason = "not imported: " + err.Error()
@@ -58,14 +58,14 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 }
 
 func unknownTuningReason(m *oldMount) string {
-	return fmt.Sprintf("not imported: it is tuned with %s, which this server does not support and which may restrict access. Reset the unsupported settings on the old server, and import again", strings.Join(m.Config.unknown, ", "))
+	return fmt.Sprintf("it is tuned with %s, which this server does not support and which may restrict access. Reset the unsupported settings on the old server, and import again", strings.Join(m.Config.unknown, ", "))
 }
 
 // tuneBuiltin applies the settings of m to one of the server's built-in mounts. The mount keeps its UUID, because no engine owns
 // its data.
 func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) error {
 	if len(m.Config.unknown) > 0 { // a built-in mount cannot be withheld
-		return engine.Invalidf("nothing was imported: the built-in mount %s%s is required, but it is %s", ns.path, e.Path, unknownTuningReason(m))
+		return engine.Invalidf("nothing was imported: the built-in mount %s%s cannot be skipped, and %s", ns.path, e.Path, unknownTuningReason(m))
 	}
 	existing, ok := ns.table.Find(e.Path)
 	if !ok {
