@@ -113,7 +113,7 @@ func TestCertificateLogin(t *testing.T) {
 		refused(t, err, 400, "issued for another client certificate")
 	}
 	_, err := tlsClient(t, s.addr, dir, "").Logical().Write("auth/cert/login", nil)
-	refused(t, err, 400, "client certificate must be supplied")
+	refused(t, err, 400, "a client certificate is required")
 	_, err = tlsClient(t, s.addr, dir, "stranger").Logical().Write("auth/cert/login", nil)
 	refused(t, err, 400, "invalid certificate or no client certificate supplied")
 

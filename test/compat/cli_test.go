@@ -102,7 +102,7 @@ HA Enabled              false
 URL: PUT {addr}/v1/sys/unseal
 Code: 400. Errors:
 
-* Vault is not initialized: run "vault operator init" on one node; with others, name it in this node's retry_join
+* Vault is not initialized: run "vault operator init" on one node. If that is another node, add it to this node's retry_join
 `},
 		{run: "vault operator init -key-shares=2 -key-threshold=3", code: 2, stderr: `Error initializing: Error making API request.
 
@@ -122,7 +122,7 @@ Initial Root Token: {root}
 Save these now: they are shown only once. Give each share to a different person.
 
 The server is sealed, and is sealed again after every restart. Unsealing takes
-3 of the 5 shares. With fewer than 3 left, nobody can ever decrypt the data.
+3 of the 5 shares. If fewer than 3 remain, the data can never be decrypted.
 
 Next, run "vault operator unseal" with one share at a time, then "vault login".
 To replace the shares later, run "vault operator rekey".

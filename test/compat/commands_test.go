@@ -35,7 +35,7 @@ func TestCommandsAroundTheServer(t *testing.T) {
 		{run: in + "COMP_LINE='vault kv get secret/a/' vault", stdout: "secret/a/1\nsecret/a/2\n"},
 		{run: in + "vault -autocomplete-install && grep -c 'complete -C .* vault$' .bashrc", stdout: "1\n"},
 		{run: "vault transform -config=x", code: 1, stderr: "\"vault transform\" is a Vault command that this release does not have yet.\n"},
-		{run: in + "vault token create -format=raw", code: 1, stdout: "", stderr: "Only \"vault read\" prints -format=raw: use table, json or yaml.\n"},
+		{run: in + "vault token create -format=raw", code: 1, stdout: "", stderr: "Only \"vault read\" supports -format=raw: use table, json or yaml.\n"},
 		{run: in + "vault operator members | tail -n 1", stdout: "{any}    " + s.addr + "    n/a                true {any}\n"},
 		// The development server has kept its token in the file; with a helper there, nothing else does.
 		{run: "echo 'token_helper = \"'$HOME/helper'\"' >.vault && rm .vault-token && vault login -no-print root && cat kept && ls .vault-token", code: 2, stdout: "root", stderr: "ls: {rest}"},

@@ -188,7 +188,7 @@ initialize "more" {
 	}
 	restart()
 	until(t, func(context.Context) error {
-		if log := n.Tail(); !strings.Contains(log, "the initialize stanzas differ") {
+		if log := n.Tail(); !strings.Contains(log, "the initialize stanzas have changed") {
 			return fmt.Errorf("the log does not say that a changed declaration is not applied:\n%s", log)
 		}
 		return nil

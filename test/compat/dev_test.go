@@ -69,7 +69,7 @@ func TestUnknownConfigurationKey(t *testing.T) {
 func TestServerRefusesToStart(t *testing.T) {
 	s := &server{home: t.TempDir(), addr: "http://127.0.0.1:1"}
 	s.runSteps(t, []step{
-		{run: "vault server", code: 1, stderr: "Error: no configuration: name a file or directory with -config=PATH, or start a development server with -dev\n"},
+		{run: "vault server", code: 1, stderr: "Error: no configuration: specify a file or directory with -config=PATH, or start a development server with -dev\n"},
 		{run: "vault server -config=none.hcl", code: 1, stderr: "Error: configuration: stat none.hcl: no such file or directory\n"},
 		{run: "echo 'listener \"tcp\" { tls_disable = true }' >a.hcl; vault server -config=a.hcl", code: 1, stderr: "Error: no storage is configured{any}\n"},
 		{run: "vault server -dev -dev-listen-address=nowhere", code: 1, stderr: "Error: -dev-listen-address: {any}\n"},

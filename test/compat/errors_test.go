@@ -36,7 +36,7 @@ path "secret/data/deny" { capabilities = ["deny"] }`).Token()
 		{"no data", "root", "POST", "secret/data/app", `{}`, 400, []string{"no data provided"}},
 		{"patch of nothing", "root", "PATCH", "secret/data/none", `{"data":{"a":1}}`, 404, []string{}},
 		{"old path", "root", "GET", "secret/app", "", 404, nil},
-		{"dots in the path", "root", "GET", "secret/data/../config", "", 400, []string{"the path holds an empty"}},
+		{"dots in the path", "root", "GET", "secret/data/../config", "", 400, []string{"the path contains an empty"}},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			req, err := http.NewRequestWithContext(t.Context(), tc.method, s.addr+"/v1/"+tc.path, strings.NewReader(tc.body))
@@ -133,7 +133,7 @@ func TestRestartNeedsTheShares(t *testing.T) {
 	for _, share := range foreign[:3] {
 		_, err = root.Sys().Unseal(share)
 	}
-	refused(t, err, 400, "unseal failed: at least one of these 3 keys is wrong, and which one cannot be told: enter them again")
+	refused(t, err, 400, "unseal failed: at least one of these 3 keys is wrong, but the server cannot tell which; enter them again")
 	for _, share := range []string{shares[0], shares[2], shares[4]} {
 		must[*api.SealStatusResponse](t)(root.Sys().Unseal(share))
 	}

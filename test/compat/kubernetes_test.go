@@ -69,5 +69,5 @@ func TestGoClientKubernetesLogin(t *testing.T) {
 	refused(t, err, 403, "lookup failed: ")
 	review.Close()
 	_, err = login("app", issue("app", "default"))
-	refused(t, err, 502, "lookup failed: the Kubernetes API server at "+review.URL+" cannot be asked")
+	refused(t, err, 502, "lookup failed: cannot query the Kubernetes API server at "+review.URL)
 }

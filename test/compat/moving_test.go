@@ -76,7 +76,7 @@ func TestImportFromRunningServer(t *testing.T) {
 	if err := cmd.Wait(); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"auth/userpass/users/ann: its password cannot be read", "transit/keys/shut: the key may not be read", "clients log in again"} {
+	for _, want := range []string{"auth/userpass/users/ann: its password cannot be read", "transit/keys/shut: the key does not allow backups", "clients must log in again"} {
 		if !strings.Contains(report.String(), want) {
 			t.Errorf("the report lacks %q:\n%s", want, report.String())
 		}

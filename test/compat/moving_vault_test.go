@@ -91,7 +91,7 @@ func TestMirrorCoversVault(t *testing.T) {
 		}
 	}
 	for _, l := range report.Lost {
-		if l.Dangerous && (!strings.Contains(l.Path, "held") || strings.Contains(l.Reason, "allows logins")) || strings.Contains(l.Reason, "refuses") && l.Path != "database/config/mysql" {
+		if l.Dangerous && (!strings.Contains(l.Path, "held") || strings.Contains(l.Reason, "allows logins")) || strings.Contains(l.Reason, "rejected") && l.Path != "database/config/mysql" {
 			t.Errorf("not copied for no reason: %v", l)
 		}
 	}

@@ -157,6 +157,6 @@ func TestCommandsNamespaces(t *testing.T) {
 		{run: "export VAULT_TOKEN=root; vault namespace patch -remove-custom-metadata=owner -field=custom_metadata team-a", stdout: "map[]{rest}"},
 		{run: "export VAULT_TOKEN=root; key=$(vault namespace lock -field=unlock_key team-a) && ! vault kv get -ns=team-a -mount=secret app 2>/dev/null && vault namespace unlock -unlock-key=$key team-a", stdout: "Success! The namespace is unlocked\n"},
 		{run: "export VAULT_TOKEN=root; vault namespace delete -ns=team-a sub", stdout: "Success! Namespace deleted at: sub/\n"},
-		{run: "export VAULT_TOKEN=root; vault namespace delete -ns=team-a team-a", stdout: "", stderr: "WARNING! The server says:\n  * The namespace \"team-a/team-a/\" does not exist, so nothing was deleted.\n"},
+		{run: "export VAULT_TOKEN=root; vault namespace delete -ns=team-a team-a", stdout: "", stderr: "WARNING! The server says:\n\n  * The namespace \"team-a/team-a/\" does not exist, so nothing was deleted.\n\n"},
 	})
 }

@@ -50,15 +50,15 @@ func TestRateLimit(t *testing.T) {
 		t.Error(got, err)
 	}
 	for path, data := range map[string]map[string]any{
-		"invalid mount path":      {"path": "none/", "rate": 1},
-		"rate must be":            {"path": "secret/", "rate": 0},
-		"inheritable":             {"path": "secret/", "rate": 1, "inheritable": true},
-		"a role is one of":        {"path": "secret/", "rate": 1, "role": "x"},
-		"group_by must be":        {"path": "secret/", "rate": 1, "group_by": "moon"},
-		"secondary_rate is for":   {"path": "secret/", "rate": 1, "secondary_rate": 2},
-		"only one \"*\"":          {"path": "secret/*/a", "rate": 1},
-		"must be a number":        {"path": "secret/", "rate": "many"},
-		"invalid value for field": {"path": "secret/", "rate": 1, "interval": "-1s"},
+		"invalid mount path":                {"path": "none/", "rate": 1},
+		"rate must be":                      {"path": "secret/", "rate": 0},
+		"inheritable":                       {"path": "secret/", "rate": 1, "inheritable": true},
+		"a role quota needs an auth method": {"path": "secret/", "rate": 1, "role": "x"},
+		"group_by must be":                  {"path": "secret/", "rate": 1, "group_by": "moon"},
+		"secondary_rate requires":           {"path": "secret/", "rate": 1, "secondary_rate": 2},
+		"only one \"*\"":                    {"path": "secret/*/a", "rate": 1},
+		"must be a number":                  {"path": "secret/", "rate": "many"},
+		"invalid value for field":           {"path": "secret/", "rate": 1, "interval": "-1s"},
 	} {
 		_, err := root.Logical().Write("sys/quotas/rate-limit/bad", data)
 		refused(t, err, http.StatusBadRequest, path)
@@ -103,7 +103,7 @@ func TestLeaseCount(t *testing.T) {
 	must[*api.Secret](t)(root.Logical().Delete("sys/quotas/lease-count/tokens"))
 	must[*api.Secret](t)(create())
 	_, err = root.Logical().Write("sys/quotas/lease-count/none", map[string]any{"max_leases": 0})
-	refused(t, err, http.StatusBadRequest, "max_leases must be more than 0")
+	refused(t, err, http.StatusBadRequest, "max_leases must be greater than 0")
 }
 
 // TestScan: with its own capability, and page by page.

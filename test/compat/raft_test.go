@@ -76,7 +76,7 @@ func TestRaftCalls(t *testing.T) {
 	if err != nil || health.RemovedFromCluster == nil || *health.RemovedFromCluster || !health.Initialized || health.Sealed || health.Standby {
 		t.Errorf("health is %+v, %v", health, err)
 	}
-	if _, err := sys.RaftJoin(&api.RaftJoinRequest{LeaderAPIAddr: leader.Addr}); err == nil || !strings.Contains(err.Error(), "belongs to a cluster already") {
+	if _, err := sys.RaftJoin(&api.RaftJoinRequest{LeaderAPIAddr: leader.Addr}); err == nil || !strings.Contains(err.Error(), "already belongs to a cluster") {
 		t.Errorf("a member joins: %v", err)
 	}
 	if _, err := client.Logical().Write("sys/storage/raft/remove-peer", map[string]any{"server_id": "nobody"}); err == nil || !strings.Contains(err.Error(), "is not a member") {

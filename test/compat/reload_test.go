@@ -65,9 +65,9 @@ func TestReload(t *testing.T) {
 	recorded("b", "one", "two")
 	reload(base+device("two"), "devices=1")
 	recorded("c", "two")
-	reload(base+device("two")+"audit \"nothing\" \"three\" {}\n", "the old ones stay")
+	reload(base+device("two")+"audit \"nothing\" \"three\" {}\n", "keeping the old devices")
 	recorded("d", "two")
-	reload(base+"max_lease_ttl = \"nonsense\"\n", "the old one stays")
+	reload(base+"max_lease_ttl = \"nonsense\"\n", "keeping the old configuration")
 	recorded("e", "two")
 	reload(strings.Replace(base, `log_level     = "info"`, `log_level     = "debug"`, 1)+device("two")+"max_lease_ttl = \"1000h\"\n", "take effect when this server is restarted: settings=")
 	if !strings.Contains(n.Tail(), "max_lease_ttl") {

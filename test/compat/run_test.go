@@ -11,10 +11,10 @@ func TestRun(t *testing.T) {
 		{run: in + `vault run -env=PW=secret/app#password -env=ONE=secret/one -- sh -c 'echo "$PW $ONE $user"; exit 5' sh -format=x`, code: 5, stdout: "s3 $(cret) 1 \n"},
 		{run: in + `user=x vault run -env=secret/app sh -c 'echo "$user"'`, stdout: "ada\n"},
 		{run: in + "vault run -env=PW=secret/app#pasword -- true", code: 2, stderr: "secret/app has no field \"pasword\": it has password, user\n"},
-		{run: in + "vault run -env=PW=secret/app -- true", code: 1, stderr: "secret/app has the fields password, user: choose one, with -env=PW=secret/app#FIELD\n"},
+		{run: in + "vault run -env=PW=secret/app -- true", code: 1, stderr: "secret/app has the fields password, user: choose one with -env=PW=secret/app#FIELD\n"},
 		{run: in + "vault run -env=PW=secret/none#x -- true", code: 2, stderr: "No value found at secret/data/none\n"},
 		{run: in + "vault run -env=PW=secret/app#user -- ./absent", code: 127, stderr: "the command cannot be run: {rest}"},
-		{run: in + "vault run -- true", code: 1, stderr: "No secret is named: add -env=NAME=PATH#FIELD, such as -env=DB_PASSWORD=secret/app#password\n"},
+		{run: in + "vault run -- true", code: 1, stderr: "No secret was given: add -env=NAME=PATH#FIELD, such as -env=DB_PASSWORD=secret/app#password\n"},
 	})
 }
 
@@ -26,7 +26,7 @@ func TestAgentGenerateConfig(t *testing.T) {
 		{run: `vault agent generate-config -type=env-template -exec="sh show" -path=secret/one -path='secret/team/*' agent.hcl`,
 			stdout: "Wrote agent.hcl. Start the agent with: vault agent -config=agent.hcl\n",
 			stderr: "This configuration logs in with your own token. Before you deploy it, replace token_file with a method such as approle or kubernetes.\n"},
-		{run: `vault agent generate-config -type=env-template -path=secret/one agent.hcl`, code: 1, stderr: "agent.hcl is there already: name another file, or remove it\n"},
+		{run: `vault agent generate-config -type=env-template -path=secret/one agent.hcl`, code: 1, stderr: "agent.hcl already exists: choose another file name, or remove the file\n"},
 		{run: `echo 'echo "$ONE_KEY $DB_USER $DB_MY_KEY"; exit 3' >show && vault agent -config=agent.hcl -log-level=error`, code: 3, stdout: "1 ada a \"b\"\n"},
 	})
 }

@@ -209,13 +209,13 @@ destroyed        false
 URL: GET {addr}/v1/sys/internal/ui/mounts/secret/folder/x
 Code: 403. Errors:
 
-* preflight capability check returned 403: check the spelling and the token's policies, because it can see no mount at "secret/folder/x/"
+* preflight capability check returned 403: the token cannot see a mount at "secret/folder/x/"; check the spelling and the token's policies
 `},
 		{run: "vault no-such-command", code: 127, stderr: "{any}Unknown command: vault no-such-command{rest}"},
 		{run: "vault kv get", code: 1, stderr: "An argument is missing. Usage: vault kv get [options] KEY\n"},
 		{run: "VAULT_ADDR=http://127.0.0.1:1 vault status", code: 1, stderr: `Error checking seal status: Get "http://127.0.0.1:1/v1/sys/seal-status": dial tcp 127.0.0.1:1: connect: connection refused
 
-Nothing listens there: start the server, or give its address with -address or VAULT_ADDR.
+Nothing is listening at that address: start the server, or set its address with -address or VAULT_ADDR.
 `},
 	})
 }

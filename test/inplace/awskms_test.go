@@ -72,7 +72,7 @@ func TestVaultUnderAWSKMS(t *testing.T) {
 		s.start(n)
 		s.await("the rewrap", func() bool {
 			log, _ := os.ReadFile(n.Log())
-			return strings.Contains(string(log), "newest key now")
+			return strings.Contains(string(log), "rewrapped the unseal key with the seal's newest key")
 		})
 		s.stop(n)
 		kms.Requests()

@@ -47,7 +47,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 		t.Errorf("status %+v, want %+v", got, want)
 	}
 	s.fails(n, importInPlace, "already belongs to a Strongroom cluster")
-	s.fails(s.Nodes[0], importInPlace, "another node has founded the cluster already")
+	s.fails(s.Nodes[0], importInPlace, "another node has already created the cluster")
 	s.unseal(s.Nodes[0], s.Nodes[1])
 	s.must(s.AwaitVoters(t.Context(), 3))
 	s.write(s.Nodes[0], "new")
@@ -125,7 +125,7 @@ func TestKeepsAnAutoSealAndItsRecoveryKeys(t *testing.T) {
 	volumes.Unpack(t, "transit", n.Data, n.ClusterAddr)
 	nothingChanged := s.unchanged(true)
 	s.start(n)
-	s.fails(n, importInPlace, `Vault has seal "transit", but this server does not`)
+	s.fails(n, importInPlace, `Vault uses seal "transit", but this server does not`)
 
 	s.configure(`\z`, fmt.Sprintf(`seal "transit" {
   address = %q

@@ -33,7 +33,7 @@ func TestLostMajoritySaysWhatIsLost(t *testing.T) {
 	s := three(t, "crashed")
 	n, first, second := s.Nodes[2], " -lost-node="+s.vaultID(s.Nodes[0]), " -lost-node="+s.vaultID(s.Nodes[1])
 	s.stop(s.Nodes[0], s.Nodes[1])
-	s.fails(n, importInPlace+first, "add"+second, "Only 1 of 3 voters responded: all that Vault wrote after Raft index")
+	s.fails(n, importInPlace+first, "add"+second, "Only 1 of 3 voters responded. Everything that Vault wrote after Raft index")
 	s.fails(n, importInPlace+"-fail-on-loss"+first+second, "fail_on_loss is set", "Only 1 of 3")
 	s.succeeds(n, importInPlace+first+second, "Only 1 of 3 voters responded")
 	s.hasSecrets(n, "deleted early")
@@ -41,7 +41,7 @@ func TestLostMajoritySaysWhatIsLost(t *testing.T) {
 	// A node that returns has newer data. It neither hides that by joining, nor founds a second cluster.
 	back := s.Nodes[0]
 	s.start(back)
-	s.fails(back, "operator unseal "+s.vault.UnsealKeys[0], "newer than what that cluster imported")
+	s.fails(back, "operator unseal "+s.vault.UnsealKeys[0], "newer than the data that the cluster imported")
 	s.fails(back, importInPlace+second+" -lost-node="+s.vaultID(n), "it belongs to a Strongroom cluster")
 	s.remove(back.Data, "vault.db", "raft")
 	s.start(back)
@@ -69,14 +69,14 @@ func TestRefusesPeersWithOtherData(t *testing.T) {
 	s.stop(odd)
 	volumes.Unpack(t, "crashed-2", odd.Data, s.Nodes[0].ClusterAddr, odd.ClusterAddr, s.Nodes[2].ClusterAddr) // a clone of another node's volume
 	s.start(odd)
-	s.fails(s.Nodes[0], importInPlace, "responds at its address")
+	s.fails(s.Nodes[0], importInPlace, "responds at that address")
 
 	s.stop(odd)
 	s.unpack("crashed", odd)
 	lost := "-lost-node=" + s.vaultID(odd)
 	volumes.Unpack(t, "other", odd.Data, odd.ClusterAddr)
 	s.start(odd)
-	s.fails(s.Nodes[0], importInPlace, "it or this node missed a rekey", "First run the command on a node that responds")
+	s.fails(s.Nodes[0], importInPlace, "one of the two nodes missed a rekey", "First run the command with Vault's latest keys on a node that responds")
 	s.succeeds(s.Nodes[0], importInPlace+lost)
 	s.fails(odd, "operator unseal "+s.vault.UnsealKeys[0], "was not imported from Vault's data")
 }
@@ -124,7 +124,7 @@ func TestEmptyNodeIsNotInitializedBesideVaultData(t *testing.T) {
 	s.unpack("restarted", s.Nodes[1], s.Nodes[2])
 	s.start(s.Nodes...)
 	s.fails(s.Nodes[0], "operator init", "has Vault's data")
-	s.fails(s.Nodes[0], importInPlace, "has no data of Vault")
+	s.fails(s.Nodes[0], importInPlace, "has no Vault data")
 
 	// Without retry_join it cannot know. Then the others do not join it.
 	s.configure(`retry_join \{[^}]*\}`, "")

@@ -55,7 +55,7 @@ func TestDatabaseFaultInNewUser(t *testing.T) {
 	atEveryFault(t, "NewUser", nil, func(t *testing.T, f dbFault) {
 		const warning = "may have created a database user that has no lease"
 		before := strings.Count(f.server.log(t), warning) // no other test causes it
-		refused(t, f.during(t, func() error { return f.root.tryRead(f.path + "/creds/role") }), 502, "may have one without a lease")
+		refused(t, f.during(t, func() error { return f.root.tryRead(f.path + "/creds/role") }), 502, "may now have a user without a lease")
 		equal(t, "leases", f.leases(t), "[]")
 		eventually(t, "the log reports the user", func() bool { return strings.Count(f.server.log(t), warning) > before })
 	})
@@ -99,7 +99,7 @@ func TestDatabaseFaultInRootRotation(t *testing.T) {
 	for _, noLogin := range []bool{false, true} { // true: the plugin's verification accepts every password
 		t.Run(fmt.Sprint("no_login=", noLogin), func(t *testing.T) {
 			atEveryFault(t, "UpdateUser", object{"no_login": noLogin}, func(t *testing.T, f dbFault) {
-				refused(t, f.during(t, func() error { return f.root.tryWrite(f.path+"/rotate-root/db", nil) }), 502, "is not known")
+				refused(t, f.during(t, func() error { return f.root.tryWrite(f.path+"/rotate-root/db", nil) }), 502, "may or may not have changed")
 				if !noLogin {
 					f.issue(t)
 				}
@@ -145,7 +145,7 @@ func TestRepeatedSetupKeepsPendingRootPassword(t *testing.T) {
 	unverified := object{"verify_connection": false}
 	d := newSampleDB(t, sharedServer(t), unverified)
 	d.put(t, "users/admin", "locked") // no retry can finish the rotation
-	refused(t, d.root.tryWrite(d.path+"/rotate-root/db", nil), 502, "is not known")
+	refused(t, d.root.tryWrite(d.path+"/rotate-root/db", nil), 502, "may or may not have changed")
 	d.root.write(t, d.path+"/config/db", d.connection(unverified))
 	d.put(t, "users/admin", d.events(t, "UpdateUser")[0].Config["new_password"]) // the database applies it late
 	d.root.write(t, d.path+"/rotate-root/db", nil)

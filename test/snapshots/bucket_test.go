@@ -80,9 +80,9 @@ func TestChoosingASnapshot(t *testing.T) {
 	}
 	s.ok(snapshot+"restore "+url, `\AUsing `+regexp.QuoteMeta(second.URL), `^Downloading: .*\(100%\)$`, `^Uploading: .*\(100%\)`, `^Success! Restored s3://`, `log in again`)
 	hasValue(s, "second")
-	s.ok(snapshot+"restore -at=2020-03-01T11:00 "+url, `up to 2020-03-01T11:00:00.000Z \(2020-03-01 11:00:00 UTC, assuming this machine's time zone\)`)
+	s.ok(snapshot+"restore -at=2020-03-01T11:00 "+url, `at or before 2020-03-01T11:00:00.000Z \(2020-03-01 11:00:00 UTC, assuming this machine's time zone\)`)
 	hasValue(s, "first")
-	s.ok(snapshot+"restore "+unchecked.URL, `^It has no receipt`)
+	s.ok(snapshot+"restore "+unchecked.URL, `^No server has recorded an upload receipt`)
 	hasValue(s, "unchecked")
 	s.ok(snapshot+"inspect -at=1h "+url, `^Using `+regexp.QuoteMeta(second.URL), `^Cluster Name +vault-cluster-`)
 
@@ -99,7 +99,7 @@ func TestChoosingASnapshot(t *testing.T) {
 	s.exits(1, snapshot+"restore -at=0001-01-01T00:00:00Z -cluster-id=old "+url, `no snapshot is that old`)
 	s.exits(1, snapshot+"restore -at= "+url, `Invalid -at`)
 	s.exits(1, snapshot+"restore -cluster-id= "+url, `-cluster-id is empty`)
-	s.exits(1, snapshot+"restore -at=1h "+first.URL, `names one snapshot`)
+	s.exits(1, snapshot+"restore -at=1h "+first.URL, `is a single snapshot`)
 	s.exits(2, snapshot+"list "+bucket.URL(""), `use the prefix that has them: "s3://backups/vault/"`)
 	s.with("AWS_SECRET_ACCESS_KEY=wrong").exits(2, snapshot+"list "+url, `secret access key`)
 	hasValue(s, "unchecked")
@@ -128,7 +128,7 @@ func TestBadDownloadIsNeverSent(t *testing.T) {
 	fault = bucket.Inject(s3test.Fault{Action: s3test.Cut, Op: s3test.Get, Suffix: ".snap"})
 	fails(s, 2, restore, `^Error downloading the snapshot`)
 	fault.Release()
-	fails(s, 2, snapshot+"restore "+bucket.URL("by-hand/cut.snap"), `cut short`)
+	fails(s, 2, snapshot+"restore "+bucket.URL("by-hand/cut.snap"), `truncated`)
 	fails(s.with("TMPDIR="+scratch+"/missing"), 1, restore, `set TMPDIR to a writable directory`)
 
 	fault = bucket.Inject(s3test.Fault{Action: s3test.Stall, Op: s3test.Get, Suffix: ".snap"})
@@ -167,7 +167,7 @@ func TestLoseTheServer(t *testing.T) {
 	old.cluster.Nodes[0].Kill()
 
 	s, keys := newServer(t, "").with(bucket.Environ()...), old.cluster.Keys
-	s.ok(snapshot+"list "+url, `^\* A restore takes s3://`)
+	s.ok(snapshot+"list "+url, `^\* A restore would use s3://`)
 	s.piping(keys.Shares...).ok(snapshot+"verify "+url, `^kv/ +kv-v1 +1 secret$`, `^Success!`)
 	got := s.ok(snapshot+"restore "+url, `^Success! Restored`, `^with 3 of the 5 unseal keys`)
 	if !strings.HasSuffix(got.stderr, "vault operator unseal\n") {
@@ -190,7 +190,7 @@ func TestReasonForARefusedUpload(t *testing.T) {
 	s := newServer(t, "")
 	s.write("large.snap", strings.Repeat("not a snapshot. ", 2<<20))
 	for range 3 {
-		s.exits(2, snapshot+"restore large.snap", `the file is damaged or is no snapshot`)
+		s.exits(2, snapshot+"restore large.snap", `the file is damaged or is not a snapshot`)
 	}
 	s.ok("operator init")
 	for range 3 {

@@ -60,7 +60,7 @@ func TestVerify(t *testing.T) {
 	s.piping(newKeys[2], newKeys[0]).ok(snapshot+"verify after.snap", append(contents, `^Seal +shamir, 2 of 3 unseal keys$`)...)
 	s.piping(s.read("before.snap")).ok(snapshot+"verify -key-file=keys.txt /dev/stdin", contents...)
 
-	asJSON := s.piping(append(newKeys, oldKeys...)...).ok(snapshot+"verify -format=json before.snap", `Not valid for this snapshot: keys 1, 2, 3 `)
+	asJSON := s.piping(append(newKeys, oldKeys...)...).ok(snapshot+"verify -format=json before.snap", `not valid for this snapshot: keys 1, 2, 3\. `)
 	var report struct {
 		Rejected   []int `json:"rejected_keys"`
 		Namespaces []struct {
@@ -79,18 +79,18 @@ func TestVerify(t *testing.T) {
 	s.piping(oldKeys...).exits(2, snapshot+"verify after.snap", `do not match the snapshot. It needs 2 of the 3 unseal keys`, `before a rekey`)
 	s.piping(oldKeys[0], oldKeys[1]).exits(2, snapshot+"verify before.snap", `^Too few keys: got 2, and the snapshot needs 3 of the 5`)
 	s.piping(oldKeys[0], oldKeys[1], oldKeys[0]).exits(2, snapshot+"verify before.snap", `given twice`)
-	s.piping(oldKeys[0], oldKeys[1][:40], oldKeys[2]).exits(2, snapshot+"verify before.snap", `Incomplete, or not of this seal: key 2\.`)
+	s.piping(oldKeys[0], oldKeys[1][:40], oldKeys[2]).exits(2, snapshot+"verify before.snap", `incomplete or belong to a different seal: key 2\.`)
 	s.exits(1, snapshot+"verify before.snap", `^No keys on stdin`)
 	s.exits(1, snapshot+"verify -config=vault.hcl before.snap", `has no auto seal`)
 	s.write("cut.snap", s.read("before.snap")[:2000])
-	s.exits(2, snapshot+"verify cut.snap", `it is cut short`)
+	s.exits(2, snapshot+"verify cut.snap", `it is truncated`)
 	s.write("damaged.snap", damage(t, s.read("before.snap"), oldKeys, "/s/dir/b"))
 	s.exits(2, snapshot+"verify -key-file=keys.txt damaged.snap", `^mount/\S+/s/dir/b +secret/$`, `^secret/ +kv-v2 +1 secret$`, `^The snapshot is damaged: 1 of its`)
 	ofVault, err := os.ReadFile(filepath.Join("..", "vaultdata", "names", "vault.snap"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.piping(string(ofVault)).exits(2, snapshot+"verify /dev/stdin", `a snapshot of Vault or OpenBao`)
+	s.piping(string(ofVault)).exits(2, snapshot+"verify /dev/stdin", `snapshot was taken by Vault or OpenBao`)
 }
 
 // initAutoSealed initializes a server with an auto seal, saves auto.snap, and leaves the output of init in init.txt.
@@ -115,7 +115,7 @@ func TestVerifyUnderStaticSeal(t *testing.T) {
 	verify := snapshot + "verify -config=" + s.cluster.Nodes[0].Config
 	s.ok(verify+" auto.snap", `^Seal +static$`, `^Success!`)
 	s.ok(verify+" -key-file=init.txt auto.snap", `^Success!`)
-	s.exits(1, snapshot+"verify -key-file=init.txt auto.snap", `under a static seal. Recovery keys cannot open it`, `-config=FILE`)
+	s.exits(1, snapshot+"verify -key-file=init.txt auto.snap", `protected by a static seal. Recovery keys cannot open it`, `-config=FILE`)
 	s.piping(strings.Repeat("1", 66), strings.Repeat("2", 66), strings.Repeat("3", 66)).exits(2, verify+" -key-file=- auto.snap", `These recovery keys do not match`)
 	s.write("other.hcl", staticSeal("b"))
 	s.exits(2, snapshot+"verify -config=other.hcl auto.snap", `^Error opening the snapshot's static seal`)

@@ -43,7 +43,8 @@ func send(s syscall.Signal) step {
 // reload sends SIGHUP, and waits for the log line about it, in either agent's words.
 func reload(r *run) {
 	count := func() int {
-		return strings.Count(r.read("../log"), "was read again") + strings.Count(r.read("../log"), "reload triggered")
+		log := r.read("../log")
+		return strings.Count(log, "reloaded the configuration") + strings.Count(log, "the reloaded configuration is invalid") + strings.Count(log, "reload triggered")
 	}
 	before := count()
 	send(syscall.SIGHUP)(r)
