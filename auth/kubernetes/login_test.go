@@ -146,7 +146,7 @@ func TestLoginJudgesTheAnswer(t *testing.T) {
 		{"404", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { send(w, 404, nil) }, engine.Upstream, "check that kubernetes_host is a Kubernetes API server"},
 		{"401", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { send(w, 401, nil) }, engine.Upstream, "does not accept token_reviewer_jwt; it may have expired"},
 		{"403", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { send(w, 403, nil) }, engine.Upstream, "does not let token_reviewer_jwt create TokenReviews; bind the cluster role system:auth-delegator"},
-		{"cut off", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { panic(http.ErrAbortHandler) }, engine.Upstream, "cannot be asked: EOF; check kubernetes_host"},
+		{"cut off", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { panic(http.ErrAbortHandler) }, engine.Upstream, ": EOF; check kubernetes_host"},
 	} {
 		t.Run(c.what, func(t *testing.T) {
 			srv := newAPIServer(t)
@@ -221,7 +221,7 @@ func TestLoginSlow(t *testing.T) {
 	srv.answer = func(http.ResponseWriter, kube.ReviewSpec) { <-release }
 	f.method.timeout = 20 * time.Millisecond
 	_, err := f.login(roleName, s.token(t, "longhorn-system", "default", nil))
-	wantError(t, "slow", err, engine.Upstream, "cannot be asked: ")
+	wantError(t, "slow", err, engine.Upstream, "cannot query the Kubernetes API server at "+srv.URL+": ")
 }
 
 // The reviewer's token and the CA: configured, else the pod's, else the
@@ -370,7 +370,7 @@ func TestReviewTimesOut(t *testing.T) {
 		}
 		start := time.Now()
 		_, err := m.review(t.Context(), &config{Host: "https://h", DisableLocal: true}, 1, "a", "")
-		wantError(t, "no answer", err, engine.Upstream, "the Kubernetes API server at https://h cannot be asked: no answer in time")
+		wantError(t, "no answer", err, engine.Upstream, "cannot query the Kubernetes API server at https://h: the request timed out")
 		if d := time.Since(start); d != reviewTimeout {
 			t.Errorf("gave up after %v", d)
 		}

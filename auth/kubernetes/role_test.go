@@ -69,7 +69,7 @@ func TestRoleErrors(t *testing.T) {
 		{object{"bound_service_account_namespaces": []string{}}, `"bound_service_account_namespaces" cannot be empty`},
 		{object{"bound_service_account_names": "*,a"}, `cannot mix "*" with other values`},
 		{object{"bound_service_account_namespaces": "a,*"}, `cannot mix "*" with other values`},
-		{object{"bound_service_account_namespace_selector": `{"matchLabel":{"a":"b"}}`}, "no fields but matchLabels"},
+		{object{"bound_service_account_namespace_selector": `{"matchLabel":{"a":"b"}}`}, "only the fields matchLabels"},
 		{object{"alias_name_source": "name"}, `invalid alias_name_source "name"; it must be serviceaccount_uid or serviceaccount_name`},
 		{object{"token_type": "root"}, `invalid 'token_type' value "root"`},
 		{object{"token_type": "batch", "num_uses": 1}, "cannot be 'batch' with 'token_num_uses'"},

@@ -203,10 +203,10 @@ seal "aead" {
 	move("removed", "kms-aead")
 
 	move(binary, "removed")
-	opens("install it beside the server")
+	opens("install it next to the server binary")
 	move("removed", binary)
 
-	for fault, logged := range map[string]string{"crash": "the plugin exited", "garbage": "did not decrypt to what it had encrypted"} {
+	for fault, logged := range map[string]string{"crash": "the plugin exited", "garbage": "decryption did not return the original plaintext"} {
 		k.write(fault, "")
 		opens(logged)
 		move(fault, "removed")

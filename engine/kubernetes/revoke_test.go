@@ -74,7 +74,7 @@ func TestLateCreate(t *testing.T) {
 			late <- [2]string{r.URL.Path, string(body)}
 			panic(http.ErrAbortHandler)
 		})
-		resp := f.fails("creds/r", nil, engine.Upstream, "cannot be asked")
+		resp := f.fails("creds/r", nil, engine.Upstream, "cannot query the Kubernetes API server")
 		if failover {
 			f.restart()
 		}
@@ -179,5 +179,5 @@ func TestFailingAPIServer(t *testing.T) {
 	f.fails("creds/r", nil, engine.Upstream, "does not allow the engine to get the Role")
 	f.intercept(func(_ http.ResponseWriter, r *http.Request, _ http.Handler) { <-r.Context().Done() })
 	f.Engine.(*backend).timeout = 100 * time.Millisecond
-	f.fails("creds/r", nil, engine.Upstream, "no answer in time")
+	f.fails("creds/r", nil, engine.Upstream, "the request timed out")
 }

@@ -194,7 +194,7 @@ func TestKeyLengths(t *testing.T) {
 	for _, bits := range []int{256, 521} {
 		m.write("issue/web", body{"valid_principals": "u", "key_type": "ec", "key_bits": bits})
 	}
-	for value, want := range map[any]string{"x": "an object is needed", 1: "an object is needed"} {
+	for value, want := range map[any]string{"x": "expected an object", 1: "expected an object"} {
 		if err := set(value); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v", value, err)
 		}

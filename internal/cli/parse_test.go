@@ -56,7 +56,7 @@ func TestParseKV(t *testing.T) {
 		{"JSON null", `null`, []string{"-"}, `stdin cannot be used: it is null, but must be an object such as {"key": "value"}`},
 		{"half a surrogate pair", `{"a":"\ud83d"}`, []string{"-"},
 			`stdin cannot be used: line 1 has a \u escape that is half of a surrogate pair: write the whole character, or encode binary data as base64`},
-		{"two objects", `{} {}`, []string{"-"}, `stdin cannot be used: line 1: more text follows the object: remove it`},
+		{"two objects", `{} {}`, []string{"-"}, `stdin cannot be used: line 1: there is extra text after the object: remove it`},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			data, err := parseKV(strings.NewReader(tc.stdin), tc.args)

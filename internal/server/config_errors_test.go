@@ -64,7 +64,7 @@ func TestConfigErrors(t *testing.T) {
 		{"network", tcp("x_forwarded_for_authorized_addrs = \"proxy\""), `"proxy" is neither an IP address nor a range`},
 		{"boolean", store + plain + `ui = "maybe"`, "v.hcl:3:1: ui: must be true or false"},
 		{"number", plain + "storage \"raft\" {\n path = \"d\"\nperformance_multiplier = 11\n}", "v.hcl:4:1: performance_multiplier: must be a number from 0 to 10"},
-		{"duration", store + plain + `max_lease_ttl = "soon"`, "v.hcl:3:1: max_lease_ttl: a duration such as 90, 30s, 24h or 7d is needed"},
+		{"duration", store + plain + `max_lease_ttl = "soon"`, "v.hcl:3:1: max_lease_ttl: expected a duration such as 90, 30s, 24h or 7d"},
 		{"leases crossed", store + plain + "max_lease_ttl = \"1h\"\ndefault_lease_ttl = \"2h\"", "default_lease_ttl (2h0m0s) is longer than max_lease_ttl (1h0m0s)"},
 		{"log level", store + plain + `log_level = "loud"`, `v.hcl:3:1: log_level: must be trace, debug, info, warn or error, not "loud"`},
 		{"list for scalar", store + plain + `api_addr = ["a"]`, "v.hcl:3:1: api_addr: expected a single value, not a list or block"},

@@ -232,7 +232,7 @@ func TestRecoverOfKV2LosesNoVersion(t *testing.T) {
 	r.has(dataOf(r.must(r.recoverWith("secret/data/destroyed", `{"version":2}`))), `"version":2`)
 	r.has(r.version("secret/data/destroyed", 2)+r.live("secret/data/destroyed"), `"v":"two"`, `"v":"three"`, `"version":4`)
 
-	r.refused("deleted or destroyed in the snapshot too")(r.recover("secret/data/deleted"))
+	r.refused("also deleted or destroyed in the snapshot")(r.recover("secret/data/deleted"))
 	r.refused("secret/data/PATH")(r.recover("secret/metadata/gone"))
 
 	write("cas", "four")
@@ -389,7 +389,7 @@ func TestRecoverRevivesNoCredential(t *testing.T) {
 	r.must(userpass("changed"))
 
 	r.delete(role, user)
-	r.has(fmt.Sprint(r.must(r.recover(role)).Warnings, r.must(r.recover(user)).Warnings), "generate new ones", "Set a new one")
+	r.has(fmt.Sprint(r.must(r.recover(role)).Warnings, r.must(r.recover(user)).Warnings), "Generate new secret IDs", "Set a new one")
 	r.refused("invalid")(approle("kept"))
 	r.refused("invalid")(userpass("leaked"))
 	r.must(approle(r.put(role+"/secret-id", `{}`).Data["secret_id"].(string)))
@@ -417,7 +417,7 @@ func TestRecoverAfterAMountChanged(t *testing.T) {
 	r.put("sys/mounts/moved/tune", `{"options":{"version":"2"}}`)
 	r.delete("moved/metadata/a")
 	r.has(dataOf(r.must(user.recover("moved/data/a")))+r.live("moved/data/a"), "created", `"v":"old"`)
-	r.refused("was moved")(admin.recover("kv/a"))
+	r.refused("has since been moved")(admin.recover("kv/a"))
 
 	r.delete("sys/mounts/secret")
 	r.refused("enable one of the same type")(admin.recover("secret/data/a"))
@@ -431,7 +431,7 @@ func TestRecoverAfterAMountChanged(t *testing.T) {
 	r.delete("sys/namespaces/team")
 	r.await(func() bool { _, err := r.client.Logical().Write("sys/namespaces/team", nil); return err == nil })
 	team.put("sys/mounts/kv", `{"type":"kv"}`)
-	r.refused("a namespace that existed then")(team.as(fmt.Sprintf(everything, `, "sudo"`)).recover("kv/a"))
+	r.refused("a namespace that existed at that time")(team.as(fmt.Sprintf(everything, `, "sudo"`)).recover("kv/a"))
 	r.must(admin.recover("team/kv/a"))
 	r.must(admin.recover("team/sys/policies/acl/a"))
 	r.has(team.live("kv/a")+team.live("sys/policies/acl/a")+team.oldKeys("sys/policies/acl"), `"v":"team"`, "# team", `["a","default","root"]`)

@@ -23,7 +23,7 @@ const (
 var vaultOpenAPI = flag.String("vault-openapi", "", "rewrite "+vaultParametersFile+" from this OpenAPI document of Vault")
 
 // withoutEffect matches the help of a parameter that is declared, but does not do what it does in Vault.
-var withoutEffect = regexp.MustCompile(`(?i)^(not supported|refused|kept for compatibility|without effect|taken and ignored)|not supported( yet)?[.:]|no effect here`)
+var withoutEffect = regexp.MustCompile(`(?i)^(not supported|refused|kept for compatibility|without effect|accepted but ignored)|not supported( yet)?[.:]|no effect here`)
 
 // narrowsAccess matches the names of parameters that may never be ignored.
 var narrowsAccess = regexp.MustCompile(`^(allowed|denied|disallowed|bound|required?|permitted|excluded|exclude)_|_(cidrs?|ranges|policy|policies|uses|ttl)$`)

@@ -353,7 +353,7 @@ func TestRefused(t *testing.T) {
 		`vault.hashicorp.com/agent-service-account-token-volume-name: the pod has no projected volume "data"`:                    {"agent-service-account-token-volume-name": "data"},
 		`the annotations produce an invalid agent configuration: method: auto-auth does not support the method "aws"`:            {"auth-type": "aws"},
 		"invalid agent configuration: unknown or unsupported field rol":                                                          {"auth-config-rol": "x"},
-		"a mode such as 0640 is needed here":                                                                                     {"agent-inject-perms-db": "rw"},
+		"must be a file mode such as 0640":                                                                                       {"agent-inject-perms-db": "rw"},
 		"two templates write to /vault/secrets/db":                                                                               {"agent-inject-secret-DB": "y"},
 		"circonus_api_token: ": {"agent-telemetry-circonus_api_token": "x"},
 		"vault.hashicorp.com/agent-json-patch: invalid JSON patch":                                             {"agent-json-patch": "{"},

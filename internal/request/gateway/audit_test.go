@@ -284,7 +284,7 @@ func TestPlainKeysAndHeaders(t *testing.T) {
 	s.Must(s.Root, engine.Update, "sys/config/auditing/request-headers/X-Trace", `{}`)
 	s.Must(s.Root, engine.Update, "sys/config/auditing/request-headers/X-Secret", `{"hmac":true}`)
 	s.Must(s.Root, engine.Delete, "sys/config/auditing/request-headers/user-agent", "")
-	s.Fails(engine.Invalid, "hmac=true only", s.Root, engine.Update, "sys/config/auditing/request-headers/x-vault-token", `{}`)
+	s.Fails(engine.Invalid, "only with hmac=true", s.Root, engine.Update, "sys/config/auditing/request-headers/x-vault-token", `{}`)
 	s.Fails(engine.Invalid, "not in the audit configuration", s.Root, engine.Read, "sys/config/auditing/request-headers/user-agent", "")
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/config/auditing/request-headers", ""))["headers"].(map[string]any); len(got) != 4 || got["x-secret"].(map[string]any)["hmac"] != true {
 		t.Errorf("headers: %v", got)

@@ -148,7 +148,7 @@ func TestImportedLoginsAreCheckedAtRenewal(t *testing.T) {
 			refused(mount, "", "policies have changed")
 		}
 		v.s.Must(v.s.Root, engine.Update, "auth/ldap/config", `{"userfilter":"(&(uid={{.Username}})(sn=Other))"}`)
-		refused("ldap", "", "no longer has this user")
+		refused("ldap", "", "its user is no longer in the directory")
 
 		time.Sleep(30 * time.Minute)
 		v.s.Must(v.s.Root, engine.Update, "auth/approle/role/app", `{"token_ttl":"1m","token_max_ttl":"1m"}`)

@@ -207,7 +207,7 @@ func TestEventsRefused(t *testing.T) {
 			{"kv*", "", 403, "permission denied"},
 			{"kv*", "hvs.wrong", 403, "permission denied"},
 			{"*", may, 403, "permission denied"}, // its policy is for kv*
-			{"kv*?filter=nothing+%3D%3D+x", may, 400, "which events do not have"},
+			{"kv*?filter=nothing+%3D%3D+x", may, 400, "which is not an event field"},
 			{"kv*?json=perhaps", may, 400, "json"},
 		} {
 			conn, resp, err := p.dial(c.query, c.token, nil)
@@ -224,7 +224,7 @@ func TestEventsRefused(t *testing.T) {
 		}
 		p.want(400, "WebSocket", "GET", "sys/events/subscribe/kv*", may, "")
 		p.want(403, "permission denied", "GET", "sys/events/subscribe/*", may, "")
-		p.want(200, "Tells of changes", "GET", "sys/events/subscribe/kv*?help=1", may, "")
+		p.want(200, "Subscribe to events over a WebSocket", "GET", "sys/events/subscribe/kv*?help=1", may, "")
 	}
 	resp, err := http.Get(leader.api.URL + "/v1/sys/events/subscribe/kv*") // without a token
 	if err != nil || resp.StatusCode != 403 {

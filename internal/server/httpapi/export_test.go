@@ -48,7 +48,7 @@ func TestExport(t *testing.T) {
 	}
 	old.want(403, "permission denied", "POST", "sys/storage/export", withoutSudo, `{"unencrypted":true}`)
 	old.want(400, "specify who can decrypt it", "POST", "sys/storage/export", oldRoot, `{}`)
-	old.want(400, `parameter \"key\" is not known`, "POST", "sys/storage/export", oldRoot, `{"key":"x"}`)
+	old.want(400, `unknown parameter \"key\"`, "POST", "sys/storage/export", oldRoot, `{"key":"x"}`)
 	code, _, encrypted := old.send("POST", "sys/storage/export", oldRoot, strings.NewReader(`{"age_recipients":["`+identity.Recipient().String()+`"]}`))
 	if code != 200 || bytes.Contains(encrypted, []byte("<two>")) {
 		t.Fatalf("%d: %q", code, encrypted)
@@ -62,7 +62,7 @@ func TestExport(t *testing.T) {
 		t.Fatalf("the export lacks the secret (%v):\n%s", err, export)
 	}
 
-	if code, text := fresh.importExport(newRoot, "false", export[:len(export)-20]); code != 400 || !strings.Contains(text, "cut short") {
+	if code, text := fresh.importExport(newRoot, "false", export[:len(export)-20]); code != 400 || !strings.Contains(text, "is truncated") {
 		t.Errorf("half an export: %d %s", code, text)
 	}
 	if code, text := fresh.importExport(newRoot, "true", export); code != 200 || !strings.Contains(text, `"path":"secret/","type":"kv","records":3`) {

@@ -63,7 +63,7 @@ func TestEscapesDoNotCountAgainstASecretsSize(t *testing.T) {
 func TestEmptyFlagDoesNotStopKeyRotation(t *testing.T) {
 	t.Parallel()
 	s := alone(t, httpapi.Config{}, hclog.NewNullLogger())
-	s.want(400, "it is empty", "POST", "sys/rotate/config", s.root, `{"enabled":""}`)
+	s.want(400, "the value is empty", "POST", "sys/rotate/config", s.root, `{"enabled":""}`)
 	s.want(204, "", "POST", "sys/rotate/config", s.root, `{"enabled":false}`)
 	s.want(204, "", "POST", "sys/rotate/config", s.root, `{"interval":"48h"}`)
 	s.want(200, `"enabled":false`, "GET", "sys/rotate/config", s.root, "")
