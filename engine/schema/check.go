@@ -158,7 +158,7 @@ func expect(ok bool, at, kind string, got any) error {
 // name is where a value stands, as a reader looks for it.
 func name(at string) string {
 	if at == "" {
-		return "the answer"
+		return "the response"
 	}
 	return strings.TrimPrefix(at, ".")
 }

@@ -64,7 +64,7 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, na
 	}
 	challenge := f.ring.AddChallenge
 	if challenge == nil || time.Now().Unix() > challenge.Expires {
-		return nil, engine.Invalidf("no challenge is pending for this answer: a challenge can be used once and expires after 5 minutes; send only method_id to start again")
+		return nil, engine.Invalidf("no challenge is pending for this response: a challenge can be used once and expires after 5 minutes; send only method_id to start again")
 	}
 	if err := g.verifyPasskeyResponse(p, f, challenge.Challenge, response); err != nil {
 		return nil, err
