@@ -74,7 +74,7 @@ func TestCheck(t *testing.T) {
 		whole: "",
 		`{"name":"n","kind":"b","at":"2026-11-24T00:00:00.5Z","tags":["x"],"meta":{"k":"v"},"one":{"count":2},"count":1,"all":{"x":{"count":3}},"raw":[1],"ratio":1.5,"self":[` + whole + `]}`: "",
 
-		`[]`: "the answer is a list, not object",
+		`[]`: "the response is a list, not object",
 		`{"name":null,"at":null,"tags":null,"meta":{},"one":null,"count":1}`: "name is null, not string",
 		with(`"name":1`):                "name is 1, not string",
 		with(`"extra":1`):               "extra is not in the schema",

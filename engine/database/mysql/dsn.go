@@ -113,7 +113,7 @@ func parseEndpoint(text string) (network, addr string, err error) {
 	network, addr, _ = strings.Cut(text, "(")
 	addr, closed := strings.CutSuffix(addr, ")")
 	if network == "unix" {
-		return "", "", errors.New("Unix sockets are not allowed, because the database may trust this server's process without a password: use tcp(host:port)")
+		return "", "", errors.New("a Unix socket is not allowed, because the database may trust this server's process without a password: use tcp(host:port)")
 	}
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
