@@ -144,7 +144,7 @@ func (d *days) may(t *testing.T, leader, capability string) {
 func agentRestarted(t *testing.T, d *days) {
 	d.kubectl(t, "exec", appPod, "-n", daysSpace, "-c", "vault-agent", "--", "kill", "1")
 	eventually(t, soonPods, func() string {
-		if said := d.log(t, daysSpace, appPod, "vault-agent"); !strings.Contains(said, "going on with the token from before the start") {
+		if said := d.log(t, daysSpace, appPod, "vault-agent"); !strings.Contains(said, "reusing the cached token") {
 			return "the next agent says " + said
 		}
 		return ""

@@ -141,13 +141,13 @@ func testOperatorErrors(t *testing.T, w *world) {
 	for _, test := range []struct{ name, namespace, role, path, value, status, message string }{
 		{
 			"other-namespace", "errors-other", "app", "app", "{{ .user }}", "LoginFailed",
-			"service account default of namespace errors-other cannot log in with role \"app\" at auth/errors: HTTP 403: namespace not authorized; " +
-				"see that `vault read auth/errors/role/app` shows bound_service_account_names with default and bound_service_account_namespaces with errors-other",
+			"service account default in namespace errors-other cannot log in with role \"app\" at auth/errors: HTTP 403: namespace not authorized; " +
+				"check that `vault read auth/errors/role/app` shows bound_service_account_names with default and bound_service_account_namespaces with errors-other",
 		},
 		{
 			"no-role", "errors", "nobody", "app", "{{ .user }}", "LoginFailed",
-			"service account default of namespace errors cannot log in with role \"nobody\" at auth/errors: HTTP 400: invalid role name \"nobody\"; " +
-				"see that `vault read auth/errors/role/nobody` shows bound_service_account_names with default and bound_service_account_namespaces with errors",
+			"service account default in namespace errors cannot log in with role \"nobody\" at auth/errors: HTTP 400: invalid role name \"nobody\"; " +
+				"check that `vault read auth/errors/role/nobody` shows bound_service_account_names with default and bound_service_account_namespaces with errors",
 		},
 		{
 			"denied", "errors", "app", "other", "{{ .user }}", "PermissionDenied",
@@ -202,7 +202,7 @@ func testWrongShare(t *testing.T, w *world) {
 URL: PUT ADDR/v1/sys/unseal
 Code: 400. Errors:
 
-* unseal failed: at least one of these 3 keys is wrong, and which one cannot be told: enter them again`, "operator", "unseal", string(wrong))
+* unseal failed: at least one of these 3 keys is wrong, but the server cannot tell which; enter them again`, "operator", "unseal", string(wrong))
 	w.refused(t, n, "", 2, `Error unsealing: Error making API request.
 
 URL: PUT ADDR/v1/sys/unseal

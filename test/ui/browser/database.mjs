@@ -17,7 +17,7 @@ export async function day() {
   await fill(page, { Name: 'shop', 'Connection URL': setting.database.url, Username: 'postgres', Password: 'not the password' })
   await page.getByLabel('Allowed roles').fill('reader\nbilling')
   await page.getByRole('button', { name: 'Create' }).click()
-  await page.getByText('does not take the user name and password').waitFor()
+  await page.getByText('rejected the connection\'s username and password').waitFor()
   equal(await page.getByLabel('Username', { exact: true }).inputValue(), 'postgres', 'what was typed')
   await fill(page, { Password: setting.database.password })
   await page.getByRole('button', { name: 'Create' }).click()

@@ -189,6 +189,6 @@ export async function application() {
   await page.getByRole('button', { name: 'Continue' }).click()
   check((await back(page)).get('code'), 'there is no code after consent')
   await page.goto(request({ redirect_uri: 'https://evil.example.com/' }))
-  await page.getByText('redirect_uri is not one of those that are registered').waitFor()
+  await page.getByText('redirect_uri is not registered for this client').waitFor()
   await both(page, 'refused-application')
 }

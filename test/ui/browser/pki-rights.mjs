@@ -9,7 +9,7 @@ const base64 = Buffer.from(text).toString('base64')
 
 async function assertNoComplaint(page) {
   const shown = await page.locator('main').innerText()
-  check(!/denied|no access|may not|requires “|Ask an administrator/i.test(shown), `the page complains: ${shown}`)
+  check(!/denied|no access|may not|is not allowed to|requires “|Ask an administrator/i.test(shown), `the page complains: ${shown}`)
   equal(await page.getByRole('alert').count(), 0, 'alerts')
 }
 

@@ -70,11 +70,11 @@ export async function ldap() {
   await admin.getByRole('tab', { name: 'Configuration' }).click()
   await fill({ URL: url, Certificate: ca, 'Bind DN': reader, 'Bind password': 'wrong', 'User DN': people, 'User attribute': 'uid', 'Group DN': groups })
   await save()
-  await admin.getByText('nobody can log in by it now').waitFor()
+  await admin.getByText('logins currently fail').waitFor()
   await both(admin, 'config-ldap-warning')
   await fill({ 'Bind password': password.reader })
   await save()
-  await admin.getByText('nobody can log in by it now').waitFor({ state: 'detached' })
+  await admin.getByText('logins currently fail').waitFor({ state: 'detached' })
   await both(admin, 'config-ldap')
   await fill({ 'Token TTL': '30m' }) // and the password stays
   await save()
