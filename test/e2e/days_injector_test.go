@@ -112,7 +112,7 @@ func podsInjected(t *testing.T, p *pods, server string) {
 	}
 	eventually(t, soonPods, func() string {
 		said := p.events(t, injectedSpace, "reason=Unhealthy")
-		if !strings.Contains(said, "/vault/secrets/word is not there yet.") || !strings.Contains(said, `invalid role name "nobody"`) {
+		if !strings.Contains(said, "/vault/secrets/word does not exist yet.") || !strings.Contains(said, `invalid role name "nobody"`) {
 			return "a pod that cannot log in has the events " + said
 		}
 		return ""
