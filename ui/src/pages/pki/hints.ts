@@ -33,7 +33,7 @@ export const leafHints: Hints = {
   user_ids: 'UID attributes of the subject.',
   exclude_cn_from_sans: { title: 'Omit the common name from the SANs', description: 'Use this if the common name is not a host name or an email address.' },
   remove_roots_from_chain: { title: 'Omit the root from the chain', description: 'Clients that trust the root already have it.' },
-  ttl: { description: 'Lifetime of the certificate. Leave empty to use the role’s default.', example: '24h or 30d' },
+  ttl: { description: 'Certificate lifetime. Leave empty to use the role’s default.', example: '24h or 30d' },
   not_after: { title: 'Expiry date', description: 'A fixed date in UTC, instead of a TTL.', example: '2035-12-31T23:59:59Z' },
 }
 
