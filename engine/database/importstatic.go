@@ -47,7 +47,7 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 			into.ReportLoss(path, "not imported, because its connection was not imported"+advice)
 			return nil
 		case !old.IsBlank("credential_type") && old.Text("credential_type") != "password" || old.account.SelfManaged != "":
-			into.ReportLoss(path, "not imported, because static roles support only passwords that the connection's user rotates"+advice)
+			into.ReportLoss(path, "not imported, because static roles support only passwords, and cannot be self-managed"+advice)
 			return nil
 		case c != nil:
 			into.Alert(path, "imported with its password, which is not rotated until you write its connection again")

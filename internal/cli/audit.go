@@ -29,7 +29,7 @@ unsafe_allow_api_audit_creation set. Otherwise, declare audit devices in the ser
 		setup: func(f *flag.FlagSet) action {
 			var path, description string
 			var local bool
-			f.StringVar(&path, "path", "", "Path of the audit device. The default is its type.")
+			f.StringVar(&path, "path", "", "Path of the audit device. The default is the name of the device's type.")
 			f.StringVar(&description, "description", "", "Description of the audit device.")
 			f.BoolVar(&local, "local", false, "Exclude the audit device from replication.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {

@@ -33,7 +33,7 @@ on localhost:8250. "{program} auth help TYPE" lists a method's arguments.
 		setup: func(f *flag.FlagSet) action {
 			var l login
 			f.StringVar(&l.method, "method", "token", "Type of auth method, such as \"userpass\" or \"kubernetes\".")
-			f.StringVar(&l.path, "path", "", "Path where the auth method is enabled. The default is its type.")
+			f.StringVar(&l.path, "path", "", "Path where the auth method is enabled. The default is the name of the method's type, such as userpass.")
 			f.BoolVar(&l.noStore, "no-store", false, "Print the token without saving it.")
 			f.BoolVar(&l.noPrint, "no-print", false, "Save the token without printing it.")
 			f.BoolVar(&l.tokenOnly, "token-only", false, "Print only the token, and do not save it.")

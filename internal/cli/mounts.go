@@ -44,7 +44,7 @@ func (m *mountFlags) declareTune(f *flag.FlagSet, what string) {
 // declareEnable declares the rest of enable.
 func (m *mountFlags) declareEnable(f *flag.FlagSet, what string) {
 	m.declareTune(f, what)
-	f.StringVar(&m.path, "path", "", "Path of the "+what+". The default is its type.")
+	f.StringVar(&m.path, "path", "", "Path of the "+what+". The default is the name of its type.")
 	f.BoolVar(&m.forceNoCache, "force-no-cache", false, "Tell a plugin not to cache. It has no effect on built-in types.")
 	const noEffect = "Accepted for compatibility with Vault. It has no effect in Strongroom."
 	f.BoolVar(&m.local, "local", false, noEffect)

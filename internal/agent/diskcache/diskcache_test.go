@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// newPersistConfig returns a configuration for a new directory with a service account token.
+// newPersistConfig creates a temporary directory and a token file, and returns a configuration that uses them.
 func newPersistConfig(t *testing.T) *config.Persist {
 	t.Helper()
 	dir := t.TempDir()

@@ -20,8 +20,8 @@ type mount struct {
 	records    atomic.Int64
 }
 
-// builtinTypes are the mount types that every server has. They include Vault's agent registry, which no client of the new server
-// can use.
+// builtinTypes are the mount types that are not copied: those that every server has, and Vault's agent registry,
+// which Strongroom does not support.
 var builtinTypes = []string{"system", "cubbyhole", "identity", "token", "agent_registry"}
 
 // enableMounts enables and tunes the old server's mounts on the new server. It returns the mounts whose content must be copied.

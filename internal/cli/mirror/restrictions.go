@@ -130,7 +130,8 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 // changes.
 const defaultPolicySum = "3aa14cfb795be566ee38c6b845f2285412a33997353ab35b13824d1b5346cae2"
 
-// replacesOtherPolicy reports whether writing rules would replace a different text that this process did not write.
+// replacesOtherPolicy reports whether the new server has a policy at apiPath that differs from rules,
+// and that this process did not write.
 func (r accessCopy) replacesOtherPolicy(ctx context.Context, apiPath, rules string) bool {
 	written := r.lastState(apiPath)
 	if written == stateOf(map[string]any{"policy": rules}) {

@@ -108,7 +108,7 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 		return file, err
 	}
 	err = s.node.restore(ctx, m, func() error {
-		s.logger.Warn("importing an export, which replaces the data of this new cluster")
+		s.logger.Warn("importing an export file; this replaces the new cluster's data")
 		if err := checkEmpty(ctx, m.Barrier); err != nil { // check again, now that writes have stopped
 			return err
 		}

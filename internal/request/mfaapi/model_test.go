@@ -16,8 +16,9 @@ import (
 )
 
 // TestModel runs random actions by an administrator, several account owners and a thief who knows all passwords. It checks:
-//   - Once a person has a factor, the thief gets no token from an enforced login and adds no factor, until an administrator resets the person.
-//   - An owner gets a token whenever each enforcement has a method that they have enrolled in, or that allows self-enrolment.
+//   - Once an owner has a factor, the thief can neither complete a login that requires MFA nor add a factor.
+//     This lasts until an administrator resets the owner's factors.
+//   - An owner can log in if, for every enforcement, they are enrolled in one of its methods or can enrol themselves.
 //
 // To repeat a failure, run its subtest: -run TestModel/seed=7.
 func TestModel(t *testing.T) {

@@ -25,7 +25,7 @@ func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace)
 	check := func(holder string, named []string) error {
 		for _, name := range existing {
 			if slices.ContainsFunc(named, func(pattern string) bool { return matchesPolicy(pattern, name) }) {
-				return engine.Invalidf("nothing was imported: %s refers to the policy %q, which exists in %s but not on the old server. The import would grant that policy's permissions, so rename or delete the policy first",
+				return engine.Invalidf("nothing was imported: %s refers to the policy %q, which exists in %s but not on the old server. It would gain that policy's permissions, so first rename or delete the policy on the new server",
 					holder, name, r.dest.displayName())
 			}
 		}
