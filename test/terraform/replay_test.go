@@ -46,9 +46,8 @@ func replay(t *testing.T, recording string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// The replay writes with another token. last_read appears five seconds after a read, so it depends on the replay's speed.
-	ignored := []string{"created_by", "deleted_by", "last_updated_by", "last_read"}
-	if recording == fullRecording { // conda-forge lacks its provider, so it is not recorded again. These values have changed since:
+	ignored := []string{"created_by", "deleted_by", "last_updated_by"} // the replay writes with another token
+	if recording == fullRecording {                                    // conda-forge lacks its provider, so it is not recorded again. These values have changed since:
 		ignored = append(ignored, "usage", "warnings")
 	}
 	s := start(t)
