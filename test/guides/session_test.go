@@ -159,6 +159,9 @@ func (s *session) runBlock(t *testing.T, b *markdown.Block) (output string, err 
 		if err == nil && b.Output != nil {
 			err = matchOutput(output, b.Output.Text)
 		}
+		if err == nil && b.Output != nil && b.Has(markExact) {
+			err = matchExactOutput(output, b.Output.Text)
+		}
 		if err == nil || !retry || time.Now().After(deadline) {
 			return output, err
 		}
@@ -209,6 +212,31 @@ func matchOutput(output, shown string) error {
 		lines = lines[i+1:]
 	}
 	return nil
+}
+
+// matchExactOutput checks that the page shows the whole output. A line with only … matches any lines, and … in a line matches a value.
+func matchExactOutput(output, shown string) error {
+	pattern := regexp.MustCompile(`(?m)^…\n`).ReplaceAllString(regexp.QuoteMeta(shown), `(?s:.*)`)
+	if !regexp.MustCompile(`^` + strings.ReplaceAll(pattern, "…", `\S.*`) + `$`).MatchString(strings.TrimSpace(output) + "\n") {
+		return fmt.Errorf("the output is not exactly what the page shows:\n%s", shown)
+	}
+	return nil
+}
+
+func TestMatchExactOutput(t *testing.T) {
+	const output = "warning\nkey  value\nend\n"
+	for shown, matches := range map[string]bool{
+		output:                  true,
+		"…\nkey  …\nend\n":      true,
+		"key  value\nend\n":     false,
+		"warning\nend\n":        false,
+		"…\nkey value\nend\n":   false,
+		"warning\nkey  value\n": false,
+	} {
+		if err := matchExactOutput(output, shown); (err == nil) != matches {
+			t.Errorf("%q: got %v, want a match: %v", shown, err, matches)
+		}
+	}
 }
 
 func TestMatchOutput(t *testing.T) {
