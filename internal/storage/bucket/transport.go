@@ -54,12 +54,12 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 		timeout *= 4 // the server may assemble a large object before it responds
 	}
 	ctx, cancel := context.WithCancelCause(req.Context())
-	stalled := func() {
-		cancel(&causeError{ErrUnavailable, fmt.Sprintf("the connection to %s stalled for %v; check the endpoint's address and the network", req.URL.Host, timeout)})
-	}
-	timer := time.AfterFunc(timeout, stalled)
-	defer timer.Stop()
 	req = req.WithContext(ctx)
+	host := req.URL.Host // the timer runs in another goroutine, so it must not read req
+	timer := time.AfterFunc(timeout, func() {
+		cancel(&causeError{ErrUnavailable, fmt.Sprintf("the connection to %s stalled for %v; check the endpoint's address and the network", host, timeout)})
+	})
+	defer timer.Stop()
 	var responded atomic.Bool
 	if req.Body != nil {
 		req.Body = &requestBody{req.Body, func() {
