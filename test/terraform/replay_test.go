@@ -17,7 +17,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 )
 
 // A provider that lacks the resources of newer.tf has its own recording, so that it does not erase their requests.
@@ -52,6 +51,7 @@ func replay(t *testing.T, recording string) {
 	}
 	s := start(t)
 	seen := known{"‹host 1›": s.database.Addr()}
+	reads := kvReads{}
 	lines := bufio.NewScanner(text)
 	lines.Buffer(nil, 1<<20)
 	wrong := 0
@@ -60,7 +60,8 @@ func replay(t *testing.T, recording string) {
 		if err := json.Unmarshal(lines.Bytes(), &e); err != nil {
 			t.Fatal(err)
 		}
-		s.awaitLeaseCount(&e, seen)
+		reads.expectLastRead(&e)
+		s.awaitBackgroundWork(&e, seen)
 		status, answer, err := s.send(&e, seen)
 		if err != nil {
 			t.Fatal(err)
@@ -87,24 +88,6 @@ func replay(t *testing.T, recording string) {
 	}
 	if err := lines.Err(); err != nil {
 		t.Fatal(err)
-	}
-}
-
-// awaitLeaseCount repeats a read of a lease quota until its counter matches the recording, for at most five seconds.
-// A new quota counts the existing leases in the background, and the replay is faster than Terraform.
-func (s *server) awaitLeaseCount(e *exchange, seen known) {
-	if e.Method != http.MethodGet || !strings.HasPrefix(e.Path, "/v1/sys/quotas/lease-count/") {
-		return
-	}
-	counter := func(response any) any {
-		body, _ := response.(map[string]any)
-		data, _ := body["data"].(map[string]any)
-		return data["counter"]
-	}
-	for deadline := time.Now().Add(5 * time.Second); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
-		if _, response, err := s.send(e, seen); err != nil || counter(response) == counter(e.Answer) {
-			return
-		}
 	}
 }
 
