@@ -26,17 +26,17 @@ type propertyInfo struct {
 type secretMade struct {
 	SecretID string `json:"secret_id"`
 	Accessor string `json:"secret_id_accessor"`
-	TTL      int64  `json:"secret_id_ttl" help:"Lifetime in seconds. 0 means that it never expires."`
+	TTL      int64  `json:"secret_id_ttl" help:"Lifetime in seconds. 0 means that the secret ID never expires."`
 	NumUses  int64  `json:"secret_id_num_uses" help:"Number of uses. 0 is unlimited."`
 }
 
 type secretInfo struct {
 	Accessor   string            `json:"secret_id_accessor"`
-	TTL        int64             `json:"secret_id_ttl" help:"Lifetime in seconds. 0 means that it never expires."`
+	TTL        int64             `json:"secret_id_ttl" help:"Lifetime in seconds. 0 means that the secret ID never expires."`
 	NumUses    int64             `json:"secret_id_num_uses" help:"Remaining uses. 0 is unlimited."`
 	Created    string            `json:"creation_time"`
 	Updated    string            `json:"last_updated_time"`
-	Expires    string            `json:"expiration_time" help:"Expiry time. A date in the year 1 means that it never expires."`
+	Expires    string            `json:"expiration_time" help:"Expiry time. A date in the year 1 means that the secret ID never expires."`
 	Metadata   map[string]string `json:"metadata"`
 	CIDRs      []string          `json:"cidr_list"`
 	TokenCIDRs []string          `json:"token_bound_cidrs"`

@@ -16,7 +16,7 @@ import (
 )
 
 // Vault and OpenBao store only HMAC-SHA256(role's key, secret ID), not the secret ID itself. The import hashes that HMAC again,
-// separately from ordinary secret IDs, so that an attacker who learns the HMAC cannot log in with it.
+// with a different input prefix than for ordinary secret IDs. An attacker who learns the HMAC therefore cannot log in with it.
 
 // vaultHash returns the HMAC under which Vault stores value, which is a secret ID or a role name.
 func vaultHash(key, value string) string {
@@ -77,7 +77,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 }
 
 // mixedCaseNames returns the role names that contain uppercase letters, keyed by their lowercase form.
-// Roles created before Vault 0.9.1 hash the original spelling.
+// For roles created before Vault 0.9.1, Vault hashes the name in its original spelling.
 func mixedCaseNames(ctx context.Context, from takeover.Source) (map[string]string, error) {
 	names := map[string]string{}
 	return names, takeover.EachRecord(ctx, from, "role_id/", func(_ string, r takeover.Record) error {

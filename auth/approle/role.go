@@ -22,12 +22,12 @@ const (
 // role says who may log in and what they get, as it is stored.
 type role struct {
 	UID             string     `json:"uid" param:"-"` // another with each creation, so that no secret id outlives its role
-	RoleID          string     `json:"role_id" param:",writeonly" help:"The role ID. The default is a random one."`
+	RoleID          string     `json:"role_id" param:",writeonly" help:"The role ID. The default is a random UUID."`
 	BindSecretID    bool       `json:"bind_secret_id" default:"true" help:"Require a secret ID to log in."`
 	SecretIDCIDRs   []string   `json:"secret_id_bound_cidrs" old:"bound_cidr_list" help:"Networks that may log in, in CIDR notation. Empty allows all."`
 	SecretIDNumUses int64      `json:"secret_id_num_uses" help:"Number of logins that one secret ID allows. 0 is unlimited."`
 	SecretIDTTL     int64      `json:"secret_id_ttl" param:",seconds" help:"Lifetime of a secret ID. With 0, it never expires." answer:"Lifetime in seconds. 0 means that secret IDs never expire."`
-	LocalSecretIDs  bool       `json:"local_secret_ids" help:"Kept for compatibility, because there is no replication. It can only be set at creation."`
+	LocalSecretIDs  bool       `json:"local_secret_ids" help:"Kept for compatibility. It has no effect, because there is no replication. It can be set only when the role is created."`
 	Token           auth.Token `json:"token" old:"policies,period"`
 	// OldKey is that of the hashes by which the server that the role was imported from knew its secret ids.
 	OldKey auth.Secret `json:"old_key,omitempty" param:"-"`

@@ -46,7 +46,7 @@ func (m *Method) Routes() []engine.Route {
 		},
 		{Path: "crls", Help: "List the CRLs.", List: m.listCRLs, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "crls/{name}", Help: "Manage a CRL. Certificates with the serial numbers that it lists cannot log in.",
+			Path: "crls/{name}", Help: "Manage a CRL. A certificate cannot log in if the CRL lists its serial number.",
 			Answers: engine.Answers{engine.Read: crlInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields: []engine.Field{
 				{Name: "name", Type: engine.Name, Help: "Name of the CRL."},
@@ -70,7 +70,7 @@ func (*Method) Recoveries() map[string]engine.Recovery {
 
 // config is the method's configuration as it is stored.
 type config struct {
-	DisableBinding bool  `json:"disable_binding" help:"Allow renewing a token without the certificate that it was issued for."`
+	DisableBinding bool  `json:"disable_binding" help:"Allow renewing a token without presenting the certificate that was used to log in."`
 	AliasMetadata  bool  `json:"enable_identity_alias_metadata" help:"Without effect: the certificate's metadata is always stored with the caller's alias."`
 	OCSPCache      int64 `json:"ocsp_cache_size,omitempty" help:"Number of OCSP responses to cache. 0 means 100."`
 	RoleCache      int64 `json:"-" param:"role_cache_size,writeonly" help:"Kept for compatibility."`

@@ -29,7 +29,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	}
 	return takeover.EachRecord(ctx, from, "cert/", func(name string, r takeover.Record) error {
 		if !complete { // every CRL applies to every role
-			into.Alert("certs/"+name, "not imported: a CRL of this auth method cannot be fully imported, so the role would accept revoked certificates. Write the CRL, then the role")
+			into.Alert("certs/"+name, "not imported: a CRL of this auth method cannot be fully imported, so the role would accept revoked certificates. Write the CRL, then write the role")
 			return nil
 		}
 		return into.Write(ctx, "certs/"+name, convertRole(r))
@@ -48,7 +48,7 @@ func convertRole(r takeover.Record) takeover.Record {
 }
 
 // importCRLs imports the revoked serial numbers, which are the only part of a CRL that Vault stores.
-// It reports whether the imported CRLs will reject every certificate that they would have rejected in Vault.
+// It reports whether the imported CRLs will reject every certificate that Vault's CRLs would have rejected.
 func importCRLs(ctx context.Context, from takeover.Source, into takeover.Target) (complete bool, err error) {
 	complete = true
 	for key, err := range from.Keys("crls/") {

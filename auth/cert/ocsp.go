@@ -74,8 +74,8 @@ type ocspChecker struct {
 	cache map[ocspCacheKey]ocspResult
 }
 
-// ocspCacheKey identifies a certificate and the role that it was checked for. Each version of a role has a different pointer,
-// so changing a role invalidates its cached results.
+// ocspCacheKey identifies a certificate and the role that the certificate was checked for. Each version of a role has a different
+// pointer, so changing a role invalidates its cached results.
 type ocspCacheKey struct {
 	role        *role
 	fingerprint string
@@ -141,8 +141,8 @@ func findIssuer(c *x509.Certificate, candidates []*x509.Certificate) *x509.Certi
 	return nil
 }
 
-// queryServers queries the servers in order until one returns the certificate's status. With ocsp_query_all_servers, it
-// continues until all have responded or one reports the certificate as revoked.
+// queryServers queries the servers in order until one returns the certificate's status. With ocsp_query_all_servers, it continues
+// until all servers have responded or one server reports the certificate as revoked.
 func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x509.Certificate) (ocspResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, ocspTotalTimeout)
 	defer cancel()
@@ -221,7 +221,7 @@ func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]b
 }
 
 // verifyResponse parses and verifies an OCSP response. The response must be signed by the issuer, by one of the role's OCSP CAs,
-// or by a responder that one of them has delegated to.
+// or by a responder that the issuer or one of those CAs has authorized.
 func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) (ocspResult, error) {
 	var resp *ocsp.Response
 	var err error

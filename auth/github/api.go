@@ -164,7 +164,7 @@ func eachPage[T any](ctx context.Context, a *apiClient, path string, org int64, 
 		}
 		next, ok := nextPage(header, target)
 		if !ok {
-			return a.upstream("sent a link to the next page that is malformed or on another host: base_url must use the server's own scheme, host name and port")
+			return a.upstream("sent a next-page link that is malformed or points to another host: base_url must use the GitHub server's own scheme, host name and port")
 		}
 		if target = next; target == "" {
 			return nil

@@ -14,7 +14,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	complete := true
 	for _, s := range []mappings{m.teams, m.users} {
 		err := takeover.EachRecord(ctx, from, "struct/"+s.path()+"/", func(name string, r takeover.Record) error {
-			// Vault stores the whole request, but uses only its "value" field, and only if that is a string.
+			// Vault stores the whole request, but uses only the request's "value" field, and only if that field is a string.
 			if key := r.Text("key"); strings.EqualFold(key, name) {
 				name = key
 			}
@@ -35,16 +35,16 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	case err != nil:
 		return err
 	case !complete: // the missing policies might contain deny rules
-		into.Alert("config", "not imported, so nobody can log in: a team or user could not be imported, and logins would lack its policies. Write that team or user first, then the configuration")
+		into.Alert("config", "not imported, so nobody can log in: a team or user could not be imported, and logins would lack that team's or user's policies. Write the team or user first, then write the configuration")
 	case r.IsBlank("organization_id"):
-		into.Alert("config", "not imported, so nobody can log in: it has no organization_id, and the name may have a new owner. Check the name, and write the configuration again")
+		into.Alert("config", "not imported, so nobody can log in: the configuration has no organization_id, and the organization's name may have a new owner. Check the name, and write the configuration again")
 	default:
 		return into.Write(ctx, "config", auth.ImportToken(r, "ttl", "ttl", "max_ttl", "max_ttl"))
 	}
 	return nil
 }
 
-// ImportProof implements takeover.ProofImporter. Vault stores each login's GitHub token in its lease.
+// ImportProof implements takeover.ProofImporter. Vault stores each login's GitHub token in the login's lease.
 func (m *Method) ImportProof(ctx context.Context, req *engine.Request, internal takeover.Record) (string, error) {
 	c, err := m.loadConfig(ctx, req)
 	token, parseErr := parseToken(internal.Text("token"))

@@ -24,7 +24,7 @@ type team struct {
 	Organization owner  `json:"organization"`
 }
 
-var errNotMember = engine.Invalidf("the user is not part of the required organization, or the GitHub token has no access to it")
+var errNotMember = engine.Invalidf("the user is not part of the required organization, or the GitHub token has no access to that organization")
 
 // verify asks GitHub who owns token, and refuses anybody outside the organization. A request that runs again reuses the result.
 func (m *Method) verify(ctx context.Context, req *engine.Request, c *config, token auth.Secret) (*member, error) {

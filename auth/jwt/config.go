@@ -147,7 +147,7 @@ func given(d engine.Data) (*config, error) {
 		return nil, err
 	}
 	if c.Published.CA != "" && c.Published.URL == "" {
-		return nil, engine.Invalidf("jwks_ca_pem requires jwks_url: omit it, or move it into jwks_pairs")
+		return nil, engine.Invalidf("jwks_ca_pem requires jwks_url: omit jwks_ca_pem, or move the CA into jwks_pairs")
 	}
 	if c.Published.URL != "" {
 		c.JWKS = []jwks{{c.Published.URL, c.Published.CA}}

@@ -90,7 +90,7 @@ func (r *remote) do(req *http.Request, ca string) ([]byte, error) {
 	what := req.URL.Scheme + "://" + req.URL.Host + req.URL.Path
 	resp, err := client.Do(req)
 	if err != nil {
-		return nil, &engine.Error{Kind: engine.Upstream, Err: err, Text: fmt.Sprintf("cannot reach %s: check the URL and its CA, and that this server can connect to it", what)}
+		return nil, &engine.Error{Kind: engine.Upstream, Err: err, Text: fmt.Sprintf("cannot reach %s: check the URL and its CA, and that this server can connect to that address", what)}
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {
@@ -207,11 +207,11 @@ func (r *remote) discover(ctx context.Context, c *config) (*provider, error) {
 		return nil, engine.Errorf(engine.Upstream, "the provider at oidc_discovery_url did not return a JSON discovery document")
 	}
 	if strings.TrimSuffix(p.Issuer, "/") != strings.TrimSuffix(c.DiscoveryURL, "/") {
-		return nil, engine.Invalidf("oidc_discovery_url does not match the provider's issuer %q: set it to that value", p.Issuer)
+		return nil, engine.Invalidf("oidc_discovery_url does not match the provider's issuer %q: set oidc_discovery_url to that issuer", p.Issuer)
 	}
 	for name, u := range map[string]string{"authorization_endpoint": p.AuthURL, "token_endpoint": p.TokenURL, "jwks_uri": p.JWKSURL} {
 		if u != "" && strings.HasPrefix(c.DiscoveryURL, "https:") && !strings.HasPrefix(u, "https:") {
-			return nil, engine.Errorf(engine.Upstream, "the provider's %s does not use https, although the provider itself does", name)
+			return nil, engine.Errorf(engine.Upstream, "the provider's %s does not use https, although oidc_discovery_url does", name)
 		}
 	}
 	if p.JWKSURL == "" {

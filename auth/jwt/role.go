@@ -28,15 +28,15 @@ type role struct {
 	UserPointer  bool              `json:"user_claim_json_pointer" help:"Read the user claim as a JSON pointer."`
 	GroupsClaim  string            `json:"groups_claim" help:"The claim, or a JSON pointer to it, that lists the user's groups."`
 	Mappings     map[string]string `json:"claim_mappings" api:"null" help:"Claims to copy into the token's metadata, each with its metadata key. A name may be a JSON pointer."`
-	Leeway       leeway            `json:"clock_skew_leeway" param:",any" help:"Allowed clock skew, for JWT roles. 0 means 60s, and -1 disables it."`
-	ExpiryLeeway leeway            `json:"expiration_leeway" param:",any" help:"How long a JWT without an expiry is valid, for JWT roles. 0 means 150s, and -1 disables it."`
-	NotBefore    leeway            `json:"not_before_leeway" param:",any" help:"How early a JWT without a start time is valid, for JWT roles. 0 means 150s, and -1 disables it."`
+	Leeway       leeway            `json:"clock_skew_leeway" param:",any" help:"Allowed clock skew, for JWT roles. 0 means 60s, and -1 allows no skew."`
+	ExpiryLeeway leeway            `json:"expiration_leeway" param:",any" help:"How long a JWT without an expiry is valid, for JWT roles. 0 means 150s, and -1 means no leeway."`
+	NotBefore    leeway            `json:"not_before_leeway" param:",any" help:"How long before its expiry a JWT without nbf and iat claims becomes valid, for JWT roles. 0 means 150s, and -1 means no leeway."`
 	Scopes       []string          `json:"oidc_scopes" help:"Scopes to request in addition to openid."`
 	RedirectURIs []string          `json:"allowed_redirect_uris" help:"Callback URLs that the provider may redirect to."`
-	Direct       directMode        `json:"direct,omitempty" param:"callback_mode" enum:"client,direct" help:"With client (the default), the browser returns to the client. With direct, it returns to this server: anyone who gets a user to open a link can then log in as that user."`
+	Direct       directMode        `json:"direct,omitempty" param:"callback_mode" enum:"client,direct" help:"With client (the default), the browser returns to the client. With direct, the browser returns to this server. In direct mode, anyone who gets a user to open a login link can log in as that user."`
 	PollInterval int64             `json:"poll_interval,omitempty" param:",seconds,omitempty" answer:"Polling interval in seconds, for direct mode." help:"How long to wait between polls in direct mode; 5s by default."`
 	MaxAge       int64             `json:"max_age" param:",seconds" help:"Maximum time since the user last authenticated at the provider."` // 0: any
-	Verbose      bool              `json:"verbose_oidc_logging" help:"Log which claims were received. Their values, and tokens, are never logged."`
+	Verbose      bool              `json:"verbose_oidc_logging" help:"Log which claims were received. Claim values and tokens are never logged."`
 	Token        auth.Token        `json:"token"`
 }
 
@@ -64,7 +64,7 @@ func (m *Method) writeRole(ctx context.Context, req *engine.Request) (*engine.Re
 		}
 		warnings := r.Token.Warnings(m.mount, before)
 		if r.Verbose {
-			warnings = append(warnings, "verbose_oidc_logging logs the names of received claims at debug level. Their values, and tokens, are never logged.")
+			warnings = append(warnings, "verbose_oidc_logging logs the names of received claims at debug level. Claim values and tokens are never logged.")
 		}
 		return warnings, nil
 	})

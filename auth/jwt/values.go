@@ -143,7 +143,7 @@ type noProvider struct{}
 // Take implements param.Value.
 func (*noProvider) Take(given any) error {
 	if strings.Trim(string(given.(json.RawMessage)), "{} \t\r\n") != "" {
-		return engine.Invalidf("provider_config is not supported: omit it; groups are read from the token's claim that groups_claim names")
+		return engine.Invalidf("provider_config is not supported: omit it; groups are read from the claim named in groups_claim")
 	}
 	return nil
 }

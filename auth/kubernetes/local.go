@@ -41,7 +41,7 @@ func (m *Method) verify(ctx context.Context, conf *config, version uint64, c *cl
 	}
 	// The API server's own audience is its issuer, unless it was told otherwise (--api-audiences).
 	if r.Audience == "" && !slices.Contains(c.Audience, c.Issuer) {
-		return account{}, engine.Errorf(engine.Denied, "invalid audience (aud) claim: the jwt's audience is not its issuer; set an audience on the role")
+		return account{}, engine.Errorf(engine.Denied, "invalid audience (aud) claim: the jwt's audience must include its issuer, because the role has no audience; set an audience on the role")
 	}
 	if a, err := kube.ParseUsername(c.Subject); err != nil || a.Namespace != c.Namespace || a.Name != c.Name || c.UID == "" {
 		return account{}, engine.Errorf(engine.Denied, "permission denied: the jwt is not a service account token")
@@ -123,7 +123,7 @@ func (m *Method) askKeys(ctx context.Context, conf *config, version uint64, jwt 
 // explainKeys is explain for what askKeys asks.
 func (m *Method) explainKeys(host string, w whose, err error) error {
 	if refused, ok := errors.AsType[*kube.StatusError](err); ok && refused.Status == http.StatusForbidden {
-		return engine.Errorf(engine.Upstream, "lookup failed: %s does not let this server read the keys of service account tokens; %s, or set the keys in pem_keys", host, refused.Role)
+		return engine.Errorf(engine.Upstream, "lookup failed: %s does not let this server read the public keys that verify service account tokens; %s, or set the keys in pem_keys", host, refused.Role)
 	}
 	if errors.Is(err, kube.ErrNotKube) {
 		return &engine.Error{Kind: engine.Upstream, Err: err, Text: "lookup failed: " + host + kube.KeysPath + " did not return any keys; check that kubernetes_host is a Kubernetes API server"}

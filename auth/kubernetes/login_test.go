@@ -144,7 +144,7 @@ func TestLoginJudgesTheAnswer(t *testing.T) {
 		}, engine.Upstream, "did not return a TokenReview"},
 		{"500", "", func(w http.ResponseWriter, spec kube.ReviewSpec) { send(w, 500, object{"message": spec.Token}) }, engine.Upstream, "returned status 500"},
 		{"404", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { send(w, 404, nil) }, engine.Upstream, "check that kubernetes_host is a Kubernetes API server"},
-		{"401", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { send(w, 401, nil) }, engine.Upstream, "does not accept token_reviewer_jwt; it may have expired"},
+		{"401", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { send(w, 401, nil) }, engine.Upstream, "does not accept token_reviewer_jwt; the token may have expired"},
 		{"403", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { send(w, 403, nil) }, engine.Upstream, "does not let token_reviewer_jwt create TokenReviews; bind the cluster role system:auth-delegator"},
 		{"cut off", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { panic(http.ErrAbortHandler) }, engine.Upstream, ": EOF; check kubernetes_host"},
 	} {

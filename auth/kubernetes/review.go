@@ -208,11 +208,11 @@ func judgeStatus(host string, status int, w whose) error {
 	subject, kind := w.String(), w.blame()
 	switch {
 	case status == http.StatusUnauthorized && w == callers:
-		return engine.Errorf(kind, "permission denied: %s does not accept %s; it may be invalid, expired, or for another audience", host, subject)
+		return engine.Errorf(kind, "permission denied: %s does not accept %s; the token may be invalid, expired, or for another audience", host, subject)
 	case status == http.StatusUnauthorized:
-		return engine.Errorf(kind, "lookup failed: %s does not accept %s; it may have expired or belong to another cluster: write the config with a valid token, or omit it to use the pod's token", host, subject)
+		return engine.Errorf(kind, "lookup failed: %s does not accept %s; the token may have expired or belong to another cluster: write the config with a valid token_reviewer_jwt, or omit that field to use the pod's token", host, subject)
 	case status == http.StatusForbidden:
-		return engine.Errorf(kind, "lookup failed: %s does not let %s create TokenReviews; bind the cluster role system:auth-delegator to its service account", host, subject)
+		return engine.Errorf(kind, "lookup failed: %s does not let %s create TokenReviews; bind the cluster role system:auth-delegator to that token's service account", host, subject)
 	case status/100 == 3:
 		return engine.Errorf(engine.Upstream, "lookup failed: %s returned a redirect (status %d), which this server does not follow; set kubernetes_host to the API server itself", host, status)
 	}

@@ -46,14 +46,14 @@ type people struct {
 	UserDN         string      `json:"userdn" param:",trim" help:"Base DN of the user search, such as ou=people,dc=example,dc=com."`
 	UserAttr       string      `json:"userattr" default:"cn" param:",trim" help:"Attribute with the login name, such as uid or sAMAccountName. The default is cn. Users must not be able to change it."`
 	UserFilter     string      `json:"userfilter" default:"({{.UserAttr}}={{.Username}})" help:"Filter that finds a user. It can use {{.UserAttr}} and {{.Username}}. The default is ({{.UserAttr}}={{.Username}})."` // "": by UserAttr, or UPNDomain
-	UPNDomain      string      `json:"upndomain" param:",trim" help:"Active Directory domain. It is appended to usernames, to form the userPrincipalName."`
+	UPNDomain      string      `json:"upndomain" param:",trim" help:"Active Directory domain. It is appended to usernames to form the userPrincipalName."`
 	SAMAccountName bool        `json:"enable_samaccountname_login" help:"With a UPN domain, accept sAMAccountName as well as userPrincipalName."`
 	DiscoverDN     bool        `json:"discoverdn" help:"Search for users with an anonymous bind."`
 }
 
 // membership is how a user's groups are found.
 type membership struct {
-	GroupDN        string `json:"groupdn" param:",trim" help:"Base DN of the group search. If empty, groups are not searched for, but token groups still apply."`
+	GroupDN        string `json:"groupdn" param:",trim" help:"Base DN of the group search. If empty, groups are not searched for, but use_token_groups still applies."`
 	GroupFilter    string `json:"groupfilter" default:"(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))" help:"Filter that finds a user's groups. It can use {{.UserDN}} and {{.Username}}. The default matches memberUid, member and uniqueMember."`
 	GroupAttr      string `json:"groupattr" default:"cn" param:",trim" help:"Attribute with a group's name. The default is cn. If the value is a DN, as in memberOf, its cn is used."`
 	AnonymousGroup bool   `json:"anonymous_group_search" help:"Search for groups with an anonymous bind."`
@@ -194,7 +194,7 @@ func (c *config) validate() error {
 			return engine.Invalidf("invalid userfilter: %v", err)
 		}
 		if !strings.Contains(c.UserFilter, ".Username") {
-			return engine.Invalidf("invalid userfilter: it must contain {{.Username}}, or it would find the same user for every name")
+			return engine.Invalidf("invalid userfilter: it must contain {{.Username}}; otherwise it would find the same user for every name")
 		}
 	}
 	if err := checkFilter(c.GroupFilter, "UserDN", "Username"); err != nil {

@@ -36,7 +36,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 		return nil
 	}
 	// The missing policies might contain deny rules, so remove the configuration to block all logins.
-	into.Alert("config", "not imported, so nobody can log in: a group or user could not be imported, and logins would lack its policies. Write that group or user first, then the configuration")
+	into.Alert("config", "not imported, so nobody can log in: a group or user could not be imported, and logins would lack that group's or user's policies. Write the group or user first, then write the configuration")
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 		req.Storage.Delete(configKey)
 		return nil
@@ -55,7 +55,7 @@ func importEntry(ctx context.Context, from takeover.Source, into takeover.Target
 	}
 	kind, name, _ := strings.Cut(key, "/")
 	path := kind + "s/" + name
-	if !caseSensitive && name != strings.ToLower(name) { // written while names were case-sensitive; importing it would activate it
+	if !caseSensitive && name != strings.ToLower(name) { // the entry dates from when names were case-sensitive; an import would make it take effect
 		into.Note(path, "skipped: it had no effect, because its name has uppercase letters and case_sensitive_names is off")
 		return true, nil
 	}
@@ -72,11 +72,12 @@ func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 		"EnableSamaccountnameLogin", "enable_samaccountname_login").ConvertTokenFields()
 }
 
-// dropRotationSettings drops settings that affect only the rotation of bindpass, not logins. It reports those that were set.
+// dropRotationSettings drops settings that affect only the rotation of bindpass, not logins. It reports a loss for each one that
+// was set.
 func dropRotationSettings(r takeover.Record, into takeover.Target, names ...string) {
 	for _, name := range names {
 		if !r.IsBlank(name) {
-			into.ReportLoss("config", name+" is not supported. Logins work; check that config/rotate-root suits your directory before you call it")
+			into.ReportLoss("config", name+" is not supported. Logins work; before you call config/rotate-root, check that it works with your directory")
 		}
 		r.Drop(name)
 	}

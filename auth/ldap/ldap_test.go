@@ -196,7 +196,7 @@ func TestLessonSpellingsOfAUserAreOneName(t *testing.T) {
 	// Some take what sounds alike, or has no accents, for equal: here by the filter's own wish.
 	f.must(engine.Update, "config", object{"userfilter": "(uid~={{.Username}})"})
 	f.enter("ada", "ada")
-	if g, err := f.login("adda", ldaptest.Password("ada")); !engine.IsBadLogin(err) || !strings.Contains(f.log.String(), "none of their readable attributes contains") {
+	if g, err := f.login("adda", ldaptest.Password("ada")); !engine.IsBadLogin(err) || !strings.Contains(f.log.String(), "none of the user's readable attributes contains") {
 		t.Errorf("what sounds like ada: %+v, %v; log: %s", g, err, f.log)
 	}
 	if taken < 8 {

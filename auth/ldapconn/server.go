@@ -47,7 +47,7 @@ func (s *Server) Complete() error {
 		}
 	}
 	if s.TLSMax < s.TLSMin {
-		return engine.Invalidf("tls_min_version is %s, so tls_max_version cannot be %s: raise it", s.TLSMin, s.TLSMax)
+		return engine.Invalidf("tls_min_version is %s, so tls_max_version cannot be %s: raise tls_max_version", s.TLSMin, s.TLSMax)
 	}
 	if _, err := s.tls(""); err != nil {
 		return engine.Invalidf("%v", err)

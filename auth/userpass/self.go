@@ -36,7 +36,7 @@ func (m *Method) loadCaller(ctx context.Context, req *engine.Request) (u *user, 
 		u, err = m.users.Load(ctx, req, name)
 	}
 	if u == nil && err == nil {
-		err = engine.Errorf(engine.Denied, "this token is not from a login at %s, or its user was deleted: log in there first", req.Mount.Path)
+		err = engine.Errorf(engine.Denied, "this token is not from a login at %s, or its user was deleted: log in at that path first", req.Mount.Path)
 	}
 	return u, err
 }
