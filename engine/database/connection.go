@@ -59,7 +59,7 @@ func (b *backend) connectionRoutes() []engine.Route {
 		{Path: "config/{name}", Help: "A connection to a database.", Fields: fields, Answers: one(engine.Either{Connection{}, PluginConnection{}}), Exists: exists(connectionPrefix), External: true,
 			Read: readConnection, Write: b.writeConnection, Delete: b.deleteConnection},
 		{Path: "reset/{name}", Help: "Close a connection's pool and reconnect.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.reset},
-		{Path: "reload/{plugin_name}", Help: "Close the pools of all connections that use a plugin. They reconnect on their next use.", External: true, Write: b.servers.reload,
+		{Path: "reload/{plugin_name}", Help: "Close the pools of all connections that use a plugin. Each connection reconnects on its next use.", External: true, Write: b.servers.reload,
 			Fields: []engine.Field{{Name: "plugin_name", Required: true, Help: "Name of the plugin."}}, Answers: engine.Answers{engine.Update: Reloaded{}}},
 		{Path: "rotate-root/{name}", Help: "Rotate the password of the connection's own user. The new password cannot be read.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.rotateRoot},
 	}

@@ -33,7 +33,7 @@ func (b *backend) checkDurability(ctx context.Context, c *connection) (dbms.Dura
 func (b *backend) warnOfDurability(ctx context.Context, c *connection) *engine.Response {
 	durability, err := b.checkDurability(ctx, c)
 	if err != nil { // the rotation is stored, so this is no error for the client
-		b.logger.Warn("could not check whether the database saves its users", "connection", c.name, "error", err)
+		b.logger.Warn("could not check whether the database saves its users to disk", "connection", c.name, "error", err)
 	}
 	return warn(durability.Warnings)
 }

@@ -47,7 +47,7 @@ func (i importer) Import(ctx context.Context, from takeover.Source, into takeove
 	return importRotations(ctx, from, into)
 }
 
-// importConnection stores a connection without verifying it, and reports whether it was stored.
+// importConnection stores a connection without verifying it, and reports whether the connection was stored.
 func (i importer) importConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record) (bool, error) {
 	path := "config/" + name
 	_, builtin := kinds()[r.Text("plugin_name")]
@@ -59,7 +59,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 	verify := !r.IsBlank("verify_connection")
 	scheduled := r.IsBlank("disable_automated_rotation") && !(r.IsBlank("rotation_period") && r.IsBlank("rotation_schedule") && r.IsBlank("rotation_policy"))
 	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "skip_static_role_import_rotation")
-	r.Drop("backend", "name") // Vault stores whatever a client sends, and clients send these
+	r.Drop("backend", "name") // Vault stores whatever a client sends, and some clients send these two fields
 	if strings.Contains(r.Text("plugin_version"), "+builtin") {
 		r.Drop("plugin_version")
 	}
@@ -96,7 +96,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 			return err
 		}
 		if c.params() == (redisParams{}) && c.Redis.Persistence == "" {
-			into.Note(path, "ACL SAVE now runs after every change to a user, and the change fails if the save fails. If the server cannot write its ACL file, set persistence_mode=none")
+			into.Note(path, "ACL SAVE now runs after every change to a user, and the change fails if the save fails. If the database cannot write its ACL file, set persistence_mode=none")
 		}
 		c.Verify, c.Rotation = verify, importedRotation(c.Plugin, c.Rotation)
 		return c.save(req.Storage)

@@ -22,8 +22,8 @@ func oldStaticWAL(role, password, last string) string {
 	return fmt.Sprintf(`{"type":"staticRotationKey","data":{"new_password":%q,"role_name":%[2]q,"username":%[2]q,"last_vault_rotation":%q},"created_at":1}`, password, role, last)
 }
 
-// Vault changed the passwords of the users "admin" and "pending", but stopped before it stored them. It missed the rotation of
-// "overdue".
+// Vault changed the passwords of the users "admin" and "pending", but stopped before storing the new passwords. Vault also missed
+// the rotation of "overdue".
 func TestImportFinishesRotations(t *testing.T) {
 	pg := pgtest.New(t)
 	pg.Query(t, `CREATE ROLE admin LOGIN SUPERUSER PASSWORD 'new'; CREATE ROLE pending LOGIN PASSWORD 'new'; CREATE ROLE done LOGIN PASSWORD 'old'; CREATE ROLE overdue LOGIN PASSWORD 'old'`)
@@ -65,7 +65,7 @@ func TestImportFinishesRotations(t *testing.T) {
 	m.fails(engine.Read, "static-creds/done", nil, engine.Invalid, "not an allowed role")
 }
 
-// Two MySQL accounts can share a name, so the role that is imported may not have the other one's password.
+// Two MySQL accounts can share a name, so the imported role might not have the password of the skipped role's account.
 func TestImportOfMySQLRolesThatShareAName(t *testing.T) {
 	m := &mounted{enginetest.New(t, storage.NewMem(), "database/", Factory, nil), t}
 	const period = `"rotation_period":60000000000`

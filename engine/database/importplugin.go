@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// importPluginConnection stores a connection whose plugin is not built in, and reports whether it was stored. It does not start
-// the plugin. r contains the server's parameters, and details contains the plugin's.
+// importPluginConnection stores a connection whose plugin is not built in, and reports whether the connection was stored. It does
+// not start the plugin. r contains the parameters that this server handles, and details contains those for the plugin.
 func (i importer) importPluginConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage) (stored bool, err error) {
 	path, plugin := "config/"+name, r.Text("plugin_name")
 	body, unknown := r.RequestBody(commonFields())

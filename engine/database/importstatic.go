@@ -31,8 +31,8 @@ type oldStatic struct {
 	}
 }
 
-// importStaticRoles imports the static roles. If a role's connection was not imported, the role still keeps its password,
-// provided that the connection allowed the role and can be recreated on this server.
+// importStaticRoles imports the static roles. If a role's connection was not imported, the role is still imported with its
+// password. This requires that the connection allowed the role, and that the connection can be recreated on this server.
 func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.Target, refused map[string]*connection) error {
 	var all []*oldStatic
 	if err := takeover.EachRecord(ctx, from, "static-role/", func(name string, r takeover.Record) error {
@@ -50,7 +50,7 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 			into.ReportLoss(path, "not imported, because static roles support only passwords, and cannot be self-managed"+advice)
 			return nil
 		case c != nil:
-			into.Alert(path, "imported with its password, which is not rotated until you write its connection again")
+			into.Alert(path, "imported with its password. The password is not rotated until you write the role's connection again")
 		}
 		if c != nil {
 			old.plugin = c.Plugin
@@ -118,7 +118,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 func duplicateReason(plugin string) string {
 	if paramsOf(plugin) == (mysqlParams{}) {
 		return "not imported, because another static role on its connection has the same username. If this role rotates an account for a different host, " +
-			"read its credentials on the old server before the switch, and recreate it on a separate connection"
+			"read its credentials on the old server before the switch, and recreate the role on a separate connection"
 	}
 	return "not imported: another static role rotated the same user's password more recently. Read that role's credentials instead"
 }
@@ -128,7 +128,7 @@ type oldRotation struct {
 	created int64
 
 	Role     string    `json:"role_name"`
-	Username string    `json:"username"` // also matches the UserName of a connection's entry
+	Username string    `json:"username"` // also decodes the JSON field UserName, which entries for connections use
 	Password string    `json:"new_password"`
 	Last     time.Time `json:"last_vault_rotation"`
 

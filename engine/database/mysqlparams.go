@@ -53,7 +53,7 @@ func mysqlFields() []engine.Field {
 	return []engine.Field{
 		{Name: "tls_certificate_key", Help: "MySQL and MariaDB: client certificate and its private key, in PEM format. It is never returned."},
 		{Name: "tls_server_name", Help: "MySQL and MariaDB: host name that the server's certificate must have."},
-		{Name: "tls_skip_verify", Type: engine.Bool, Help: "MySQL and MariaDB: do not verify the server's certificate. With tls_ca, skip only its host name."},
+		{Name: "tls_skip_verify", Type: engine.Bool, Help: "MySQL and MariaDB: do not verify the server's certificate. If tls_ca is set, only the host name check is skipped."},
 	}
 }
 

@@ -92,7 +92,7 @@ func (c *connection) takeKind(kinds map[string]kind, d engine.Data) (kind, error
 
 // otherKind is the error for a write that would change the type of database of c.
 func (c *connection) otherKind(before string) error {
-	return engine.Invalidf("the connection %q uses %s: delete it first, or choose another name", c.name, before)
+	return engine.Invalidf("the connection %q uses %s: delete the connection first, or choose another name", c.name, before)
 }
 
 // takeCommon copies the parameters that the server itself uses, whatever the kind is.

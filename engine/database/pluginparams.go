@@ -103,7 +103,7 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request, repea
 		return nil, err
 	}
 	if repeatsPassword && !isStoredPassword(c, req.Data) {
-		return nil, engine.Invalidf("the connection's password has just been changed, so nothing was written: repeat the request without password")
+		return nil, engine.Invalidf("the connection's password has just been changed, so nothing was written: repeat the request without the password parameter")
 	}
 	warnings := c.cancelRotation(req)
 	req.Data.FreeForm = true

@@ -31,7 +31,7 @@ func roleRoutes(b *backend) []engine.Route {
 	fields := append([]engine.Field{named,
 		{Name: "db_name", Help: "Connection that creates the users."},
 		{Name: "creation_statements", Type: engine.Any, Help: "Statements that create a user, with {{name}}, {{password}} and {{expiration}}."},
-		{Name: "revocation_statements", Type: engine.Any, Help: "Statements that delete a user, with {{name}}. By default, its privileges are revoked and it is dropped."},
+		{Name: "revocation_statements", Type: engine.Any, Help: "Statements that delete a user, with {{name}}. By default, the user's privileges are revoked and the user is dropped."},
 		{Name: "rollback_statements", Type: engine.Any, Help: "Statements that clean up after a failed creation, with {{name}}."},
 		{Name: "renew_statements", Type: engine.Any, Help: "Statements that extend a user's lifetime, with {{name}} and {{expiration}}."},
 		{Name: "default_ttl", Type: engine.Duration, Help: "Initial lifetime of a user. 0 uses the mount's default."},

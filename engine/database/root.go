@@ -117,7 +117,7 @@ func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name 
 		if lerr := postpone(ctx, committer, c); lerr != nil { // it stands in the queue as it is
 			b.logger.Warn("failed to schedule the retry of a connection's password rotation", "connection", name, "error", lerr)
 		}
-		return upstream(fmt.Sprintf("the password of the connection %q may or may not have changed; the active node will check automatically", name), err)
+		return upstream(fmt.Sprintf("the password of the connection %q may or may not have changed; the active node will automatically check which password works", name), err)
 	}
 	serr := settled(committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
 		now, err := loadConnection(ctx, req.Storage, name)

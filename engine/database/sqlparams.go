@@ -66,7 +66,7 @@ func (c *connection) takeURL(d engine.Data, masked func(string) string) error {
 	switch {
 	case !d.Has("connection_url") || url == masked(c.URL):
 	case strings.Contains(url, stars) && c.URL != "" && !strings.Contains(c.URL, stars): // a copy from another server starts with the mask
-		return engine.Invalidf("connection_url contains *****, which is only the mask that a read shows: replace it with the password, or use {{password}} and set password")
+		return engine.Invalidf("connection_url contains *****, which is how a read masks the password: replace the asterisks with the password, or use {{password}} and set password")
 	default:
 		c.URL = url
 	}

@@ -255,7 +255,7 @@ func (s *static) keep(ctx context.Context, req *engine.Request) error {
 	case !found:
 		return storage.PutJSON(req.Storage, s.kept(), keeper{s.name})
 	case k.Role != s.name:
-		return engine.Invalidf("the user %q on the connection %q is already managed by the static role %q: read that role's credentials, or delete it first", s.Username, s.Connection, k.Role)
+		return engine.Invalidf("the user %q on the connection %q is already managed by the static role %q: read that role's credentials, or delete that role first", s.Username, s.Connection, k.Role)
 	}
 	return nil
 }

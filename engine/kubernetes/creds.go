@@ -86,7 +86,7 @@ func (r *role) admit(in *credsRequest) error {
 	case in.ClusterWide && r.RoleType != kube.ClusterRole:
 		return engine.Invalidf("cluster_role_binding needs a role with kubernetes_role_type=ClusterRole")
 	case in.ClusterWide && r.restrictsClusterBinding():
-		return engine.Invalidf("cluster_role_binding grants permissions in every namespace, but the role allows only some namespaces: omit it, or set allow_cluster_role_binding=true on the role")
+		return engine.Invalidf("cluster_role_binding grants permissions in every namespace, but the role allows only some namespaces: omit cluster_role_binding, or set allow_cluster_role_binding=true on the role")
 	}
 	return nil
 }

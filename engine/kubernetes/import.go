@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// importedKey stores the clusterID of the imported config, because Vault's leases do not identify their cluster.
+	// importedKey is the storage key for the clusterID of the imported config, because Vault's leases do not identify their
+	// cluster.
 	importedKey = "imported-cluster"
 	// Vault puts this label on all objects that it creates.
 	vaultLabel      = "app.kubernetes.io/created-by"
@@ -46,12 +47,12 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	}
 	return takeover.EachRecord(ctx, from, "wal/", func(_ string, r takeover.Record) error {
 		r.Flatten("data")
-		into.ReportLoss("creds/", "Vault has an unfinished operation on the "+r.Text("type")+" "+r.Text("Namespace")+"/"+r.Text("Name")+": delete it in Kubernetes if no lease uses it")
+		into.ReportLoss("creds/", "Vault has an unfinished operation on the "+r.Text("type")+" "+r.Text("Namespace")+"/"+r.Text("Name")+": delete that object in Kubernetes if no lease uses it")
 		return nil
 	})
 }
 
-// recordImportedCluster stores which cluster the imported leases belong to. It reports a config that this server cannot use.
+// recordImportedCluster stores which cluster the imported leases belong to. It adds an alert if this server cannot use the config.
 func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Target) error {
 	var unusable error
 	var inPod bool

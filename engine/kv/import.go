@@ -63,8 +63,8 @@ func importPlain(ctx context.Context, from takeover.Source, into takeover.Target
 	return nil
 }
 
-// Import implements takeover.Importer. A secret's metadata is one record, which has an encrypted key but contains the secret's
-// path. Each version's data is a separate record, stored under a hash of the path and version.
+// Import implements takeover.Importer. A secret's metadata is one record. That record's storage key is encrypted, but its value
+// contains the secret's path. Each version's data is a separate record, stored under a hash of the path and version.
 func (versioned) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	prefix := from.BackendUUID() + "/"
 	salt, err := from.Get(prefix + "salt")
@@ -107,7 +107,7 @@ func (versioned) Import(ctx context.Context, from takeover.Source, into takeover
 }
 
 // importUnconverted imports the secrets that an unfinished upgrade to version 2 has not converted. If a secret also has a
-// converted copy, that copy overwrites it later.
+// converted copy, that copy is imported later and overwrites the unconverted one.
 func importUnconverted(ctx context.Context, from takeover.Source, into takeover.Target, prefix string) error {
 	value, err := from.Get(prefix + "upgrading")
 	if err != nil {
@@ -218,7 +218,7 @@ func readAuthor(b []byte) ([]byte, error) {
 	return a.encode(), nil
 }
 
-// readVersion reads an entry of the map from numbers to versions, and collects its authors.
+// readVersion reads one entry of the versions map, which is keyed by version number, and collects that version's authors.
 func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	var creator, deleter []byte
 	err = takeover.EachField(b, func(f takeover.Field) error {
@@ -300,7 +300,7 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 	})
 }
 
-// allAuthors returns the author entries to store. The history must be complete before it is called.
+// allAuthors returns the author entries to store. The history must be complete before allAuthors is called.
 func (s *oldSecret) allAuthors() authors {
 	slices.SortFunc(s.authors, func(a, b authorEntry) int { return cmp.Compare(a.at, b.at) })
 	if s.upgraded {

@@ -130,7 +130,7 @@ func (s *secret) configure(ctx context.Context, req *engine.Request, operation s
 	}
 	var warnings []string
 	if c.CASRequired && d.Has("cas_required") && !s.casRequired {
-		warnings = append(warnings, `"cas_required" is set to false, but the mount's configuration requires it and takes precedence`)
+		warnings = append(warnings, `"cas_required" is set to false, but the mount's configuration requires check-and-set and takes precedence`)
 	}
 	if d.Has("delete_version_after") && c.DeleteAfter != 0 && s.deleteAfter > c.DeleteAfter {
 		warnings = append(warnings, fmt.Sprintf(`"delete_version_after" is set to %s, but the mount's value of %s takes precedence`, s.deleteAfter, c.DeleteAfter))

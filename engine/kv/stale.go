@@ -26,7 +26,7 @@ const (
 // Finding is one reason why a secret is stale.
 type Finding struct {
 	Reason  Reason `json:"reason" help:"expired, rotation_due, invalid_setting, certificate_expired, certificate_expiring or unread."`
-	Date    string `json:"date" help:"The day, in UTC, on which the secret is due or since which it has not been read. Empty for invalid_setting."`
+	Date    string `json:"date" help:"The secret's due date in UTC. For unread, the day since which the secret has not been read. Empty for invalid_setting."`
 	Message string `json:"message"`
 }
 

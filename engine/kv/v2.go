@@ -57,7 +57,7 @@ func (versioned) Routes() []engine.Route {
 			Fields: []engine.Field{{Name: "path", Type: engine.String, Help: "Path of the secret, or of the folder to list."},
 				maxVersions, casRequired,
 				{Name: "delete_version_after", Type: engine.Duration, Help: "Delete versions this long after they are written, unless the mount's setting is shorter."},
-				{Name: "rotate_after", Type: engine.Duration, Help: "Report the secret as due for rotation this long after its current version was written. 0 clears the setting."},
+				{Name: "rotate_after", Type: engine.Duration, Help: "How long after its current version was written the secret is reported as due for rotation. 0 clears the setting."},
 				{Name: "expires_at", Type: engine.String, Help: "Report the secret as expired from this date or RFC 3339 time. Reads still work. An empty value clears the setting."},
 				{Name: "custom_metadata", Type: engine.StringMap, Help: "Up to 64 key-value pairs of your choice. The values are strings."},
 				{Name: "exclude_deleted", Type: engine.Bool, Help: "For LIST and SCAN, omit secrets whose current version is deleted."},

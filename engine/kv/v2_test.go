@@ -63,7 +63,7 @@ func TestV2(t *testing.T) {
 			{"PUT data/a", `{"data":{},"options":{"cas":0}}`, badCAS, 0},
 			{"PUT config", `{"cas_required":"true"}`, "204", 0},
 			{"PUT data/b", `{"data":{}}`, noCAS, 0},
-			{"PUT metadata/a", `{"cas_required":false}`, `null ! "cas_required" is set to false, but the mount's configuration requires it and takes precedence`, 0},
+			{"PUT metadata/a", `{"cas_required":false}`, `null ! "cas_required" is set to false, but the mount's configuration requires check-and-set and takes precedence`, 0},
 			{"PUT data/a", `{"data":{}}`, noCAS, 0},
 		},
 		"patch": {

@@ -33,7 +33,7 @@ rule "charset" { charset = "ABCDEFGHIJKLMNOPQRSTUVWXYZ" min-chars = 1 }`
 // config is the stored configuration.
 type config struct {
 	ldapconn.Server
-	BindDN         string      `json:"binddn" param:",trim" help:"DN of the account that changes passwords. With upndomain, its login name."`
+	BindDN         string      `json:"binddn" param:",trim" help:"DN of the account that changes passwords. If upndomain is set, give the account's login name instead."`
 	BindPass       auth.Secret `json:"bindpass" param:",writeonly" help:"Password of binddn. It is never returned."`
 	UPNDomain      string      `json:"upndomain,omitempty" param:",trim" help:"Active Directory domain: the engine binds as binddn@upndomain."`
 	UserDN         string      `json:"userdn,omitempty" param:",trim" help:"Base DN to search when a role has no dn."`

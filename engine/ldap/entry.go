@@ -69,12 +69,12 @@ func (s *session) roleEntry(r *role) (entry *ldap.Entry, err error) {
 	}
 	if r.DN != "" {
 		if entry, err = s.entryAt(r.DN); entry == nil && err == nil {
-			err = engine.Invalidf("the directory has no entry %q that binddn may read", r.DN)
+			err = engine.Invalidf("the entry %q does not exist in the directory, or binddn may not read it", r.DN)
 		}
 		return entry, err
 	}
 	if entry, err = s.entryNamed(s.config.UserAttr, r.Username); entry == nil && err == nil {
-		err = engine.Invalidf("no entry below %q has the %s %q: check username, and userdn and userattr in the config", s.config.UserDN, s.config.UserAttr, r.Username)
+		err = engine.Invalidf("no entry below %q has the %s %q: check the role's username, and the config's userdn and userattr", s.config.UserDN, s.config.UserAttr, r.Username)
 	}
 	return entry, err
 }

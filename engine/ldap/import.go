@@ -35,7 +35,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		return err
 	}
 	if err := takeover.EachRecord(ctx, from, "library/", func(name string, _ takeover.Record) error {
-		into.ReportLoss("library/"+name, "not imported: service account libraries are not supported. Check in the library's accounts before the switch, then create a static role for each")
+		into.ReportLoss("library/"+name, "not imported: service account libraries are not supported. Check in the library's accounts before the switch, then create a static role for each account")
 		return nil
 	}); err != nil {
 		return err
@@ -57,14 +57,15 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 		into.Alert(configKey, "imported without the scheduled rotation of bindpass: write to rotate-root on your own schedule")
 	}
 	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "last_bind_password", "last_bind_password_rotation")
-	// Vault stores its auth method's parameters here too, and does not use them. Only the schema racf uses credential_type.
+	// Vault also stores the LDAP auth method's parameters here, but its engine does not use them. Only the schema racf uses
+	// credential_type.
 	r.Drop("anonymous_group_search", "groupdn", "groupfilter", "groupattr", "username_as_alias", "userfilter", "deny_null_bind", "discoverdn", "use_token_groups",
 		"use_pre111_group_cn_behavior", "dereference_aliases", "max_page_size", "CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
 	r.Set("url", serverURLs(r.Text("url")))
 	old := config{Server: ldapconn.Server{URL: r.Text("url"), StartTLS: !r.IsBlank("starttls"), Certificate: r.Text("certificate"), ClientCert: r.Text("client_tls_cert")}}
 	if old.ignoresCertificates() { // rejecting the config would lose the only copy of bindpass
 		r.Set("starttls", true)
-		into.Alert(configKey, "imported with starttls=true, because it has a certificate and an ldap:// URL: check that the directory supports StartTLS")
+		into.Alert(configKey, "imported with starttls=true, because the config has a certificate and an ldap:// URL: check that the directory supports StartTLS")
 	}
 	stored, err := into.TryWrite(ctx, configKey, r)
 	if err == nil && !stored {
@@ -73,7 +74,7 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	return err
 }
 
-// serverURLs removes the DN and the query from each URL in a comma-separated list. Vault accepts and ignores them. A part without
+// serverURLs removes the DN and the query from each URL in a comma-separated list. Vault accepts and ignores both. A part without
 // a host is the remainder of a DN that contains commas.
 func serverURLs(list string) string {
 	var servers []string
@@ -141,7 +142,7 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 		return err
 	}
 	if c != nil && normalizeDN(r.DN) == normalizeDN(c.BindDN) {
-		into.Alert("static-role/"+old.name, "not imported: its entry is the bind account. Read its password on the old server, and write it to the config as bindpass")
+		into.Alert("static-role/"+old.name, "not imported: the role's entry is the bind account. Read that account's password on the old server, and write it to the config as bindpass")
 		return nil
 	}
 	if err := r.claim(ctx, req); engine.KindOf(err) == engine.Invalid {

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// Vault 2.0.1 has rotated bindpass, and has not finished the rotation of the role pending.
+// Vault 2.0.1 has rotated bindpass, and has not finished the rotation of the role "pending".
 func TestImportFromVault(t *testing.T) {
 	old, dir := vaultdata.Load(t, "ldap"), ldaptest.New(t)
 	dir.AddManager(t)
@@ -103,7 +103,7 @@ func TestImportOfOddRecords(t *testing.T) {
 	}
 }
 
-// Vault ignores the DN in a URL, and allows one role by username and another by dn for the same entry.
+// Vault ignores the DN in a URL, and lets two roles manage the same entry if one sets username and the other sets dn.
 func TestImportedMountKeepsRotating(t *testing.T) {
 	dir := ldaptest.New(t)
 	dir.AddManager(t)

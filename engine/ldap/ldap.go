@@ -52,7 +52,7 @@ func (b *backend) Routes() []engine.Route {
 		{
 			Path: "static-role/{name...}", Help: "An entry whose password is stored and rotated.", External: true,
 			Fields: []engine.Field{name,
-				{Name: "username", Help: "Login name of the entry. It is used to find the entry if dn is not set, and cannot be changed."},
+				{Name: "username", Help: "Login name of the entry. If dn is not set, this name is used to find the entry. The name cannot be changed."},
 				{Name: "dn", Help: "DN of the entry. It takes precedence over username, and cannot be changed."},
 				{Name: "rotation_period", Type: engine.Duration, Help: "Time between rotations. The minimum is 5 seconds."},
 				{Name: "skip_import_rotation", Type: engine.Bool, Help: "Leave the entry's password unchanged until the first rotation. Until then, the password cannot be read. Applies only to a new role."},

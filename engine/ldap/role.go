@@ -262,5 +262,5 @@ func (b *backend) createWithoutRotation(ctx context.Context, committer engine.Co
 	if err != nil || lookupErr == nil {
 		return nil, err
 	}
-	return auth.Warn([]string{"The role is stored, but it could not be rotated now: " + lookupErr.Error()}), nil
+	return auth.Warn([]string{"The role is stored, but its password could not be rotated now: " + lookupErr.Error()}), nil
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// acme issues certificates to clients that prove control of the names in them (RFC 8555). Clients authenticate with signatures,
+// acme issues certificates to clients that prove control of the requested names (RFC 8555). Clients authenticate with signatures,
 // not with tokens.
 type acme struct {
 	configs   *configStore
@@ -83,7 +83,7 @@ func (h *acme) directoryRoutes(prefix string, fields []engine.Field) (all []engi
 	addPublicRoute("directory", "The ACME directory (RFC 8555), which lists the URLs of the other ACME endpoints.", false, engine.Bare{Data: directoryShown{}}, h.showDirectory)
 	addPublicRoute("new-nonce", "Get a nonce for an ACME client's next request.", true, engine.Stream("*/*"), h.newNonce)
 	all = append(all, engine.Route{Path: prefix + "renewal-info/{cert_id}", Help: "When to renew a certificate (RFC 9773).", Public: true, Answers: engine.Answers{engine.Read: engine.Bare{Data: renewalShown{}}}, Read: h.renewalInfo,
-		Fields: append(slices.Clip(fields), engine.Field{Name: "cert_id", Required: true, Help: "The issuer's key identifier and the serial number, each base64url-encoded, joined by a dot."})})
+		Fields: append(slices.Clip(fields), engine.Field{Name: "cert_id", Required: true, Help: "The issuer's key identifier and the certificate's serial number, each base64url-encoded, joined by a dot."})})
 	addSignedRoute := func(path, help string, handle signedHandler, ids ...engine.Field) {
 		routeFields := slices.Concat(fields, ids, []engine.Field{{Name: "protected", Help: "Protected header of the JWS, base64url-encoded."}, {Name: "payload", Help: "Payload of the JWS, base64url-encoded. Empty for a read."}, {Name: "signature", Help: "Signature of the JWS, base64url-encoded."}})
 		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, Fields: routeFields, Answers: engine.Answers{engine.Update: engine.Stream("*/*")}, Write: h.requireSignature(path, handle)})

@@ -94,7 +94,7 @@ func newSite(t testing.TB) *clientSite {
 	return s
 }
 
-// serveTLSConn only completes the handshake for a tls-alpn-01 client. It serves other clients the files below /tls.
+// serveTLSConn only completes the handshake for a tls-alpn-01 client. To other clients, it serves the files below /tls.
 func serveTLSConn(c *tls.Conn, h http.Handler) {
 	defer c.Close()
 	if c.Handshake() != nil || c.ConnectionState().NegotiatedProtocol == client.ALPNProto {
@@ -329,8 +329,8 @@ func TestACMEProfiles(t *testing.T) {
 	if life := time.Until(must1(x509.ParseCertificate(der[0])).NotAfter); life < 23*time.Hour || life > 25*time.Hour {
 		t.Errorf("the certificate lives for %v", life)
 	}
-	// Check a profile that is removed before the order is finalized, a role that is not a profile, and a directory with a fixed
-	// role.
+	// Check three cases: a profile that is removed before the order is finalized, a role that is not a profile, and a directory
+	// with a fixed role.
 	o = s.validateOrder(t, c, "http-01", must1(c.AuthorizeOrder(t.Context(), client.DomainIDs("b.example.com"), client.WithOrderIssuanceProfile("shortlived"))))
 	must(t, m, "PUT config/acme", with("profiles", "other"))
 	if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(newKey(), "", "b.example.com"), false); !isProblem(err, invalidProfile) {

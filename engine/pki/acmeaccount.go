@@ -22,10 +22,10 @@ const (
 	accountKeyPrefix = "acme/key/"
 	// accountIdleTimeout is how long an account without orders is kept after its last request.
 	accountIdleTimeout = 90 * 24 * time.Hour
-	// recordUseInterval is how often an account's requests are recorded, so that polling does not write.
+	// recordUseInterval is how often an account's requests are recorded, so that polling does not cause a storage write each time.
 	recordUseInterval = time.Hour
 	maxContacts       = 10
-	dueACME           = "acme/" // in the due index, followed by account/<id> or order/<account>/<id>
+	dueACME           = "acme/" // ID prefix in the due index, followed by account/<id> or order/<account>/<id>
 )
 
 // These are the states of accounts, orders and authorizations (RFC 8555, 7.1.6).
@@ -45,10 +45,10 @@ type account struct {
 	Key       json.RawMessage `json:"key"` // JWK
 	Contact   []string        `json:"contact,omitempty"`
 	Directory string          `json:"directory"`
-	Binding   string          `json:"eab,omitempty"`     // ID of the EAB key that it was registered with
+	Binding   string          `json:"eab,omitempty"`     // ID of the EAB key that the account was registered with
 	Created   int64           `json:"created"`           // Unix time in seconds
 	Used      int64           `json:"used,omitempty"`    // time of a recent request; 0 if stored by a release that did not record it
-	Revoked   int64           `json:"revoked,omitempty"` // when an operator revoked it
+	Revoked   int64           `json:"revoked,omitempty"` // when an operator revoked the account
 
 	id string
 }

@@ -68,7 +68,7 @@ func TestACMEKeepsAccountsInUse(t *testing.T) {
 	})
 }
 
-// An order blocks another renewal of the same certificate only while it is not invalid (RFC 9773, 5).
+// A renewal order blocks other renewals of the same certificate, unless the order becomes invalid (RFC 9773, 5).
 func TestACMERenewalCanBeRetried(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)

@@ -65,7 +65,8 @@ func (p *authorization) describeChallenge(v *acmeRequest, id, challengeType stri
 	return c
 }
 
-// loadAuthorization loads the authorization in the request's path, and its order. The ID has the form <order ID>.<index>.
+// loadAuthorization loads the authorization in the request's path, and the order that it belongs to. The ID has the form <order
+// ID>.<index>.
 func (v *acmeRequest) loadAuthorization(ctx context.Context) (*acmeOrder, *authorization, error) {
 	id, number, _ := strings.Cut(v.Data.String("auth_id"), ".")
 	o, err := v.loadOrder(ctx, id)
@@ -112,8 +113,8 @@ func showAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, e
 	return jsonResponse(http.StatusOK, out), storage.PutJSON(v.Storage, o.storageKey(), o)
 }
 
-// handleChallenge returns a challenge. If the request has a payload and the challenge is pending, it also schedules the
-// validation.
+// handleChallenge returns a challenge. If the request has a payload and the challenge is pending, handleChallenge also schedules
+// the validation.
 func (h *acme) handleChallenge(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	o, p, err := v.loadAuthorization(ctx)
 	if err != nil {
@@ -181,7 +182,7 @@ func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer
 	}
 	failure := h.validator.validate(ctx, settings, &p, p.Token+"."+thumbprint)
 	if ctx.Err() != nil && failure != nil {
-		return ctx.Err() // this node is stopping, so the next active node will validate
+		return ctx.Err() // this node is stopping, so the next active node will validate the challenge
 	}
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		o, err := load(ctx, req)
@@ -194,7 +195,7 @@ func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer
 			req.Storage.Put(validatedKey(accountID, q.identifier()), []byte(orderID))
 		case q.FailedAttempts+1 < maxValidationAttempts: // retry at the back of the queue, so that unreachable hosts do not delay others
 			q.FailedAttempts++
-			req.Work.Add(max(at, time.Now().Unix())+validationRetrySeconds, id) // the time must differ from that of the current item
+			req.Work.Add(max(at, time.Now().Unix())+validationRetrySeconds, id) // the time must differ from the time of the work item that is running
 		default:
 			q.Status, q.Problem, o.Status = invalid, failure, invalid
 		}

@@ -12,7 +12,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// These are the values of eab_policy, which decides which accounts need an external account binding with a key from new-eab.
+// These are the values of eab_policy, which determines the accounts that need an external account binding. The key for a binding
+// comes from new-eab.
 const (
 	eabNotRequired        = "not-required"
 	eabNewAccountRequired = "new-account-required"
@@ -69,16 +70,16 @@ func (h *acme) configRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "config/acme", Help: "Configure certificate issuance through ACME (RFC 8555).", Answers: responses, Read: h.readConfig, Write: writeACMEConfig, Fields: []engine.Field{
 			{Name: "enabled", Type: engine.Bool, Help: "Enable ACME. You must also set path at config/cluster, and allow the ACME response headers on the mount."},
-			{Name: "allowed_issuers", Type: engine.StringList, Help: "Names or IDs of the issuers that may sign ACME certificates, in any directory. * allows all issuers."},
+			{Name: "allowed_issuers", Type: engine.StringList, Help: "Names or IDs of the issuers that may sign ACME certificates. This applies to every ACME directory. * allows all issuers."},
 			{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that ACME may use. * allows all roles."},
 			{Name: "allow_role_ext_key_usage", Type: engine.Bool, Help: "Use the role's extended key usages in certificates, instead of only ServerAuth."},
-			{Name: "default_directory_policy", Help: "Policy for directories without a role: sign-verbatim (allow any validated name), role:NAME or forbid."},
+			{Name: "default_directory_policy", Help: "Policy for ACME directories without a role: sign-verbatim (allow any validated name), role:NAME or forbid."},
 			{Name: "dns_resolver", Help: "DNS server used to validate challenges, as HOST or HOST:PORT. If empty, the system resolver is used."},
 			{Name: permittedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that http-01 and tls-alpn-01 challenges may connect to. If empty, all are permitted."},
-			{Name: excludedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that http-01 and tls-alpn-01 challenges never connect to, even if they are permitted."},
+			{Name: excludedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that http-01 and tls-alpn-01 challenges never connect to, even if they are also in the permitted ranges."},
 			{Name: "eab_policy", Help: "External account binding: not-required, new-account-required or always-required."},
 			{Name: "max_ttl", Type: engine.Duration, Help: "Maximum lifetime of ACME certificates. 0 means 90 days."},
-			{Name: "profiles", Type: engine.StringList, Help: "Roles that clients may choose as an order's profile, in directories without a role."}}},
+			{Name: "profiles", Type: engine.StringList, Help: "Roles that clients may choose as an order's profile. This applies only to ACME directories without a role."}}},
 		{Path: "eab", Help: "List the unused external account binding (EAB) keys.", Answers: engine.Answers{engine.List: engine.Named[bindingListed]{}}, List: listBindings},
 		{Path: "eab/{key_id}", Help: "Delete an external account binding (EAB) key.", Fields: []engine.Field{{Name: "key_id", Required: true, Help: "ID of the EAB key."}}, Answers: engine.Answers{engine.Delete: engine.Nothing{}},
 			Delete: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
@@ -263,7 +264,7 @@ func (h *acme) directoryRole(ctx context.Context, v *acmeRequest, profile string
 		return nil, asProblem(unauthorized, err)
 	}
 	if r.NoStore {
-		return nil, problemf(serverInternal, "the role %q has no_store=true: set it to false, because ACME clients fetch their certificates after issuance", name)
+		return nil, problemf(serverInternal, "the role %q has no_store=true: set no_store=false, because ACME clients fetch their certificates after issuance", name)
 	}
 	return r.filled(engine.Caller{}), nil
 }

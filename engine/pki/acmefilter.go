@@ -45,8 +45,8 @@ func parseRanges(parameter string, values []string) ([]netip.Prefix, error) {
 	return ranges, nil
 }
 
-// allows reports whether a challenge may connect to ip. It always rejects link-local addresses, where clouds serve credentials.
-// It also rejects addresses with a zone, because no range would match them.
+// allows reports whether a challenge may connect to ip. It always rejects link-local addresses, where cloud metadata services
+// serve credentials. It also rejects addresses with an IPv6 zone, because no range would match them.
 func (f addressFilter) allows(ip netip.Addr) bool {
 	if ip.Zone() != "" {
 		return false
@@ -59,7 +59,7 @@ func (f addressFilter) allows(ip netip.Addr) bool {
 }
 
 // allowsLoopbackByDefault reports whether challenges can reach loopback without an explicit permitted range. Earlier releases
-// allow this, and clients on the server's host rely on it, so config/acme only warns.
+// allow this, and clients on the server's host rely on it. config/acme therefore returns a warning instead of blocking loopback.
 func (f addressFilter) allowsLoopbackByDefault() bool {
 	return len(f.permitted) == 0 && (f.allows(netip.AddrFrom4([4]byte{127, 0, 0, 1})) || f.allows(netip.IPv6Loopback()))
 }

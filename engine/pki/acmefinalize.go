@@ -21,7 +21,7 @@ const certOwnerPrefix = "acme/cert/"
 type certOwner struct {
 	Account    string `json:"account"`
 	Replaced   bool   `json:"replaced,omitempty"`    // set for earlier releases, which do not read ReplacedBy
-	ReplacedBy string `json:"replaced_by,omitempty"` // ID of the account's latest order that replaces it
+	ReplacedBy string `json:"replaced_by,omitempty"` // ID of the account's latest order that replaces the certificate
 }
 
 // names returns the names for the order's certificate. They include only the order's identifiers, and no other information about
@@ -183,7 +183,7 @@ func (r *role) withOptionalCommonName() *role {
 }
 
 // download returns the certificate and its chain. A root is included only if it is the direct issuer, because clients must
-// already trust it.
+// already have the root in their trust store.
 func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	o, err := v.loadOrder(ctx, v.Data.String("order_id"))
 	if err != nil {

@@ -17,8 +17,8 @@ const (
 )
 
 // nonceSource prevents replays of signed requests (RFC 8555, 6.5). A nonce is a counter value with a MAC, so issuing one costs no
-// memory. The active node issues and redeems all nonces. A new active node rejects the nonces of the previous one, and clients
-// retry with the nonce from the error response. It is safe for concurrent use.
+// memory. The active node issues and redeems all nonces. A new active node rejects the nonces of the previous active node, and
+// clients retry with the nonce from the error response. It is safe for concurrent use.
 type nonceSource struct {
 	key []byte
 
@@ -49,7 +49,7 @@ func (n *nonceSource) next() string {
 	return base64.RawURLEncoding.EncodeToString(append(number, n.sign(number)...))
 }
 
-// redeem reports whether n issued the nonce and it is still unused. If so, it marks the nonce as used.
+// redeem reports whether the nonce was issued by n and is still unused. If so, it marks the nonce as used.
 func (n *nonceSource) redeem(nonce string) bool {
 	raw, err := base64.RawURLEncoding.DecodeString(nonce)
 	if err != nil || len(raw) != nonceSize || !hmac.Equal(raw[8:], n.sign(raw[:8])) {

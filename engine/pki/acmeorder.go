@@ -27,7 +27,7 @@ const (
 
 // acmeOrder is a client's stored request for a certificate.
 type acmeOrder struct {
-	Status         string           `json:"status"` // pending, valid or invalid; state derives ready from the authorizations
+	Status         string           `json:"status"` // pending, valid or invalid; the state method derives "ready" from the authorizations
 	Authorizations []*authorization `json:"authorizations"`
 	Expires        int64            `json:"expires"`            // Unix time in seconds
 	Serial         string           `json:"serial,omitempty"`   // the certificate's serial number in hex
@@ -73,7 +73,7 @@ type orderResponse struct {
 func (o *acmeOrder) storageKey() string { return orderPrefix + o.account + "/" + o.id }
 func (o *acmeOrder) dueID() string      { return dueACME + "order/" + o.account + "/" + o.id }
 
-// state returns the order's status. For a pending order, it depends on the authorizations and the expiry time.
+// state returns the order's status. For a pending order, the status depends on the authorizations and the expiry time.
 func (o *acmeOrder) state() string {
 	if o.Status != pending {
 		return o.Status
@@ -199,7 +199,7 @@ func (v *acmeRequest) loadOrder(ctx context.Context, id string) (*acmeOrder, err
 }
 
 func orderNotFound() error {
-	t := problemf(malformed, "this account has no such order, or it has expired")
+	t := problemf(malformed, "this account has no such order, or the order has expired")
 	t.Status = http.StatusNotFound
 	return t
 }

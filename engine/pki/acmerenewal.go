@@ -33,7 +33,7 @@ func loadCertificateByID(ctx context.Context, v storage.View, id string) (*x509.
 	key, err1 := base64.RawURLEncoding.DecodeString(issuer)
 	digits, err2 := base64.RawURLEncoding.DecodeString(number)
 	if err1 != nil || err2 != nil || len(digits) == 0 || len(id) > maxCertID {
-		return nil, "", problemf(malformed, "a certificate ID must be the issuer's key identifier and the serial number, each base64url-encoded, joined by a dot")
+		return nil, "", problemf(malformed, "a certificate ID must be the issuer's key identifier and the certificate's serial number, each base64url-encoded, joined by a dot")
 	}
 	serial := serialDigits(hex.EncodeToString(digits))
 	cert, authority, err := kept(ctx, v, serial)

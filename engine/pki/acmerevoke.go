@@ -108,7 +108,7 @@ func (v *acmeRequest) isAuthorizedFor(ctx context.Context, cert *x509.Certificat
 }
 
 // revokeCert revokes a certificate (RFC 8555, 7.6). The request must be signed with the certificate's key, by the account that
-// ordered it, or by an account that has validated all its names.
+// ordered the certificate, or by an account that has validated all the certificate's names.
 func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	var in struct {
 		Certificate string `json:"certificate"`
@@ -149,7 +149,7 @@ func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response
 			return nil, err
 		}
 		if !authorized {
-			return nil, problemf(unauthorized, "revocation requires the certificate's private key, the account that ordered it, or an account that validated all its names in the last 24 hours; "+
+			return nil, problemf(unauthorized, "revocation requires the certificate's private key, the account that ordered the certificate, or an account that validated all the certificate's names in the last 24 hours; "+
 				"ACME cannot validate e-mail addresses, URIs or the identity of a CA")
 		}
 	}

@@ -33,7 +33,8 @@ func editStored[T any](t *testing.T, m *enginetest.Mounted, key string, edit fun
 	}
 }
 
-// An account may revoke a certificate that it did not order only if it has proved every identity in it (RFC 8555, 7.6).
+// To revoke a certificate that another account ordered, an account must have validated every identity in the certificate (RFC
+// 8555, 7.6).
 func TestACMERevocationNeedsEveryIdentifier(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)

@@ -14,11 +14,11 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// maxJWSSize limits the size of a signed request in bytes. A CSR with a hundred names needs about a tenth of it.
+// maxJWSSize limits the size of a signed request in bytes. A CSR with a hundred names needs about a tenth of this limit.
 const maxJWSSize = 64 << 10
 
-// signedHandler handles a request whose signature has been verified. If it returns a problem, the client receives it as the
-// response. A handler must not write to storage before it returns a problem.
+// signedHandler handles a request whose signature has been verified. If the handler returns a problem, the client receives that
+// problem as the response. A handler must not write to storage before it returns a problem.
 type signedHandler func(ctx context.Context, v *acmeRequest) (*engine.Response, error)
 
 // accountKey is the public key of an account, with its thumbprint.
@@ -82,8 +82,8 @@ func requestTooLarge() error {
 	return problemf(malformed, "the request exceeds the limit of %d bytes", maxJWSSize)
 }
 
-// requireSignature wraps handle so that it runs only for an authenticated request that is signed for this URL and is not a
-// replay. route is the route's path relative to the directory.
+// requireSignature wraps handle so that handle runs only for an authenticated request. The request must be signed for this URL
+// and must not be a replay. route is the route's path relative to the directory.
 func (h *acme) requireSignature(route string, handle signedHandler) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		v, err := h.resolveDirectory(ctx, req)

@@ -188,7 +188,7 @@ func TestACMERenewalInfo(t *testing.T) {
 	}
 }
 
-// Orders and idle accounts leave nothing behind.
+// Expired orders and idle accounts leave nothing behind in storage.
 func TestACMEExpires(t *testing.T) {
 	t.Parallel()
 	m := withRoot(t)

@@ -29,8 +29,9 @@ const (
 	alpnProtocol      = "acme-tls/1" // RFC 8737
 )
 
-// validator checks whether a client controls a name. Anyone can trigger a check, so it connects only where ACME requires: ports
-// 80 and 443, a single path, and addresses that addressFilter allows. It reveals only whether the check succeeded.
+// validator checks whether a client controls a name. Anyone can trigger a check, so the validator connects only where ACME
+// requires: ports 80 and 443, a single path, and addresses that addressFilter allows. The validator reveals only whether the
+// check succeeded.
 type validator struct {
 	connect  func(ctx context.Context, to netip.AddrPort) (net.Conn, error)
 	resolver func(server string) resolver
@@ -95,7 +96,7 @@ func (s *challengeHost) lookup(ctx context.Context, host string) ([]netip.Addr, 
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{ip}, nil
 	}
-	if host == "localhost" { // RFC 6761, 6.3; with a final dot, Go would not find it in /etc/hosts
+	if host == "localhost" { // RFC 6761, 6.3; with a final dot, Go would not find localhost in /etc/hosts
 		return []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}, nil
 	}
 	// Without the final dot, the resolver would try its search domains, and the owner of bank.com.corp.test could validate
@@ -144,8 +145,8 @@ func (s *challengeHost) connectionProblem(err error, port string) *problem {
 // validateHTTP validates an http-01 challenge (RFC 8555, 8.3).
 func (s *challengeHost) validateHTTP(ctx context.Context, token, keyAuth string) *problem {
 	client := &http.Client{
-		// Certificates are not verified: a site that redirects to HTTPS often serves the certificate that needs renewal. The key
-		// authorization in the body is sufficient proof.
+		// Certificates are not verified: a site that redirects to HTTPS often serves the very certificate that needs renewal,
+		// which may have expired. The key authorization in the body is sufficient proof.
 		Transport: &http.Transport{DialContext: s.dial, DisableKeepAlives: true, MaxResponseHeaderBytes: 16 << 10, TLSClientConfig: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}},
 		CheckRedirect: func(req *http.Request, via []*http.Request) error {
 			if len(via) > maxRedirects || !redirectAllowed(req.URL, token) {

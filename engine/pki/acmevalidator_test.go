@@ -136,7 +136,7 @@ func (r watchedResolver) LookupTXT(ctx context.Context, name string) ([]string, 
 	return r.resolver.LookupTXT(ctx, name)
 }
 
-// Without the final dot, the resolver would try its search domains, and the owner of a.test.corp.example could prove a.test.
+// Without the final dot, the resolver would try its search domains, and the owner of a.test.corp.example could validate a.test.
 func TestACMELooksUpAbsoluteNames(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)

@@ -150,7 +150,7 @@ type revokedInfo struct {
 type storedInfo struct {
 	Certificate string `json:"certificate"`
 	Chain       string `json:"ca_chain,omitempty"`
-	RevokedAt   *int64 `json:"revocation_time,omitempty" help:"Seconds since 1970, or 0 if it is not revoked."`
+	RevokedAt   *int64 `json:"revocation_time,omitempty" help:"Revocation time in seconds since 1970, or 0 if the certificate is not revoked."`
 	RevokedRFC  string `json:"revocation_time_rfc3339,omitempty"`
 	IssuerID    string `json:"issuer_id,omitempty"`
 	AuthorityID string `json:"authority_key_id,omitempty" help:"Identifier of the issuer's key, as colon-separated hexadecimal bytes."`
@@ -163,7 +163,7 @@ type storedInfo struct {
 // certListed is a certificate in a list.
 type certListed struct {
 	CommonName string `json:"common_name"`
-	RevokedAt  int64  `json:"revocation_time" help:"Seconds since 1970, or 0 if it is not revoked."`
+	RevokedAt  int64  `json:"revocation_time" help:"Revocation time in seconds since 1970, or 0 if the certificate is not revoked."`
 	inside
 }
 
@@ -173,7 +173,7 @@ type issuerShown struct {
 	Chain       []string `json:"ca_chain"`
 	ID          string   `json:"issuer_id"`
 	Name        string   `json:"issuer_name"`
-	RevokedAt   int64    `json:"revocation_time" help:"Seconds since 1970, or 0 if it is not revoked."`
+	RevokedAt   int64    `json:"revocation_time" help:"Revocation time in seconds since 1970, or 0 if the certificate is not revoked."`
 	RevokedRFC  string   `json:"revocation_time_rfc3339,omitempty"`
 }
 

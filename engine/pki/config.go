@@ -214,7 +214,7 @@ type configHandlers struct{ configs *configStore }
 // configRoutes are the settings of the mount.
 func (h *configHandlers) routes() []engine.Route {
 	defaultRef := engine.Field{Name: "default", Help: "Name or ID."}
-	follow := engine.Field{Name: "default_follows_latest_issuer", Type: engine.Bool, Help: "Make each new issuer the default, if it is generated or imported with its key."}
+	follow := engine.Field{Name: "default_follows_latest_issuer", Type: engine.Bool, Help: "Make each newly generated or imported issuer the default, if this mount has the issuer's key."}
 	return []engine.Route{
 		{Path: "config/issuers", Help: "The default issuer.", Fields: []engine.Field{defaultRef, follow},
 			Answers: engine.Answers{engine.Read: issuersConfig{}, engine.Update: issuersConfig{}}, Read: h.readIssuersConfig, Write: writeIssuersConfig},

@@ -170,7 +170,7 @@ func (m *revocationLists) writeCRLConfig(ctx context.Context, req *engine.Reques
 func (c *crlConfig) edit(d engine.Data) error {
 	for _, name := range []string{"cross_cluster_revocation", "unified_crl", "unified_crl_on_existing_paths"} {
 		if d.Bool(name) {
-			return engine.Invalidf("%s cannot be enabled: all nodes form a single cluster, so its CRLs already contain every revocation", name)
+			return engine.Invalidf("%s cannot be enabled: all nodes form a single cluster, so the CRLs already contain every revocation", name)
 		}
 	}
 	for name, at := range map[string]*bool{"disable": &c.Disable, "ocsp_disable": &c.OCSPDisable, "auto_rebuild": &c.AutoRebuild, "enable_delta": &c.Delta} {
@@ -428,7 +428,7 @@ func listed(ctx context.Context, v storage.View, authority string, is span, most
 			break
 		}
 		if most >= 0 && int64(len(out)) == most {
-			return nil, engine.Errorf(engine.Internal, "more than %d certificates are revoked: raise max_crl_entries at config/crl, or run tidy to remove the expired ones", most)
+			return nil, engine.Errorf(engine.Internal, "more than %d certificates are revoked: raise max_crl_entries at config/crl, or run tidy to remove the expired certificates", most)
 		}
 		out = append(out, x509.RevocationListEntry{SerialNumber: serial, RevocationTime: time.Unix(at, 0).UTC()})
 	}

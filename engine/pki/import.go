@@ -46,7 +46,7 @@ func (h *issuerHandlers) importBundle(field string, keys bool) engine.Handler {
 		got := &imports{mapping: map[string]string{}}
 		var warnings []string
 		if bundle.hasCRL {
-			warnings = append(warnings, "The CRL in the bundle was not imported. To keep its revocations, revoke each of its certificates in this mount.")
+			warnings = append(warnings, "The CRL in the bundle was not imported. To keep its revocations, revoke each listed certificate in this mount.")
 		}
 		_, err = configure(ctx, req.Storage, func(c *config) error {
 			if err := got.add(ctx, h.issuers, req, c, bundle); err != nil {

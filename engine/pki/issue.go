@@ -85,7 +85,7 @@ func (h *issuing) order(ctx context.Context, req *engine.Request, r *role) (*ord
 }
 
 // bodyIssuer is the issuer that a request names beside a path without one.
-var bodyIssuer = engine.Field{Name: "issuer_ref", Help: "Must match the issuer that this path uses. To sign with another issuer, use the path issuer/REF/…, so that policies can restrict it."}
+var bodyIssuer = engine.Field{Name: "issuer_ref", Help: "Must match the issuer that this path uses. To sign with another issuer, use the path issuer/REF/…, so that policies can restrict the choice of issuer."}
 
 // requested returns the signer that req names, or the usual one. A policy for a path allows only the usual one,
 // so the body cannot choose another. It may name the usual one by its ID or name, as Terraform does.
@@ -247,7 +247,7 @@ func (r *role) checkKey(public crypto.PublicKey) error {
 	}
 	want, err := parseKind(r.KeyType, r.KeyBits)
 	if err == nil && k.bits < want.bits {
-		err = engine.Invalidf("the CSR's key is too small for this role: it has %d bits and needs %d", k.bits, want.bits)
+		err = engine.Invalidf("the CSR's key is too small for this role: the key has %d bits, but the role requires %d", k.bits, want.bits)
 	}
 	return err
 }

@@ -289,7 +289,7 @@ func TestSign(t *testing.T) {
 	weak := requestBy(t, named("a.example.com"), must1(rsa.GenerateKey(rand.Reader, 2048)))
 	refused(t, m, "PUT sign/web", with("csr", weak), "role requires keys of type ec")
 	must(t, m, "PUT roles/strong", with("allow_any_name", true, "key_type", "rsa", "key_bits", 3072))
-	refused(t, m, "PUT sign/strong", with("csr", weak), "it has 2048 bits and needs 3072")
+	refused(t, m, "PUT sign/strong", with("csr", weak), "the key has 2048 bits, but the role requires 3072")
 	must(t, m, "PUT roles/any", with("allow_any_name", true, "key_type", "any"))
 	accepted(t, must(t, m, "PUT sign/any", with("csr", weak)))
 }

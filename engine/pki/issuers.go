@@ -13,8 +13,8 @@ import (
 func issuerFields() []engine.Field {
 	return append([]engine.Field{ref("issuer_ref"),
 		{Name: "issuer_name", Help: "Name of the issuer."},
-		{Name: "leaf_not_after_behavior", Default: outliveErr, Help: "What to do if a certificate would outlive the issuer: err rejects it, truncate shortens it, and permit issues it. always_enforce_err also rejects CA certificates."},
-		{Name: "manual_chain", Type: engine.StringList, Help: "Issuers to return as the chain, starting with this one (self). If empty, the chain is built automatically."},
+		{Name: "leaf_not_after_behavior", Default: outliveErr, Help: "What to do if a certificate would outlive the issuer: err rejects it, truncate shortens it, and permit issues it. always_enforce_err is like err, but also rejects CA certificates that would outlive the issuer."},
+		{Name: "manual_chain", Type: engine.StringList, Help: "Issuers to return as the chain, starting with this issuer (self). If empty, the chain is built automatically."},
 		{Name: "usage", Type: engine.StringList, Default: strings.Split(usagesKnown, ","), Help: "read-only, issuing-certificates, crl-signing, ocsp-signing."},
 		{Name: "revocation_signature_algorithm", Help: "Signature algorithm for CRLs, such as SHA256WithRSA. If empty, it is chosen to match the key."},
 	}, urlFields("enable_aia_url_templating")...)

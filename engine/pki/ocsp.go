@@ -53,8 +53,8 @@ type cachedResponse struct {
 }
 
 // cached returns the cached response for k. It returns nil if there is no fresh response, or if the certificate has been revoked
-// since. It checks only the version of the revocation record, which is faster than reading the value if the key was read
-// recently.
+// since the response was signed. It checks only the version of the revocation record. If that storage key was read recently, this
+// check is faster than reading the value.
 func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) ([]byte, error) {
 	h.mu.Lock()
 	a := h.cache[k]

@@ -129,7 +129,7 @@ func (p policies) put(t *x509.Certificate) error {
 			return err
 		}
 		if seen[parsed.OID] {
-			return engine.Invalidf("policy_identifiers has %s twice, which RFC 5280 forbids: remove one from the role", parsed.OID)
+			return engine.Invalidf("policy_identifiers has %s twice, which RFC 5280 forbids: remove the duplicate from the role", parsed.OID)
 		}
 		seen[parsed.OID] = true
 	}

@@ -31,11 +31,11 @@ type role struct {
 	IPs             bool     `json:"allow_ip_sans" default:"true" help:"Allow IP addresses as SANs."`
 	URIs            []string `json:"allowed_uri_sans" help:"Allowed URI SANs. * is a wildcard."`
 	URIsTemplate    bool     `json:"allowed_uri_sans_template" help:"Allow identity templates in allowed_uri_sans."`
-	Others          []string `json:"allowed_other_sans" help:"Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard, and a single * allows all other SANs."`
+	Others          []string `json:"allowed_other_sans" help:"Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard, and * on its own allows any SAN of this type."`
 	Serials         []string `json:"allowed_serial_numbers" help:"Allowed serial numbers in the subject. * is a wildcard."`
 	UserIDs         []string `json:"allowed_user_ids" help:"Allowed user IDs in the subject. * is a wildcard."`
 	RequireCN       bool     `json:"require_cn" default:"true" help:"Require a common name."`
-	CNValidations   []string `json:"cn_validations" default:"email,hostname" help:"Allowed formats of the common name: email, hostname or both. Set only disabled to allow any string."`
+	CNValidations   []string `json:"cn_validations" default:"email,hostname" help:"Allowed formats of the common name: email, hostname or both. To allow any string, use the single value disabled."`
 	Server          bool     `json:"server_flag" default:"true" help:"Mark certificates for server authentication."`
 	Client          bool     `json:"client_flag" default:"true" help:"Mark certificates for client authentication."`
 	CodeSigning     bool     `json:"code_signing_flag" help:"Mark certificates for code signing."`
@@ -50,7 +50,7 @@ type role struct {
 	SerialSource    string   `json:"serial_number_source" default:"json-csr" enum:"json-csr,json" help:"Source of the subject's serial number. json-csr uses the request parameter and falls back to the CSR. json uses only the parameter."`
 	Policies        policies `json:"policy_identifiers" param:",any" help:"Certificate policies: a list of OIDs, or a JSON list of objects with oid, cps (a URL) and notice."`
 	Constraints     bool     `json:"basic_constraints_valid_for_non_ca" help:"Include the basic constraints extension, marking certificates as non-CA."`
-	NoStore         bool     `json:"no_store" help:"Do not store certificates. They then cannot be listed, or revoked by serial number."`
+	NoStore         bool     `json:"no_store" help:"Do not store certificates. They then cannot be listed, and cannot be revoked by serial number."`
 	NoStoreMetadata bool     `json:"no_store_metadata" help:"Without effect: no metadata is stored."`
 	Lease           bool     `json:"generate_lease" help:"Attach a lease to each certificate. The certificate is revoked when its lease expires or is revoked."`
 	subject
@@ -170,7 +170,7 @@ func (r *role) check(n *names) error {
 		}
 	}
 	if len(n.ips) > 0 && !r.IPs {
-		return engine.Invalidf("IP address %s is outside the limits of the role: it has allow_ip_sans=false", joined(n.ips))
+		return engine.Invalidf("IP address %s is outside the limits of the role: the role has allow_ip_sans=false", joined(n.ips))
 	}
 	if n.serial != "" && !matches(r.Serials, n.serial) {
 		return engine.Invalidf("serial_number %s is outside the limits of the role: see its allowed_serial_numbers", n.serial)

@@ -50,7 +50,7 @@ func (h *authorityHandlers) routes() []engine.Route {
 	named := engine.Field{Name: "issuer_name", Help: "Name of the issuer."}
 	root := slices.Concat([]engine.Field{kind, named}, source, caFields())
 	request := slices.Concat(source, nameFields(), param.Fields[subject](), param.Fields[signatureOptions](), []engine.Field{formatField(),
-		{Name: "add_basic_constraints", Type: engine.Bool, Help: "Mark the CSR as a CA request with the basic constraints extension, which Active Directory requires."},
+		{Name: "add_basic_constraints", Type: engine.Bool, Help: "Add the basic constraints extension, which marks the CSR as a CA request. Active Directory requires this extension."},
 		{Name: "key_usage", Type: engine.StringList, Help: "Key usages to request."},
 		{Name: "ttl", Type: engine.Duration, Help: "Without effect: the signing CA sets the lifetime."},
 		{Name: "not_after", Help: "Without effect: the signing CA sets the expiry."},
@@ -412,7 +412,7 @@ func (s *signer) bound(t *x509.Certificate) error {
 		return nil
 	}
 	if most == 0 {
-		return engine.Invalidf("issuer %s may sign only leaf certificates, because its max_path_length is 0: sign the CA with an issuer higher in the chain", s.ID)
+		return engine.Invalidf("issuer %s may sign only leaf certificates, because its max_path_length is 0: sign the new CA with an issuer higher in the chain", s.ID)
 	}
 	if t.MaxPathLen > most-1 {
 		return engine.Invalidf("max_path_length %d is too high for the signing certificate, whose max_path_length is %d", t.MaxPathLen, most)

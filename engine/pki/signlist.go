@@ -106,7 +106,7 @@ func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engi
 	for n, g := range given {
 		serial := serialDigits(g.Serial)
 		if serial == "" || seen[serial] {
-			return nil, engine.Invalidf("revoked_certs %d: serial_number %q is invalid or appears twice", n+1, g.Serial)
+			return nil, engine.Invalidf("revoked_certs entry %d: serial_number %q is invalid or appears twice", n+1, g.Serial)
 		}
 		seen[serial] = true
 		digits, _ := hex.DecodeString(serial) // serialDigits has read it
@@ -166,11 +166,11 @@ func (i *issuer) ownCRLs(texts []string) (all []*x509.RevocationList, err error)
 	for n, text := range texts {
 		lists, err := usertext.CRLs(text)
 		if err != nil {
-			return nil, engine.Invalidf("crls %d: %v", n+1, err)
+			return nil, engine.Invalidf("crls entry %d: %v", n+1, err)
 		}
 		for _, list := range lists {
 			if string(list.RawIssuer) != string(i.cert.RawSubject) || list.CheckSignatureFrom(&signer) != nil {
-				return nil, engine.Invalidf("crls %d was not signed by issuer %s", n+1, i.ID)
+				return nil, engine.Invalidf("crls entry %d was not signed by issuer %s", n+1, i.ID)
 			}
 		}
 		all = append(all, lists...)

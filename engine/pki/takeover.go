@@ -60,7 +60,7 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 	}
 	if err := takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
 		if !r.IsBlank("allow_token_displayname") {
-			into.ReportLoss("roles/"+name, "allow_token_displayname is not supported, so the role rejects the names that it allowed: use allowed_domains_template")
+			into.ReportLoss("roles/"+name, "allow_token_displayname is not supported, so the role rejects the names that this setting allowed: use allowed_domains_template")
 		}
 		return into.Write(ctx, "roles/"+name, convertRole(r.Drop("allow_token_displayname")))
 	}); err != nil {
@@ -73,7 +73,7 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 }
 
 // checkMigrated withholds the mount if its CA exists only in the format that Vault used before 1.11. Later versions keep that
-// record after they migrate it to an issuer.
+// record after they migrate the CA to an issuer.
 func checkMigrated(from takeover.Source) error {
 	bundle, err := from.Get("config/ca_bundle")
 	if err != nil {
@@ -151,7 +151,7 @@ func (c *config) importKeys(ctx context.Context, from takeover.Source, into take
 	return takeover.EachRecord(ctx, from, "config/key/", func(id string, r takeover.Record) error {
 		block, _ := pem.Decode([]byte(r.Text("private_key")))
 		if block == nil {
-			into.ReportLoss("key/"+id, "not imported: this is a managed key, which stays in its external device or service. Issuers that use it cannot sign")
+			into.ReportLoss("key/"+id, "not imported: this is a managed key, which stays in its external device or service. Issuers that use this key cannot sign")
 			return nil
 		}
 		signer, err := parsePrivate(block.Bytes)
@@ -298,7 +298,7 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 		}
 		cert, err := x509.ParseCertificate(value)
 		if err != nil {
-			into.ReportLoss("cert/"+strings.TrimPrefix(key, "certs/"), "not imported: this server cannot parse the certificate, so it cannot list or revoke it")
+			into.ReportLoss("cert/"+strings.TrimPrefix(key, "certs/"), "not imported: this server cannot parse the certificate, so the certificate cannot be listed or revoked")
 			continue
 		}
 		if err := into.Do(ctx, func(_ context.Context, req *engine.Request) error {
@@ -322,8 +322,9 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 	return nil
 }
 
-// importRevocation adds a revoked certificate to the CRL, even if this server cannot parse or verify it, as with SHA-1
-// signatures. If the record is unreadable, it withholds the mount, because the next CRL would make the certificate valid again.
+// importRevocation adds a revoked certificate to the CRL, even if this server cannot parse or verify the certificate, as with
+// SHA-1 signatures. If the record is unreadable, importRevocation withholds the mount. Otherwise the next CRL would omit the
+// certificate, and so make it valid again.
 func (all importedCAs) importRevocation(ctx context.Context, from takeover.Source, into takeover.Target, key string, crlNumber int64) error {
 	value, err := from.Get(key)
 	if err != nil {
@@ -351,7 +352,7 @@ func (all importedCAs) importRevocation(ctx context.Context, from takeover.Sourc
 	})
 }
 
-// importCRLNumbers continues the CRL numbers of all CAs above the highest number that the old server used, because clients reject
+// importCRLNumbers sets the CRL number of every CA above the highest number that the old server used, because clients reject
 // a lower number. It returns the new number.
 func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Source, into takeover.Target) (last int64, err error) {
 	value, err := from.Get("crls/config")

@@ -124,7 +124,7 @@ func (b *backend) caRoutes() []engine.Route {
 	}
 }
 
-// writeCA configures the CA. Hosts trust the existing key, so it must be deleted explicitly before it can be replaced.
+// writeCA configures the CA. Hosts trust the existing key, so that key must be deleted explicitly before it can be replaced.
 func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	in, err := param.Decode[caRequest](req.Data)
 	if err != nil {
@@ -145,7 +145,7 @@ func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error)
 	case in.ManagedID != "" || in.Managed != "":
 		return nil, engine.Invalidf("managed keys are not supported: omit managed_key_name and managed_key_id")
 	case generate && hasKey:
-		return nil, engine.Invalidf("generate_signing_key=true cannot be combined with private_key or public_key: set it to false, or omit the keys")
+		return nil, engine.Invalidf("generate_signing_key=true cannot be combined with private_key or public_key: set generate_signing_key=false, or omit the keys")
 	case !generate && in.Private == "":
 		return nil, engine.Invalidf("private_key is missing: provide it, or set generate_signing_key=true")
 	}
@@ -183,7 +183,7 @@ func (r *caRecord) importKey(in *caRequest) error {
 	key, pemErr := usertext.PlainPEM(in.Private)
 	parsed, err := ssh.ParseRawPrivateKey(key)
 	if _, encrypted := errors.AsType[*ssh.PassphraseMissingError](err); encrypted || errors.Is(pemErr, usertext.ErrEncrypted) {
-		return engine.Invalidf("private_key has a passphrase: remove it from a copy of the key first (ssh-keygen -p -N '' -f FILE)")
+		return engine.Invalidf("private_key has a passphrase: remove the passphrase from a copy of the key first (ssh-keygen -p -N '' -f FILE)")
 	}
 	if k, ok := parsed.(*ed25519.PrivateKey); ok {
 		parsed = *k
@@ -216,9 +216,9 @@ func (r *caRecord) setKey(signer crypto.Signer, public string) error {
 			return err
 		}
 		if string(supplied.Marshal()) != string(derived.Marshal()) {
-			return engine.Invalidf("public_key does not match private_key: omit it, or provide the matching public key")
+			return engine.Invalidf("public_key does not match private_key: omit public_key, or provide the matching public key")
 		}
-		r.Public = public // unchanged, or Terraform would replace the CA
+		r.Public = public // keep the caller's exact string; otherwise Terraform would see a change and replace the CA
 	}
 	r.Private, err = x509.MarshalPKCS8PrivateKey(signer)
 	if err != nil {

@@ -79,7 +79,7 @@ func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Ta
 	return defaultCA, into.Write(ctx, "config/ca", takeover.Record{}.Set("private_key", defaultCA.private).Set("public_key", defaultCA.public))
 }
 
-// readLegacyCA reads the CA of a server that supports only one per mount. The oldest versions store it as plain text.
+// readLegacyCA reads the CA of a server that supports only one CA per mount. The oldest versions store the CA as plain text.
 func readLegacyCA(from takeover.Source) (foreignIssuer, error) {
 	var found foreignIssuer
 	for _, half := range []struct {

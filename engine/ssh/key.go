@@ -53,7 +53,7 @@ func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	return k, nil
 }
 
-// generate generates the key. A request that is retried after a conflict reuses it, because generation is slow.
+// generate generates the key. A request that is retried after a conflict reuses the key, because generation is slow.
 func (k keySpec) generate(req *engine.Request) (crypto.Signer, error) {
 	return engine.Once(req, "key", func() (s crypto.Signer, err error) {
 		switch k.name {

@@ -99,7 +99,7 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 		return nil, err
 	}
 	if !r.allowsIP(ip) && !slices.Contains(zero.Roles, name) {
-		return nil, engine.Invalidf("IP %s does not belong to role %s: its cidr_list and exclude_cidr_list do not allow it", ip, name)
+		return nil, engine.Invalidf("IP %s does not belong to role %s: the role's cidr_list and exclude_cidr_list do not allow this address", ip, name)
 	}
 	user, err := r.expandDefaultUser(r.DefaultUser, req.Caller)
 	if err != nil {

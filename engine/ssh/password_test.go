@@ -11,7 +11,7 @@ import (
 
 const otpNotFound = "OTP not found"
 
-// A password is valid once, for the user, host and role that it was issued for. Revoking its lease invalidates it.
+// A password is valid once, for the user, host and role that it was issued for. Revoking its lease invalidates the password.
 func TestPassword(t *testing.T) {
 	t.Parallel()
 	m := mount(t)
@@ -78,7 +78,7 @@ func TestPasswordOnce(t *testing.T) {
 	}
 }
 
-// Roles in config/zeroaddress apply to any host, until they are deleted.
+// Roles in config/zeroaddress apply to any host, until those roles are deleted.
 func TestZeroAddress(t *testing.T) {
 	t.Parallel()
 	m := mount(t)

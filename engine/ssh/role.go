@@ -48,7 +48,7 @@ type caParams struct {
 	DomainsTemplate    bool              `json:"allowed_domains_template" help:"Allow identity templates in allowed_domains."`
 	BareDomains        bool              `json:"allow_bare_domains" help:"Allow host names that exactly match an allowed domain."`
 	Subdomains         bool              `json:"allow_subdomains" help:"Allow host names that are subdomains of an allowed domain."`
-	EmptyPrincipals    bool              `json:"allow_empty_principals" help:"Allow certificates without principals. This is dangerous, because they are valid for every user or host."`
+	EmptyPrincipals    bool              `json:"allow_empty_principals" help:"Allow certificates without principals. This is dangerous, because such certificates are valid for every user or host."`
 	CriticalOptions    string            `json:"allowed_critical_options" help:"Comma-separated critical options that a request may set. If empty, all are allowed."`
 	Extensions         string            `json:"allowed_extensions" help:"Comma-separated extensions that a request may set. A single * allows all. If empty, none are allowed."`
 	DefaultOptions     map[string]string `json:"default_critical_options" help:"Critical options to use if a request sets none."`
@@ -65,7 +65,7 @@ type caParams struct {
 type otpParams struct {
 	CIDRs         string `json:"cidr_list" help:"Comma-separated CIDR blocks of the hosts that the role applies to."`
 	ExcludedCIDRs string `json:"exclude_cidr_list" help:"Comma-separated CIDR blocks to exclude from cidr_list."`
-	Port          int64  `json:"port" default:"22" help:"Port of the host's SSH server. It is returned to clients with the password."`
+	Port          int64  `json:"port" default:"22" help:"Port of the host's SSH server. The port is returned to clients along with the one-time password."`
 }
 
 // These are the responses to reading a role of each type.
@@ -189,8 +189,8 @@ func splitList(list string) (out []string) {
 	return out
 }
 
-// expandList returns the entries of a list. If templates is true, it expands them for the caller and drops entries without a
-// value.
+// expandList returns the entries of a list. If templates is true, it expands the identity templates in them for the caller and
+// drops entries without a value.
 func expandList(list string, templates bool, caller engine.Caller) (out []string) {
 	if !templates {
 		return splitList(list)
@@ -203,8 +203,8 @@ func expandList(list string, templates bool, caller engine.Caller) (out []string
 	return out
 }
 
-// listTemplate matches an entry that consists of a single metadata template. It covers only metadata that administrators write,
-// which a login cannot set.
+// listTemplate matches an entry that consists of a single metadata template. It covers only metadata that administrators write. A
+// login cannot set this metadata.
 var listTemplate = regexp.MustCompile(`^\{\{\s*identity\.(entity|groups\.(ids|names)\.[^.{}]+)\.metadata\.[^{}]+\}\}$|` +
 	`^\{\{\s*identity\.entity\.aliases\.[^.{}]+\.custom_metadata\.[^{}]+\}\}$`)
 
@@ -235,7 +235,7 @@ func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (st
 	}
 	name, ok := expandTemplates(entry, caller)
 	if !ok {
-		return "", engine.Invalidf("default_user %q: a template has no value for your identity, or its value contains *, + or /", u.DefaultUser)
+		return "", engine.Invalidf("default_user %q: a template has no value for your identity, or the value contains *, + or /", u.DefaultUser)
 	}
 	return name, nil
 }

@@ -22,7 +22,7 @@ import (
 // certificateRequest holds the parameters that sign and issue share.
 type certificateRequest struct {
 	TTL        time.Duration     `json:"ttl" help:"Lifetime of the certificate. Defaults to the role's ttl."`
-	Principals string            `json:"valid_principals" help:"Comma-separated users or hosts that the certificate is valid for. A user certificate defaults to the role's default_user."`
+	Principals string            `json:"valid_principals" help:"Comma-separated users or hosts that the certificate is valid for. For a user certificate, the default is the role's default_user."`
 	Type       string            `json:"cert_type" default:"user" enum:"user,host" help:"Type of certificate: user or host."`
 	KeyID      string            `json:"key_id" help:"Key ID, if the role lets callers choose it."`
 	Options    map[string]string `json:"critical_options" help:"Critical options, such as force-command or source-address."`
@@ -153,7 +153,7 @@ func (a *certAuthority) signCertificate(c *ssh.Certificate, algorithm string) (s
 func (c *caParams) keyID(role, requested string, public ssh.PublicKey, caller engine.Caller) (string, error) {
 	if requested != "" {
 		if !c.KeyIDs {
-			return "", engine.Invalidf("the role does not let callers choose the key_id: omit it, or set allow_user_key_ids=true")
+			return "", engine.Invalidf("the role does not let callers choose the key_id: omit key_id, or set allow_user_key_ids=true on the role")
 		}
 		return requested, nil
 	}
@@ -171,13 +171,13 @@ func (r *role) applyRequest(c *ssh.Certificate, in *certificateRequest, caller e
 	switch in.Type {
 	case "user":
 		if !r.UserCertificates {
-			return engine.Invalidf("cert_type 'user' is not allowed by role: it needs allow_user_certificates=true")
+			return engine.Invalidf("cert_type 'user' is not allowed by role: the role needs allow_user_certificates=true")
 		}
 		c.CertType = ssh.UserCert
 		c.ValidPrincipals, err = r.userPrincipals(in.Principals, caller)
 	case "host":
 		if !r.HostCertificates {
-			return engine.Invalidf("cert_type 'host' is not allowed by role: it needs allow_host_certificates=true")
+			return engine.Invalidf("cert_type 'host' is not allowed by role: the role needs allow_host_certificates=true")
 		}
 		c.CertType = ssh.HostCert
 		c.ValidPrincipals, err = r.hostPrincipals(in.Principals, caller)
@@ -268,7 +268,7 @@ func (c *caParams) extensions(requested map[string]string, caller engine.Caller)
 	for name, text := range c.DefaultExtensions {
 		value, ok := expandTemplates(text, caller)
 		if !ok {
-			return nil, engine.Invalidf("default_extensions: a template in %s has no value for your identity, or its value contains *, + or /", name)
+			return nil, engine.Invalidf("default_extensions: a template in %s has no value for your identity, or the value contains *, + or /", name)
 		}
 		out[name] = value
 	}

@@ -116,8 +116,8 @@ func (r Record) ConvertTokenFields(aliases ...string) Record {
 	return r
 }
 
-// RequestBody builds the request body for a route with the given fields. It also returns the names of the non-blank fields of r that the
-// route does not accept. Stored durations are nanoseconds.
+// RequestBody builds the request body for a route with the given fields. It also returns the names of r's non-blank fields that
+// the route does not accept. Stored durations are nanoseconds.
 func (r Record) RequestBody(fields []engine.Field) (body []byte, unknown []string) {
 	out := map[string]json.RawMessage{}
 	for name, value := range r {
@@ -135,7 +135,7 @@ func (r Record) RequestBody(fields []engine.Field) (body []byte, unknown []strin
 		out[name] = value
 	}
 	slices.Sort(unknown)
-	body, _ = json.Marshal(out) // its values are JSON
+	body, _ = json.Marshal(out) // cannot fail: the values of out are already JSON
 	return body, unknown
 }
 
@@ -153,8 +153,8 @@ func Write(ctx context.Context, from Source, into Target, key, path string, edit
 	return into.Write(ctx, path, edit(r))
 }
 
-// EachRecord calls store for every record below prefix, with the rest of its key as the name. A record that cannot be parsed is reported
-// as lost.
+// EachRecord calls store for every record below prefix, and passes the part of the key after prefix as the name. A record that
+// cannot be parsed is reported as lost.
 func EachRecord(ctx context.Context, from Source, prefix string, store func(name string, r Record) error) error {
 	for key, err := range from.Keys(prefix) {
 		if err != nil {

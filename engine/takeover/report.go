@@ -7,14 +7,14 @@ import (
 	"strings"
 )
 
-// Report lists what an import has imported, or would import, and what it has not.
+// Report lists what an import has imported, or would import, and what it has left out.
 //
 // Each entry has an API path and a reason that explains what stops working and what to do. Entries with the same reason are
-// printed as one line, so keep names and dates out of a reason that can repeat.
+// printed as one line, so do not put names or dates in a reason that many entries may share.
 type Report struct {
 	DryRun bool           `json:"dry_run"`
 	Mounts []Mount        `json:"mounts"`
-	Counts map[string]int `json:"counts" help:"How many objects outside mounts were imported, by kind."`
+	Counts map[string]int `json:"counts" help:"Number of imported objects that do not belong to a mount, by kind."`
 	Lost   []Loss         `json:"lost" help:"What was not imported, path by path. Dangerous losses come first."`
 	More   int            `json:"more_lost" help:"How many more losses were left out of the list."`
 	Notes  []Note         `json:"notes,omitempty" help:"Notes and next steps. They are not losses."`
@@ -36,7 +36,7 @@ type Mount struct {
 type Loss struct {
 	Path      string `json:"path" help:"API path, including its namespace."`
 	Reason    string `json:"reason"`
-	Dangerous bool   `json:"dangerous,omitempty" help:"Whether the loss is a security risk, or the object was skipped because a restriction on it cannot be imported."`
+	Dangerous bool   `json:"dangerous,omitempty" help:"True if the loss is a security risk. Also true if the object was skipped because one of its restrictions cannot be imported."`
 }
 
 // Note is a remark or a next step.
@@ -88,8 +88,8 @@ func (r *Report) FormatLosses(limit int) string { return FormatLossList(r.Lost, 
 // foldedPaths is the number of paths that are shown when losses are folded into one line.
 const foldedPaths = 3
 
-// FormatLossList formats losses in at most limit lines. Many losses with the same reason are folded into one line. A final line counts the
-// losses that did not fit, with the argument more added to that count.
+// FormatLossList formats losses in at most limit lines. Many losses with the same reason are folded into one line. A final line
+// counts the losses that did not fit. The argument named more is added to that count.
 func FormatLossList(losses []Loss, limit, more int) string {
 	paths := map[string][]string{}
 	for _, l := range losses {

@@ -1,6 +1,6 @@
 // Package takeover defines how secrets engines and auth methods import the data that Vault or OpenBao stored for a mount of the
-// same type (docs/format/foreign.md). Most of them convert each stored record to an API request, and store it through their own
-// routes.
+// same type (docs/format/foreign.md). Most of them convert each stored record to an API request, and send that request to their
+// own routes.
 package takeover
 
 import (
@@ -37,7 +37,7 @@ type Source interface {
 
 // Target is the mount that an Importer writes to.
 type Target interface {
-	// Do calls do exactly once, with a request that has the mount's storage. Small writes are committed together.
+	// Do calls the function do exactly once, with a request that has the mount's storage. Small writes are committed together.
 	Do(ctx context.Context, do func(ctx context.Context, req *engine.Request) error) error
 	// Write stores r through the engine's route at path, as a client's request would. It fails closed: if r has a non-zero field
 	// that the route does not accept, nothing is stored, because that field may be a restriction. Drop harmless fields first. If
@@ -55,14 +55,15 @@ type Target interface {
 
 // ProofImporter is implemented by an auth method that needs data from the login to renew a token.
 type ProofImporter interface {
-	// ImportProof returns the engine.Grant.Proof of an imported token, or "" if the token cannot be renewed. The internal record
-	// is what the old server stored about the login. The request has the mount's imported Storage.
+	// ImportProof returns the engine.Grant.Proof of an imported token, or "" if the token cannot be renewed. The argument
+	// internal is what the old server stored about the login. The request has the mount's imported Storage.
 	ImportProof(ctx context.Context, req *engine.Request, internal Record) (string, error)
 }
 
 // RevocationImporter is implemented by an Importer whose secrets must be revoked when their leases expire.
 type RevocationImporter interface {
-	// ImportRevocation converts the internal data of a lease on the old server to the engine.Lease.Revoke of the imported lease.
+	// ImportRevocation takes the internal data of a lease from the old server, and returns the engine.Lease.Revoke of the
+	// imported lease.
 	ImportRevocation(internal Record) (revoke []byte, err error)
 }
 

@@ -18,5 +18,5 @@ func WithholdMount(format string, args ...any) error {
 
 // UnknownParameters returns the reason for withholding an object that sets these unsupported parameters.
 func UnknownParameters(names []string) string {
-	return fmt.Sprintf("not imported: it sets %s, which this server does not support and which may restrict access. Create it again without the unsupported settings", strings.Join(names, ", "))
+	return fmt.Sprintf("not imported: it sets %s, which this server does not support and which may restrict access. Create the object again without the unsupported settings", strings.Join(names, ", "))
 }

@@ -31,8 +31,8 @@ type usage struct {
 	LastFailure int64   `json:"last,omitempty"`  // Unix time of the last wrong code
 }
 
-// current is the response that carries the current code. It includes the period, because tokens that can read codes often cannot
-// read the key.
+// current is the response that carries the current code. It includes the period, because a token that can read codes often lacks
+// permission to read the period from the key's settings.
 type current struct {
 	Code    string `json:"code"`
 	Period  int64  `json:"period" help:"How long each code is valid, in seconds."`

@@ -188,7 +188,7 @@ func (r *keyRequest) generate() (*key, *made, error) {
 	if r.QRSize > 0 {
 		image, err := generated.Image(int(r.QRSize), int(r.QRSize))
 		if err != nil {
-			return nil, nil, engine.Invalidf("qr_size: the QR code does not fit in %d pixels: increase the size, or set it to 0 to omit the QR code", r.QRSize)
+			return nil, nil, engine.Invalidf("qr_size: the QR code does not fit in %d pixels: increase the size, or set qr_size=0 to omit the QR code", r.QRSize)
 		}
 		var out bytes.Buffer
 		if err := png.Encode(&out, image); err != nil {

@@ -79,7 +79,7 @@ func TestCodeReportsItsExpiry(t *testing.T) {
 	})
 }
 
-// A code is valid once, in its own period or an adjacent one, and guesses are limited.
+// A code is valid once, in its own period or an adjacent period. Guesses are limited.
 func TestCodesCountOnce(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

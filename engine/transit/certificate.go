@@ -140,7 +140,7 @@ func parseChain(text string) ([]*x509.Certificate, error) {
 			return nil, engine.Invalidf("certificate %d of the chain could not be parsed", len(chain)+1)
 		}
 		if i := len(chain); i > 0 && chain[i-1].CheckSignatureFrom(c) != nil {
-			return nil, engine.Invalidf("certificate %d of the chain is not signed by the next one: start with the key's own certificate, and follow each with its issuer", i)
+			return nil, engine.Invalidf("certificate %d of the chain is not signed by the next one: start with the key's own certificate, and follow each certificate with its issuer's certificate", i)
 		}
 		if chain = append(chain, c); len(chain) > maxChain {
 			return nil, engine.Invalidf("certificate_chain has more than %d certificates", maxChain)

@@ -47,14 +47,14 @@ func (h *encrypting) routes() []engine.Route {
 			Write:   h.rewrap,
 		},
 		{
-			Path: "datakey/{plaintext}/{name}", Help: "Generate a data key and return it encrypted. The plaintext type also returns the unencrypted key.",
+			Path: "datakey/{plaintext}/{name}", Help: "Generate a data key and return it encrypted. With the type plaintext, the unencrypted key is also returned.",
 			Fields: []engine.Field{{Name: "plaintext", Required: true, Help: "plaintext returns both the encrypted and the unencrypted key. wrapped returns only the encrypted key."}, name("Name of the key to encrypt with."), context, nonce, data, keyVersion, padding("padding_scheme"),
 				{Name: "bits", Type: engine.Int, Default: int64(256), Help: "Size of the new key in bits: 128, 256 or 512."}},
 			Answers: engine.Answers{engine.Update: result{}},
 			Write:   h.datakey,
 		},
 		{
-			Path: "datakeys/{plaintext}/{name}", Help: "Generate several data keys and return them encrypted. The plaintext type also returns the unencrypted keys.",
+			Path: "datakeys/{plaintext}/{name}", Help: "Generate several data keys and return them encrypted. With the type plaintext, the unencrypted keys are also returned.",
 			Fields: []engine.Field{{Name: "plaintext", Required: true, Help: "plaintext returns both the encrypted and the unencrypted key. wrapped returns only the encrypted key."}, name("Name of the key to encrypt with."), context, nonce, data, keyVersion, padding("padding_scheme"),
 				{Name: "count", Type: engine.Int, Required: true, Help: "Number of keys to generate."},
 				{Name: "bits", Type: engine.Int, Default: int64(256), Help: "Size of the new keys in bits: 128, 256 or 512."}},

@@ -91,7 +91,7 @@ func (h *exporting) exportVersions(ctx context.Context, req *engine.Request, k *
 		case err != nil:
 			return nil, engine.Invalidf("invalid key version: use a number, such as 2 or v2, or latest")
 		case n < k.MinDecryption:
-			return nil, engine.Invalidf("version %d is older than min_decryption_version: lower that setting to export it", n)
+			return nil, engine.Invalidf("version %d is older than min_decryption_version: lower that setting to export this version", n)
 		case n < from || n > to:
 			return nil, engine.Invalidf("version does not exist or cannot be found")
 		}

@@ -38,9 +38,9 @@ type importing struct {
 // importRoutes are the ways of foreign keys into the engine (BYOK).
 func (h *importing) routes() []engine.Route {
 	material := []engine.Field{name("Name of the key."),
-		{Name: "ciphertext", Help: "Base64-encoded wrapped key: an AES-256 key encrypted to wrapping_key with RSA-OAEP, followed by the imported key wrapped with that AES key using AES-KWP."},
+		{Name: "ciphertext", Help: "Base64-encoded wrapped key, in two concatenated parts. The first is an AES-256 key, encrypted to wrapping_key with RSA-OAEP. The second is the key to import, wrapped under that AES key with AES-KWP."},
 		{Name: "hash_function", Default: "SHA256", Help: "Hash function for RSA-OAEP: SHA1, SHA224, SHA256, SHA384 or SHA512."},
-		{Name: "public_key", Help: "Public key in PEM format, as an alternative to ciphertext. Such a key can only encrypt and verify."}}
+		{Name: "public_key", Help: "Public key in PEM format, as an alternative to ciphertext. A key imported this way can only encrypt and verify."}}
 	return []engine.Route{
 		{Path: "wrapping_key", Help: "Read the public key used to wrap keys for import.", Answers: engine.Answers{engine.Read: wrappingKeyInfo{}}, Read: h.wrapping.readWrapping},
 		{
@@ -58,7 +58,7 @@ func (h *importing) routes() []engine.Route {
 		},
 		{
 			Path: "keys/{name}/import_version", Help: "Import a new version of an imported key.",
-			Fields:  append(material[:len(material):len(material)], engine.Field{Name: "version", Type: engine.Int, Help: "Version to add the private key to. It must have only a public key so far."}),
+			Fields:  append(material[:len(material):len(material)], engine.Field{Name: "version", Type: engine.Int, Help: "Version to add the private key to. That version must have only a public key so far."}),
 			Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Write:   h.importVersion,
 		},
@@ -224,7 +224,7 @@ func (h *wrapper) unwrap(ctx context.Context, req *engine.Request, k kind, wrapp
 	}
 	material, err := keywrap.Open(private, newHash, box)
 	if err != nil {
-		return engine.Invalidf("the ciphertext could not be unwrapped: wrap it with the current wrapping_key, and use the same hash for RSA-OAEP as in hash_function")
+		return engine.Invalidf("the ciphertext could not be unwrapped: wrap the key with the current wrapping_key, and use the same hash for RSA-OAEP as in hash_function")
 	}
 	if k.symmetric() {
 		v.secret = material

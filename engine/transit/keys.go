@@ -281,7 +281,7 @@ func (k *key) setMinima(d engine.Data) (warnings []string, err error) {
 	case encrypt > latest:
 		return nil, engine.Invalidf("min_encryption_version %d does not exist yet: use %d or less", encrypt, latest)
 	case encrypt > 0 && encrypt < decrypt:
-		return nil, engine.Invalidf("min_encryption_version %d would allow ciphertexts that cannot be decrypted: raise it to at least %d (min_decryption_version)", encrypt, decrypt)
+		return nil, engine.Invalidf("min_encryption_version %d would allow ciphertexts that cannot be decrypted: raise min_encryption_version to at least %d (min_decryption_version)", encrypt, decrypt)
 	case decrypt < int64(k.first()):
 		return nil, engine.Invalidf("older versions have been trimmed: min_decryption_version must be %d or more", k.first())
 	}

@@ -98,7 +98,7 @@ func TestKeyErrors(t *testing.T) {
 		{"PUT keys/k/config", with("min_encryption_version", -1), "min encryption version cannot be negative"},
 		{"PUT keys/k/config", with("min_decryption_version", 3), "min_decryption_version 3 does not exist yet: use 2 or less"},
 		{"PUT keys/k/config", with("min_encryption_version", 3), "min_encryption_version 3 does not exist yet: use 2 or less"},
-		{"PUT keys/k/config", with("min_encryption_version", 1, "min_decryption_version", 2), "raise it to at least 2 (min_decryption_version)"},
+		{"PUT keys/k/config", with("min_encryption_version", 1, "min_decryption_version", 2), "raise min_encryption_version to at least 2 (min_decryption_version)"},
 		{"PUT keys/k/trim", with("min_available_version", 2), "set min_encryption_version at keys/k/config"},
 		{"PUT keys/k/trim", with("min_available_version", 0), "min_available_version"},
 		{"GET export/encryption-key/k", "", "private key material is not exportable"},

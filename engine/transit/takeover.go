@@ -82,8 +82,8 @@ func readOldKey(from takeover.Source, name string) (*backup, error) {
 // oldWrappingKey is the old server's name for the key that wraps keys for import.
 const oldWrappingKey = "import/wrapping-key"
 
-// openBaoXChaCha is OpenBao's key type number for xchacha20-poly1305. Vault uses the same number for HMAC keys, which also have a
-// size.
+// openBaoXChaCha is OpenBao's key type number for xchacha20-poly1305. Vault uses the same number for HMAC keys, but those have a
+// non-zero size.
 const openBaoXChaCha = 11
 
 // storeImported stores the imported key under name.

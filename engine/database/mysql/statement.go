@@ -61,7 +61,7 @@ func (d dialect) next(text string, v dbms.Values) (s statement, rest string, err
 			}
 			s.passwords += strings.Count(text[:n], passwordPlaceholder)
 			if token, err = d.fillQuoted(text[:n], v); err == nil && versioned && (strings.Contains(token, "*/") || strings.Contains(token, "/*")) {
-				err = refusal("a value that contains /* or */ cannot appear inside /*! … */: move it out of the comment")
+				err = refusal("a value that contains /* or */ cannot appear inside /*! … */: move the value out of the comment")
 			}
 		case text[0] == '{':
 			if name := placeholder.FindString(text[:min(len(text), len("{{expiration}}"))]); name != "" && strings.HasPrefix(text, name) {

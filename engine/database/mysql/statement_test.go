@@ -38,7 +38,7 @@ func TestStatements(t *testing.T) {
 		"USER {{name}}":                  "without quotes",
 		"BY '{{password}}":               "unclosed quote",
 		`SET @s = "BY '{{password}}'"`:   "longer string",
-		"/*!99999 BY '{{password}}' */ ": "move it out",
+		"/*!99999 BY '{{password}}' */ ": "move the value out",
 	} {
 		_, err := split(dialect{}, text, v)
 		failure(t, err, why)

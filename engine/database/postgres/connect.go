@@ -58,7 +58,7 @@ func configure(s dbms.Settings) (*pgconn.Config, error) {
 		return nil, errors.New("connection_url: channel_binding must be disable, prefer or require, and require_auth must be a list of methods such as scram-sha-256")
 	}
 	if os.Getenv("PGSERVICE") != "" { // the one variable that the seed cannot outdo: no file has a service by no name
-		return nil, errors.New("PGSERVICE is set in the server's environment and could override connection_url: start the server without it")
+		return nil, errors.New("PGSERVICE is set in the server's environment and could override connection_url: start the server without PGSERVICE")
 	}
 	config, err := pgconn.ParseConfig(fmt.Sprintf(seed, cmp.Or(o["channel_binding"], "prefer"), o["require_auth"]))
 	if err != nil {
@@ -146,7 +146,7 @@ func options(s dbms.Settings) (map[string]string, error) {
 		o[name] = value
 	}
 	if o["user"] == "" {
-		return nil, errors.New("connection_url has no user: start it with postgresql://{{username}}:{{password}}@ and set username and password")
+		return nil, errors.New("connection_url has no user: start the URL with postgresql://{{username}}:{{password}}@ and set username and password")
 	}
 	return o, nil
 }

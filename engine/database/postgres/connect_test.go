@@ -150,7 +150,7 @@ func TestLessonEnvironmentHasNoSay(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 	t.Setenv("PGSERVICE", "x") // the driver cannot be kept from looking for it, so it is said
-	if c, err := configure(dbms.Settings{URL: "host=db user=u"}); err == nil || !strings.Contains(err.Error(), "start the server without it") {
+	if c, err := configure(dbms.Settings{URL: "host=db user=u"}); err == nil || !strings.Contains(err.Error(), "start the server without PGSERVICE") {
 		t.Errorf("with PGSERVICE: %v, %v", c, err)
 	}
 }

@@ -40,7 +40,7 @@ func Open(s dbms.Settings) (*Server, error) {
 	_, notIP := netip.ParseAddr(r.Host)
 	switch {
 	case r.Host == "":
-		return nil, errors.New("host cannot be empty: specify the server's host name or IP address")
+		return nil, errors.New("host cannot be empty: specify the database's host name or IP address")
 	case notIP != nil && !hostName.MatchString(r.Host):
 		return nil, errors.New("host must be a host name or an IP address, without scheme or port")
 	case r.Port < 1 || r.Port > 65535:

@@ -16,7 +16,7 @@ import (
 )
 
 // errNoACLFile is the failure of ACL SAVE on a server without an ACL file.
-var errNoACLFile = &dbms.Failure{Text: "the server has no ACL file"}
+var errNoACLFile = &dbms.Failure{Text: "the database has no ACL file"}
 
 // hashes matches password hashes, also those that the server has cut short.
 var hashes = regexp.MustCompile(`[0-9a-f]{16,}|#[0-9a-f]+`)
@@ -28,14 +28,14 @@ func connectFailure(err error) error {
 	case !ok:
 		return &dbms.Failure{Text: "cannot connect to the database: " + cause(err)}
 	case strings.HasPrefix(string(refusal), "WRONGPASS"):
-		return &dbms.Failure{Login: true, Text: "the server rejected the connection's username and password. If rotate-root has just run, try again. " +
+		return &dbms.Failure{Login: true, Text: "the database rejected the connection's username and password. If rotate-root has just run, try again. " +
 			"If a restart or failover has reverted the password, write the earlier password to the connection"}
 	case strings.HasPrefix(string(refusal), "DENIED"):
-		return &dbms.Failure{Text: "the server runs in protected mode: give its default user a password"}
+		return &dbms.Failure{Text: "the database runs in protected mode: give its default user a password"}
 	case strings.HasPrefix(string(refusal), "ERR max number of clients"):
-		return &dbms.Failure{Text: "the server has reached maxclients"}
+		return &dbms.Failure{Text: "the database has reached maxclients"}
 	}
-	return &dbms.Failure{Text: "the server rejected the HELLO command: it must be Redis 6 or later, or Valkey, and not behind a proxy that blocks HELLO"}
+	return &dbms.Failure{Text: "the database rejected the HELLO command: the database must be Redis 6 or later, or Valkey, and must not be behind a proxy that blocks HELLO"}
 }
 
 // commandFailure explains a failed command. No command after the login contains a password.
@@ -47,9 +47,9 @@ func commandFailure(command string, err error) error {
 	case strings.Contains(string(refusal), "not configured to use an ACL file"):
 		return errNoACLFile
 	case strings.HasPrefix(string(refusal), "NOPERM"):
-		return &dbms.Failure{Text: fmt.Sprintf("the connection's user may not run %s: grant it +@admin", command)}
+		return &dbms.Failure{Text: fmt.Sprintf("the connection's user may not run %s: grant that user +@admin", command)}
 	}
-	return &dbms.Failure{Text: fmt.Sprintf("the server rejected %s: %.300s", command, hashes.ReplaceAllString(string(refusal), "[hash]"))}
+	return &dbms.Failure{Text: fmt.Sprintf("the database rejected %s: %.300s", command, hashes.ReplaceAllString(string(refusal), "[hash]"))}
 }
 
 // cause describes a network error without the address.
@@ -71,5 +71,5 @@ func cause(err error) string {
 	case errors.Is(err, errReplyTooLarge):
 		return err.Error()
 	}
-	return "the connection broke: check port and tls, and whether the server requires a client certificate"
+	return "the connection broke: check port and tls, and whether the database requires a client certificate"
 }

@@ -50,7 +50,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 		return &dbms.Failure{Text: err.Error()}
 	}
 	if s.settings.Redis.Persistence == PersistRewrite && strings.ContainsAny(strings.Join(rules, ""), `"'`) {
-		return &dbms.Failure{NotStarted: true, Text: "a rule in creation_statements contains a quote, which would make the server's configuration file unreadable after CONFIG REWRITE: " +
+		return &dbms.Failure{NotStarted: true, Text: "a rule in creation_statements contains a quote, which would make the database's configuration file unreadable after CONFIG REWRITE: " +
 			"remove the quote, or use an ACL file and persistence_mode=aclfile"}
 	}
 	return s.connect(ctx, clientName(v.Name), func(c *session) error {
@@ -59,7 +59,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 			return err
 		}
 		if user != nil { // ACL SETUSER would merge the two
-			return &dbms.Failure{Text: "the server already has a user with this name: request credentials again", Taken: true}
+			return &dbms.Failure{Text: "the database already has a user with this name: request credentials again", Taken: true}
 		}
 		if _, err := c.checkTopology(); err != nil {
 			return err
@@ -150,7 +150,7 @@ func (c *session) credentials(name string) ([]string, error) {
 }
 
 func missingUser(name string) error {
-	return &dbms.Failure{Text: fmt.Sprintf("the server has no user %q: it was never created, was deleted, or was lost in a restart or failover", name)}
+	return &dbms.Failure{Text: fmt.Sprintf("the database has no user %q: the user was never created, was deleted, or was lost in a restart or failover", name)}
 }
 
 // onlyPassword returns the ACL rules that make password a user's only one. They also clear nopass.
