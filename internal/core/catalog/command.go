@@ -43,7 +43,7 @@ func CheckEnv(env []string) error {
 		case !ok || name == "" || strings.ContainsRune(entry, 0):
 			return engine.Invalidf("env: entry %d is not NAME=VALUE", i+1)
 		case strings.HasPrefix(name, "LD_") || strings.HasPrefix(name, "DYLD_") || name == "GCONV_PATH":
-			return engine.Invalidf("env: %s can load code that the checksum does not cover: set it in a plugin block of the server's configuration", name)
+			return engine.Invalidf("env: %s can load code that the checksum does not cover: set this variable in a plugin block of the server's configuration", name)
 		}
 	}
 	return nil
@@ -108,7 +108,7 @@ func (c *Catalog) locate(command string) (string, error) {
 		return "", err
 	}
 	if inside, err := filepath.Rel(dir, path); err != nil || !filepath.IsLocal(inside) {
-		return "", fmt.Errorf("%q is a link to a file outside plugin_directory: copy the file there", command)
+		return "", fmt.Errorf("%q is a link to a file outside plugin_directory: copy the file into plugin_directory", command)
 	}
 	return filepath.Abs(path)
 }

@@ -75,7 +75,7 @@ func (x index) free(ctx context.Context, tx *storage.Tx, name, id, what string) 
 func (x index) freeAlias(ctx context.Context, tx *storage.Tx, a Alias, id, what string) error {
 	other, err := x.pointer(ctx, tx, x.loginKey(a.Accessor, a.Name))
 	if err == nil && other != "" && other != id {
-		err = engine.Invalidf("the %s %s has the same alias %q", what, other, a.Name)
+		err = engine.Invalidf("the %s %s already has the alias %q", what, other, a.Name)
 	}
 	return err
 }

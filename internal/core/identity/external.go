@@ -40,7 +40,7 @@ func (s *Entities) indexExternalID(ctx context.Context, tx *storage.Tx, old, e *
 		return err
 	}
 	if other != nil && other.ID != e.ID {
-		return engine.Invalidf("the entity %s already has the external_id %q: change that entity, or choose another ID", other.ID, e.ExternalID)
+		return engine.Invalidf("the entity %s already has the external_id %q: change that entity, or choose another external_id", other.ID, e.ExternalID)
 	}
 	tx.Put(s.externalKey(e.ExternalID), []byte(e.ID))
 	return nil

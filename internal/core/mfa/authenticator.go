@@ -9,20 +9,21 @@ import (
 )
 
 // A signed-in user sets up or replaces an authenticator app in two requests. The first stores nothing, so the old app keeps
-// working if the setup is abandoned. The second verifies codes for both the new secret and an existing factor, and stores both
-// results atomically.
+// working if the setup is abandoned. The second verifies codes for both the new secret and an existing factor, and then atomically
+// stores the new secret and marks the codes as used.
 
 // Setup holds the parameters that complete the setup of an authenticator app.
 type Setup struct {
 	Secret string // base32, from ProposeSecret
 	Code   string // current code for Secret
-	// CurrentCode is a code for the user's existing secret of CurrentMethod. When an app is replaced, the code must come from
-	// that app.
+	// CurrentCode is a code from the app that the user already has for CurrentMethod. When an app is replaced, the code must come
+	// from that app.
 	CurrentMethod, CurrentCode string
 	LoggedIn                   time.Time // when the caller's token was issued
 }
 
-// maxLoginAge limits the age of the token for a first enrolment, where the token is the only proof of the password.
+// maxLoginAge is the maximum age of the caller's token in a first enrolment. The token is then the only proof that the caller knows
+// the password.
 const maxLoginAge = 15 * time.Minute
 
 var errAdminEnrols = engine.Errorf(engine.Denied, "this MFA method does not allow self-enrolment: ask an administrator to set up or replace your authenticator app")
@@ -97,7 +98,7 @@ func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Method, setup
 		return false, engine.Invalidf("current_code is required: enter the code that your current app shows")
 	}
 	if proof.secret.Key == setup.Secret {
-		return false, engine.Invalidf("secret is already in use: omit it to have a new one generated")
+		return false, engine.Invalidf("secret is already in use by your current app: omit it to have a new one generated")
 	}
 	return true, g.useCode(p, proof, setup.CurrentCode)
 }

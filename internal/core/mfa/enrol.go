@@ -7,8 +7,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// enroller describes the caller who wants to add a factor for a user. The zero value means the user's own token, which may have
-// been obtained with only the password.
+// enroller describes the caller who wants to add a factor for a user. The zero value means that the caller uses the user's own
+// token, which may have been obtained with only the password.
 type enroller struct {
 	admin       bool         // a policy lets the caller enrol any entity
 	proved      bool         // the caller has just verified one of the user's factors
@@ -18,13 +18,13 @@ type enroller struct {
 
 var (
 	errNoSelfEnrol     = engine.Errorf(engine.Denied, "login MFA: self-enrolment in this method is not allowed for this login: set enable_self_enrollment on the method, or ask an administrator")
-	errAlreadyEnrolled = engine.Errorf(engine.Denied, "login MFA: this user already has a second factor for this login: an administrator can delete it with admin-destroy")
+	errAlreadyEnrolled = engine.Errorf(engine.Denied, "login MFA: this user already has a second factor for this login: an administrator can delete that factor with admin-destroy")
 )
 
 // mayEnrol is the only function that decides who may add a factor (ADR 29). It returns nil, a denial, or a storage error.
 //
-// The password may be stolen, so it is sufficient only for a user's first factor. The rule considers all of the user's factors.
-// It must not depend on which enforcements exist or apply to this login.
+// The password may be stolen, so the password alone is enough only to add a user's first factor. The rule considers all of the
+// user's factors. It must not depend on which enforcements exist or apply to this login.
 func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) error {
 	if requester.admin {
 		return nil
@@ -54,11 +54,12 @@ func (p Person) enrol(ctx context.Context, f *factor, requester enroller) error 
 	if err := p.mayEnrol(ctx, f.method, requester); err != nil {
 		return err
 	}
-	p.Tx.MarkEssential() // this may be a login, which is otherwise a routine write
+	p.Tx.MarkEssential() // the request may be a login, whose writes are not essential by default
 	return f.save(p.Tx)
 }
 
-// mayBeginEnrolment checks whether a pending login could enrol in m, assuming that it also verifies the user's existing factor.
+// mayBeginEnrolment checks whether a pending login could enrol in m, assuming that the login also verifies the user's existing
+// factor.
 func (p Person) mayBeginEnrolment(ctx context.Context, m Method, constraints ...Constraint) error {
 	return p.mayEnrol(ctx, m, enroller{login: true, constraints: constraints, proved: true})
 }

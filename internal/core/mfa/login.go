@@ -39,8 +39,8 @@ type Option struct {
 	CanEnrol bool // the user can enrol in the method during this login
 }
 
-// existingFactor is the name of the constraint that asks for an existing factor before an enrolment. It cannot collide with an
-// enforcement's name, which never contains a space.
+// existingFactor is the name of the constraint that asks for an existing factor before an enrolment. This name contains a space, so
+// it cannot collide with an enforcement's name.
 const existingFactor = "existing factor"
 
 func (n Constraint) option(method string) *Option {
@@ -69,8 +69,8 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
-// Constraints returns the constraints on l. namespaces holds the IDs of the login's namespace and its ancestors, whose enforcements
-// also apply. Constraints that the user can satisfy with an existing factor come first.
+// Constraints returns the constraints on l. namespaces holds the IDs of the login's namespace and its ancestors. The enforcements
+// of all these namespaces apply. Constraints that the user can satisfy with an existing factor come first.
 func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []string, l Login) ([]Constraint, error) {
 	var constraints []Constraint
 	for _, ns := range namespaces {
@@ -97,7 +97,7 @@ func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []st
 		return constraints, nil
 	}
 	// The user has to enrol. mayEnrol then requires proof of an existing factor, even if no enforcement uses that factor. Add a
-	// constraint, so that clients prompt for it.
+	// constraint, so that clients prompt for the existing factor.
 	enrolled, err := Person{tx, namespaces, l.Caller.Entity}.EnrolledMethods(ctx)
 	if err != nil || len(enrolled) == 0 {
 		return constraints, err
@@ -140,8 +140,8 @@ func (p Person) constraint(ctx context.Context, ns string, e Enforcement) (Const
 }
 
 // Check returns nil if codes satisfy all constraints, which must come from Constraints in the same transaction. It marks accepted codes as
-// used, and completes the enrolments that they confirm. pending is nil if the codes were sent with the first factor. After an
-// error, the caller must discard the transaction.
+// used, and completes the enrolments that those codes confirm. pending is nil if the codes were sent with the first factor. After
+// an error, the caller must discard the transaction.
 func (g *Guard) Check(ctx context.Context, p Person, constraints []Constraint, codes Codes, pending *Pending) error {
 	pending = cmp.Or(pending, &Pending{})
 	passed := map[string]bool{}

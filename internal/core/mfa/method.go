@@ -19,7 +19,7 @@ const (
 // Method is a stored MFA method of either type, with its ID and namespace.
 type Method struct {
 	ID, Namespace string
-	Name          string // logins may use it instead of the ID
+	Name          string // logins may use the name instead of the ID
 	SelfEnrol     bool   // users may enrol while they log in
 
 	// One of these is set.
@@ -96,7 +96,7 @@ func (m *Method) Put(tx *storage.Tx) error {
 	return storage.PutJSON(namespaceView(tx, m.Namespace), totpMethodPrefix+m.ID, m.TOTP)
 }
 
-// DeleteMethod deletes a method. There may be many user secrets for it, so they are deleted in the background, starting
+// DeleteMethod deletes a method. The method may have many user secrets, so a background task deletes them. That task starts
 // immediately. req must be a request to the identity/ mount.
 func DeleteMethod(req *engine.Request, id string) {
 	req.Storage.Delete(totpMethodPrefix + id)

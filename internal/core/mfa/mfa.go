@@ -27,7 +27,7 @@ type Enforcement struct {
 	Entities  []string `json:"identity_entity_ids" help:"IDs of the entities that must use MFA."`
 }
 
-// enforcements holds all enforcements of a namespace. They are stored as one record, because every login reads them.
+// enforcements holds all enforcements of a namespace. They are stored as one record, because every login reads all of them.
 type enforcements struct {
 	All []Enforcement `json:"enforcements"`
 }
@@ -48,7 +48,7 @@ type Guard struct {
 // maxTrackedEntities limits the number of entities whose failed attempts are tracked.
 const maxTrackedEntities = 10_000
 
-// NewGuard returns a Guard. Each Session has its own.
+// NewGuard returns a Guard. Each Session has its own Guard.
 func NewGuard() *Guard {
 	return &Guard{storage.NewCache[*enforcements](512), lockout.New(maxTrackedEntities)}
 }

@@ -12,11 +12,11 @@ import (
 	"github.com/strongroom/strongroom/internal/core/passkey"
 )
 
-// Signed-in users can add and delete their own passkeys. A token must not be enough to add one, because it may be stolen or come
-// from a login without MFA. So adding a passkey requires using an existing one. The last passkey cannot be deleted, because the
-// password would then be enough to enrol a new one.
+// Signed-in users can add and delete their own passkeys. A token must not be enough to add a passkey, because the token may be
+// stolen or come from a login without MFA. To add a passkey, the user must therefore use an existing passkey. The last passkey
+// cannot be deleted, because the password would then be enough to enrol a new one.
 
-// addChallenge is a challenge issued to a user who is adding a passkey, with its expiry time.
+// addChallenge holds the challenge for a user who is adding a passkey, and the time when the challenge expires.
 type addChallenge struct {
 	passkey.Challenge
 	Expires int64 `json:"expires"` // Unix
@@ -94,7 +94,7 @@ func (p Person) DeletePasskey(ctx context.Context, o OwnedPasskey) error {
 		return err
 	}
 	if len(f.ring.Keys) < 2 {
-		return engine.Invalidf("this is your only passkey for this server: add another first, or ask an administrator to delete it with admin-destroy")
+		return engine.Invalidf("this is your only passkey for this server: add another first, or ask an administrator to delete this one with admin-destroy")
 	}
 	f.ring.Keys = slices.DeleteFunc(f.ring.Keys, func(k passkey.Key) bool { return string(k.ID) == string(o.ID) })
 	f.ring.AddChallenge = nil // the deleted passkey may have authorized the pending addition

@@ -61,8 +61,8 @@ func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *pass
 	return f.method.Passkeys.BeginLogin(user)
 }
 
-// Challenge returns a challenge to use a passkey for method m, or to create one. It replaces the method's previous challenge in
-// the pending login, which the caller must store.
+// Challenge returns a challenge to use a passkey for method m, or to create one. It replaces the method's previous challenge in the
+// pending login. The caller must store the pending login.
 func (p Person) Challenge(ctx context.Context, m Method, constraints []Constraint, pending *Pending, create bool) (*passkey.Options, error) {
 	if create {
 		if err := p.mayBeginEnrolment(ctx, m, constraints...); err != nil {
@@ -96,7 +96,7 @@ func (g *Guard) verifyPasskeyResponse(p Person, f *factor, challenge passkey.Cha
 	}
 	keys, err := m.Passkeys.Verify(passkey.User{ID: f.owner, Keys: f.ring.Keys}, challenge, response)
 	if errors.Is(err, passkey.ErrCloned) {
-		return engine.Errorf(engine.Denied, "login MFA: %v: ask an administrator to delete it with admin-destroy", err)
+		return engine.Errorf(engine.Denied, "login MFA: %v: ask an administrator to delete your passkeys with admin-destroy", err)
 	}
 	if err != nil {
 		if locked, lockedBefore := g.lockouts.CountFailure(name, limit); locked || lockedBefore {

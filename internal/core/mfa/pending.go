@@ -12,7 +12,7 @@ import (
 // PendingTTL is how long a login waits for its second factor.
 const PendingTTL = 5 * time.Minute
 
-// Pending is a login that has passed its first factor. It gets its token once it passes the second.
+// Pending is a login that has passed its first factor. The login gets its token once it passes the second factor.
 type Pending struct {
 	Mount   string       `json:"mount"` // UUID of the auth method
 	Path    string       `json:"path"`  // path of the login request
@@ -23,8 +23,8 @@ type Pending struct {
 	// Challenges holds the latest challenge for each passkey method, by method ID. The challenges are deleted with the login, so
 	// each can be used successfully only once.
 	Challenges map[string]passkey.Challenge `json:"asked,omitempty"`
-	// Secrets holds the TOTP secrets of the enrolments that this login started, by method ID. No other login can use them, and
-	// they expire with this login.
+	// Secrets holds the TOTP secrets of the enrolments that this login started, by method ID. No other login can use these secrets,
+	// and they expire with this login.
 	Secrets map[string]*secret `json:"secrets,omitempty"`
 }
 

@@ -14,15 +14,15 @@ import (
 // into the user's entity.
 type Person struct {
 	Tx         *storage.Tx
-	Namespaces []string // IDs of the entity's namespace and its ancestors; the user can enrol in the methods of each
+	Namespaces []string // IDs of the entity's namespace and its ancestors; the user can enrol in the methods of each namespace
 	Entity     *identity.Entity
 }
 
 // factor is a user's TOTP secret or passkeys for one method.
 type factor struct {
 	method Method
-	// owner is the ID of the entity that enrolled. The record is stored under this ID. A merge does not change it, because a
-	// device stores the ID with a passkey and returns it on every use.
+	// owner is the ID of the entity that enrolled. The record is stored under this ID. A merge does not change owner, because a
+	// device stores the ID with a passkey and returns that ID on every use.
 	owner string
 
 	// One of these is set, depending on the method's type.
@@ -125,8 +125,8 @@ func (p Person) Reset(methods ...Method) {
 }
 
 // MergeFactors keeps at most one factor per method among p and the entities that this transaction merges into p. If several
-// entities have a factor for the same method, it rejects the merge. With force, it keeps the first factor instead, starting with
-// p's.
+// entities have a factor for the same method, MergeFactors rejects the merge. With force, it instead keeps the first factor that it
+// finds, and it looks at p first.
 func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force bool) error {
 	methods, err := Methods(ctx, p.Tx, p.Namespaces...)
 	if err != nil {
@@ -159,7 +159,7 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 	}
 	if len(conflicts) > 0 && !force {
 		return engine.Invalidf("several of these entities have a second factor for MFA method %s, but only one factor can be kept: "+
-			"delete the others with admin-destroy, or set force=true to keep the first one found (to_entity_id, then from_entity_ids in order)", methodIDs(conflicts))
+			"delete the other factors with admin-destroy, or set force=true to keep the first factor found (to_entity_id, then from_entity_ids in order)", methodIDs(conflicts))
 	}
 	return nil
 }
@@ -175,7 +175,7 @@ func (p Person) CheckAliasMove(ctx context.Context, to *identity.Entity) error {
 		return err
 	}
 	return engine.Invalidf("the alias would lose its second factor: entity %s has one for MFA method %s, but entity %s has none. "+
-		"Merge the two with identity/entity/merge. If they are different people, delete the alias and create it again", p.Entity.ID, methodIDs(sourceMethods), to.ID)
+		"Merge the two entities with identity/entity/merge. If they are different people, delete the alias and create it again", p.Entity.ID, methodIDs(sourceMethods), to.ID)
 }
 
 func methodIDs(methods []Method) string {

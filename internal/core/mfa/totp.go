@@ -24,12 +24,12 @@ type TOTPConfig struct {
 	Issuer      string `json:"issuer" help:"Name that authenticator apps show for this server."`
 	Period      int64  `json:"period" param:",seconds" default:"30" help:"How long a code is valid." answer:"Seconds."`
 	KeySize     int64  `json:"key_size" default:"20" help:"Size of each user's secret, in bytes."`
-	QRSize      int64  `json:"qr_size" default:"200" help:"Width of the QR code, in pixels. 0 turns it off."`
+	QRSize      int64  `json:"qr_size" default:"200" help:"Width of the QR code, in pixels. 0 omits the QR code."`
 	Algorithm   string `json:"algorithm" default:"SHA1" enum:"SHA1,SHA256,SHA512" help:"Hash algorithm. Some apps support only SHA1."`
 	Digits      int64  `json:"digits" default:"6" help:"Number of digits in a code: 6 or 8."`
 	Skew        int64  `json:"skew" default:"1" help:"Allowed clock skew, in periods. 1 also accepts the previous and the next code, and 0 accepts only the current one."`
 	MaxAttempts int64  `json:"max_validation_attempts" default:"5" help:"Number of consecutive wrong codes that locks a user out for 15 minutes."`
-	SelfEnrol   bool   `json:"enable_self_enrollment,omitempty" param:"enable_self_enrollment" help:"Let users set up their own app when they log in, and replace it later."`
+	SelfEnrol   bool   `json:"enable_self_enrollment,omitempty" param:"enable_self_enrollment" help:"Let users set up their own authenticator app when they log in, and replace the app later."`
 }
 
 // Validate rejects settings that are invalid or would produce weak codes.
@@ -68,7 +68,7 @@ type secret struct {
 	Digits      int64  `json:"digits"`
 	Period      int64  `json:"period"`
 	Skew        int64  `json:"skew"`
-	Unconfirmed bool   `json:"unproved,omitempty"` // marks an unfinished enrolment from an earlier release; it is ignored
+	Unconfirmed bool   `json:"unproved,omitempty"` // marks an unfinished enrolment from an earlier release; the record is then ignored
 	Merged      bool   `json:"merged,omitempty"`   // see Person.factor
 	LastStep    int64  `json:"last,omitempty"`     // time step of the last accepted code; only later steps are accepted
 }
@@ -85,7 +85,7 @@ func (p Person) AdminGenerate(ctx context.Context, m Method) (*Enrolment, error)
 }
 
 // Generate generates the user's secret for the TOTP method m, at the user's own request. If the user already has a factor, codes
-// must contain a valid code for it, because the token may come from a login without MFA.
+// must contain a valid code for that factor, because the token may come from a login without MFA.
 func (g *Guard) Generate(ctx context.Context, p Person, m Method, codes Codes) (*Enrolment, error) {
 	factors, err := p.factors(ctx)
 	if err != nil {
@@ -113,8 +113,8 @@ func (p Person) generate(ctx context.Context, m Method, requester enroller) (*En
 	return out, nil
 }
 
-// BeginTOTP generates a secret for the TOTP method m and adds it to the pending login, which the caller must store. The secret
-// becomes the user's factor when that login sends a valid code.
+// BeginTOTP generates a secret for the TOTP method m and adds it to the pending login. The caller must store the pending login. The
+// secret becomes the user's factor when that login sends a valid code.
 func (p Person) BeginTOTP(ctx context.Context, m Method, constraints []Constraint, pending *Pending) (*Enrolment, error) {
 	if err := p.mayBeginEnrolment(ctx, m, constraints...); err != nil {
 		return nil, err
@@ -130,7 +130,7 @@ func (p Person) BeginTOTP(ctx context.Context, m Method, constraints []Constrain
 	return out, nil
 }
 
-// newSecret generates a secret for the TOTP method m. The app shows it under name.
+// newSecret generates a secret for the TOTP method m. The authenticator app shows name as the account name.
 func newSecret(m Method, name string) (*secret, *Enrolment, error) {
 	key, err := totp.Generate(totp.GenerateOpts{Issuer: m.TOTP.Issuer, AccountName: name, Period: uint(m.TOTP.Period), SecretSize: uint(m.TOTP.KeySize), Digits: otp.Digits(m.TOTP.Digits), Algorithm: algorithms[m.TOTP.Algorithm]})
 	if err != nil {

@@ -47,7 +47,7 @@ type Key struct {
 	AllowedClients  []string `json:"allowed_client_ids" help:"Client IDs of the roles and clients that may use the key. \"*\" allows all."`
 
 	Current      Pair   `json:"signs" param:"-"`
-	Next         Pair   `json:"next" param:"-"` // signs after the next rotation; published early, so that verifiers already know it
+	Next         Pair   `json:"next" param:"-"` // signs after the next rotation; published early, so that verifiers already have its public key
 	Retired      []Pair `json:"old,omitempty" param:"-"`
 	NextRotation int64  `json:"rotates" param:"-"` // time of the next rotation
 
@@ -122,7 +122,7 @@ func (k *Key) Validate() error {
 	return nil
 }
 
-// NewPair generates a key pair for an algorithm that Validate accepts. An RSA key takes a few hundred milliseconds.
+// NewPair generates a key pair for an algorithm that Validate accepts. Generating an RSA key takes a few hundred milliseconds.
 func NewPair(algorithm string) (Pair, error) {
 	private, err := generatePrivateKey(algorithm)
 	if err != nil {
@@ -150,8 +150,8 @@ func generatePrivateKey(algorithm string) (crypto.Signer, error) {
 	return rsa.GenerateKey(rand.Reader, 2048)
 }
 
-// Rotated returns a copy of k in which k.Next is the signing pair and next is its successor. The public key of the retired pair
-// stays published for verificationTTL.
+// Rotated returns a copy of k that signs with the pair k.Next, and that will use the pair next after the following rotation. The
+// public key of the retired pair stays published for verificationTTL.
 func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (*Key, error) {
 	r := *k
 	r.Retired = slices.DeleteFunc(slices.Clone(k.Retired), func(p Pair) bool { return p.Expires <= now.Unix() })

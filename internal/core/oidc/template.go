@@ -14,8 +14,8 @@ import (
 const maxTemplateSize = 32 << 10 // bytes
 
 // Template defines the claims that a token has in addition to the standard ones
-// (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token). It is parsed once, as JSON with a marker for each
-// parameter. Values are filled in after parsing, so a caller cannot inject claims through a crafted name.
+// (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token). The template is parsed once, as JSON with a marker
+// for each parameter. Values are filled in after parsing, so a caller cannot inject claims through a crafted name.
 type Template struct{ claims map[string]any }
 
 // paramFunc computes the value of a template parameter.
@@ -133,7 +133,7 @@ func (t *Template) ClaimNames() []string {
 	return names
 }
 
-// Fill adds the template's claims about c to claims. A value that c lacks is empty, as in Vault.
+// Fill adds the template's claims about c to claims. If c has no value for a parameter, the parameter is empty, as in Vault.
 func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time) {
 	for name, node := range t.claims {
 		claims[name] = fill(node, c, now)

@@ -26,7 +26,7 @@ type RelyingParty struct {
 	Origins []string `json:"origins" help:"Origins at which users open the web UI, such as https://vault.example.com:8200."`
 }
 
-// Normalize validates s. If the ID is empty, it is set to the host of the first origin.
+// Normalize validates s. If the ID is empty, Normalize sets it to the host of the first origin.
 func (s *RelyingParty) Normalize() error {
 	if len(s.Origins) == 0 {
 		return errors.New("origins is required: list the addresses at which users open the web UI, such as https://vault.example.com:8200")

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/catalog"
 )
 
-// Import implements takeover.Importer. The plugin defines the format of its records, so they are copied unchanged.
+// Import implements takeover.Importer. The plugin defines the format of its records, so the records are copied unchanged.
 func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	for key, err := range from.Keys("") {
 		if err != nil {

@@ -50,7 +50,7 @@ func (h *Host) stillNeeded(ctx context.Context, id catalog.ID, ns, path string) 
 		return engine.Invalidf("a namespace that is being deleted may still need the %s to revoke its leases: try again in a few minutes", id)
 	}
 	return engine.Invalidf("the disabled mount %s may still need the %s to revoke its leases: try again later. "+
-		"The server's log lists the leases that fail. To abandon a lease, run \"vault lease revoke -force -prefix LEASE_ID\" in its namespace", n.Path+path, id)
+		"The server's log lists the leases that cannot be revoked. To abandon a lease, run \"vault lease revoke -force -prefix LEASE_ID\" in the lease's namespace", n.Path+path, id)
 }
 
 // Retire reports whether the plugin of a disabled mount can be stopped: its requests have finished, and a last

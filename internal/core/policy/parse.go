@@ -185,7 +185,7 @@ func (r *Rule) set(it item) (err error) {
 	case "path":
 		err = fmt.Errorf("path blocks cannot be nested; close the previous block with \"}\" first")
 	default:
-		err = fmt.Errorf("unknown key %q; the keys of a path are capabilities, allowed_parameters, denied_parameters, required_parameters, min_wrapping_ttl, max_wrapping_ttl, subscribe_event_types, %s and policy", it.key, listFilterKey)
+		err = fmt.Errorf("unknown key %q; the keys of a path block are capabilities, allowed_parameters, denied_parameters, required_parameters, min_wrapping_ttl, max_wrapping_ttl, subscribe_event_types, %s and policy", it.key, listFilterKey)
 		if it.val.kind == objectKind {
 			err = fmt.Errorf("%w (a path has one pattern, in quotes, before its block)", err)
 		}

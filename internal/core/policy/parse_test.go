@@ -90,7 +90,7 @@ func TestParse(t *testing.T) {
 func TestParseErrors(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"path \"a\" {\n capabilities = [\"write\"]\n}", `line 2: path "a": unknown capability "write"; the capabilities are create, delete`},
-		{"path \"a\" {\n capabilties = [\"read\"]\n}", `line 2: path "a": unknown key "capabilties"; the keys of a path are capabilities`},
+		{"path \"a\" {\n capabilties = [\"read\"]\n}", `line 2: path "a": unknown key "capabilties"; the keys of a path block are capabilities`},
 		{"\n\nrule \"a\" {}", `line 3: unknown key "rule"; a policy consists of path`},
 		{`path "a/+*" {}`, `"+*" is not a pattern; end with "+"`},
 		{`path "/" {}`, `the path is empty; write "*"`},

@@ -31,7 +31,7 @@ func (s *Records) Fill(ctx context.Context, tx *storage.Tx, id, elsewhere string
 	case elsewhere == "" && t.Cubbyhole, slices.Contains(t.Elsewhere, elsewhere):
 		return nil
 	case len(t.Elsewhere) >= maxElsewhere:
-		return engine.Invalidf("this token has reached the limit of cubbyholes in %d other namespaces: use a different token", maxElsewhere)
+		return engine.Invalidf("this token already has cubbyholes in %d other namespaces, which is the limit: use a different token", maxElsewhere)
 	}
 	next := *t
 	if next.Cubbyhole = t.Cubbyhole || elsewhere == ""; elsewhere != "" {

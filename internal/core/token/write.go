@@ -42,7 +42,7 @@ func (s *Records) adopt(ctx context.Context, tx *storage.Tx, parent *Token, kind
 		}
 	}
 	if parent.MaxUses > 0 {
-		return engine.Invalidf("a token with num_uses cannot create tokens, because they would bypass its limit: use a token without num_uses")
+		return engine.Invalidf("a token with num_uses cannot create tokens, because its child tokens would bypass the use limit: use a token without num_uses")
 	}
 	if parent.HasChildren || kind == Batch { // a batch token is not stored: nothing is to be found again
 		return nil
