@@ -57,7 +57,7 @@ func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(po
 	case q.needsNoPolicy() && q.Route.Public:
 		e.out.Allowed, e.out.Summary = true, "This path needs no token."
 	case !s.Here.Holds(q.place.Here):
-		e.out.Summary = fmt.Sprintf("The token belongs to the namespace %s, and the path is outside it.", s.Here.Path)
+		e.out.Summary = fmt.Sprintf("The token belongs to the namespace %s, and the path is outside that namespace.", s.Here.Path)
 	case h.refusal != nil:
 		e.out.Summary = "The entity is disabled or deleted, so every request is denied."
 	default:
@@ -69,7 +69,7 @@ func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(po
 		case q.DeniedBy(e.set.acl, e.prefix):
 			e.explainDenial()
 		case q.needsNoPolicy():
-			e.out.Allowed, e.out.Summary = true, "Every token may call this path. The response can still depend on its policies."
+			e.out.Allowed, e.out.Summary = true, "Every token may call this path. The response can still depend on the token's policies."
 		default:
 			e.explainVerdict(e.grants(ctx, h))
 		}
@@ -117,7 +117,7 @@ func (e *explainer) explainVerdict(grants []accessreport.Grant) {
 	case len(grants) > 0:
 		g := grants[0]
 		e.out.Rules, e.out.Conditions = g.Rules, g.Conditions
-		e.out.Summary = fmt.Sprintf("The role alone is not enough. Its rule applies only %s. Log in with the role, then check that token.", strings.Join(g.Phrases(), " and "))
+		e.out.Summary = fmt.Sprintf("The role alone is not enough. Its rule applies only %s. Log in with the role, then check the token that you get.", strings.Join(g.Phrases(), " and "))
 	case e.holder.token != nil && e.holder.token.Wraps:
 		e.out.Summary = `This is a wrapping token. Run "vault unwrap" to get what it wraps.`
 	default:
@@ -135,7 +135,7 @@ func (e *explainer) explainGrant(g accessreport.Grant) {
 		if !passes {
 			e.out.Restrictions = []string{"parameters"}
 		} else if !op.Reads() {
-			e.hint("parameters", nil, "If the request is still denied, check whether the policy restricts its parameters.")
+			e.hint("parameters", nil, "If the request is still denied, check whether the policy restricts the request's parameters.")
 		}
 	}
 	e.out.Summary = fmt.Sprintf("The rule %q allows %s", e.out.Rules[0].Path, op)

@@ -11,13 +11,13 @@ func TestExplainSpotsMistakes(t *testing.T) {
 	s := start(t)
 	for _, c := range []struct{ rules, capability, path, want string }{
 		{rule("secret/app", "read"), "read", "secret/app", `secret/ is KV version 2, so the rule "secret/app" needs data/ after the mount.`},
-		{rule("old/data/*", "read"), "read", "old/app", `old/ is KV version 1, which has no data/ in its paths. Remove it from the rule "old/data/*".`},
+		{rule("old/data/*", "read"), "read", "old/app", `old/ is KV version 1, which has no data/ in its paths. Remove that segment from the rule "old/data/*".`},
 		{rule("secret/data/*", "read list"), "list", "secret/app",
-			`KV version 2 lists folders below secret/metadata/, so the policy needs list there. It has no effect in the rule "secret/data/*".`},
+			`KV version 2 lists folders below secret/metadata/, so the policy needs list there. That capability has no effect in the rule "secret/data/*".`},
 		{rule("secret/*", "read") + rule("secret/data/a*", "update"), "read", "secret/app",
 			`The rule "secret/*" has read, but "secret/data/a*" is more specific and hides it. Rules for different paths are not combined.`},
-		{rule("old/app/*", "read"), "read", "old/app", `The nearest rule is "old/app/*". It matches only what is below the path, not the path itself.`},
-		{rule("old/app", "read"), "read", "old/app/db", `The nearest rule is "old/app". It needs "/*" at the end to match what is below it.`},
+		{rule("old/app/*", "read"), "read", "old/app", `The nearest rule is "old/app/*". It matches only what is below the requested path, not that path itself.`},
+		{rule("old/app", "read"), "read", "old/app/db", `The nearest rule is "old/app". It needs "/*" at the end to match the paths below it.`},
 		{rule("old/*/db", "read"), "read", "old/app/db", `The nearest rule is "old/*/db". A "*" is a wildcard only at the end: use "+" for one segment.`},
 		{rule("old/App", "read"), "read", "old/app", `The nearest rule is "old/App". Paths are case-sensitive.`},
 		{rule("old/app", "update"), "create", "old/app", "The first write to this path needs create, and later writes need update. The rule has only one of them."},

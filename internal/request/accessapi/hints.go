@@ -58,7 +58,7 @@ func (e *explainer) hintAtKV(mount, path string) {
 	switch {
 	case !isKV2(e.query.mount):
 		if r := misplacedAt(sectionFor(op) + rest); r != nil {
-			e.hint("extra_data", r, "%s is KV version 1, which has no %s in its paths. Remove it from the rule %q.", mount, sectionFor(op), r.Path)
+			e.hint("extra_data", r, "%s is KV version 1, which has no %s in its paths. Remove that segment from the rule %q.", mount, sectionFor(op), r.Path)
 		}
 	case section == "metadata/" && op.Lists():
 		advice := fmt.Sprintf("KV version 2 lists folders below %smetadata/, so the policy needs %s there.", mount, op)
@@ -67,7 +67,7 @@ func (e *explainer) hintAtKV(mount, path string) {
 			r = misplacedAt("data/" + name)
 		}
 		if r != nil {
-			advice += fmt.Sprintf(" It has no effect in the rule %q.", r.Path)
+			advice += fmt.Sprintf(" That capability has no effect in the rule %q.", r.Path)
 		}
 		e.hint("missing_list", r, "%s", advice)
 	case section != "":
@@ -114,9 +114,9 @@ func (e *explainer) hintAtNearest(rules []policy.Rule, path string) {
 	advice := ""
 	switch written := nearest.Path; {
 	case written == path+"/*" || written == path+"/+":
-		advice = " It matches only what is below the path, not the path itself."
+		advice = " It matches only what is below the requested path, not that path itself."
 	case strings.HasPrefix(path, strings.TrimSuffix(written, "/")+"/"):
-		advice = ` It needs "/*" at the end to match what is below it.`
+		advice = ` It needs "/*" at the end to match the paths below it.`
 	case hasLiteralStar(nearest):
 		advice = " " + literalStarAdvice
 	case (&policy.Rule{Path: strings.ToLower(written)}).Matches(e.target.Operation, strings.ToLower(path)):
@@ -151,7 +151,7 @@ func (e *explainer) hintAtPolicies(path string) {
 	for _, p := range e.visible.policies {
 		if p.DeniesAll {
 			e.out.Suggestion = ""
-			e.hint("unreadable_policy", nil, "The imported policy %q cannot be parsed, so it denies everything. Write it again.", p.Name)
+			e.hint("unreadable_policy", nil, "The imported policy %q cannot be parsed, so it denies everything. Rewrite the policy.", p.Name)
 		}
 		for _, r := range p.Rules {
 			if r.Templated() && e.suffices(&r) && r.Matches(e.target.Operation, path) {
@@ -172,7 +172,7 @@ func (e *explainer) hintAtTemplate(p *policy.Policy, r policy.Rule, path string)
 			reason = fmt.Sprintf("it expands to %q", filled)
 		}
 	} else if e.holder.Kind == accessreport.Role {
-		reason = "no login with this role has the required values, or another rule overrides it"
+		reason = "no login with this role has the required values, or another rule overrides this one"
 	}
 	if accessor := e.unknownAccessor(&r); accessor != "" && !e.holder.self {
 		reason = "no auth method has the accessor " + accessor

@@ -61,10 +61,10 @@ func (r *reviewer) checkPolicy(p policy.Salvaged) error {
 	r.policies[p.Name] = &policy.Policy{Name: p.Name} // only its name matters from here on
 	h := r.policyHolder(p.Name)
 	if p.DeniesAll {
-		r.add("unreadable_policy", h, "It cannot be parsed, so it denies everything. Write it again.")
+		r.add("unreadable_policy", h, "The policy cannot be parsed, so it denies everything. Rewrite the policy.")
 	}
 	for _, path := range p.Denied {
-		r.add("unreadable_policy", h, "The rule %q cannot be parsed, so it denies its path. Write it again.", path)
+		r.add("unreadable_policy", h, "The rule %q cannot be parsed, so it denies its path. Rewrite the rule.", path)
 	}
 	for _, rule := range p.Rules {
 		if problem := r.ruleProblem(&rule); problem != "" {
@@ -119,11 +119,11 @@ func (r *reviewer) checkHolder(h *holder) error {
 	}
 	for _, name := range h.named {
 		if r.policies[name] == nil {
-			r.add("missing_policy", h, "The policy %q does not exist. Write it, or remove the name.", name)
+			r.add("missing_policy", h, "The policy %q does not exist. Create the policy, or remove the reference to it.", name)
 		}
 	}
 	if len(h.role.Wildcards) > 0 {
-		r.add("wildcard_role", h, "It allows any value for %s. List the values that it needs.", strings.Join(h.role.Wildcards, " and "))
+		r.add("wildcard_role", h, "The role allows any value for %s. List the values that the role needs.", strings.Join(h.role.Wildcards, " and "))
 	}
 	return nil
 }

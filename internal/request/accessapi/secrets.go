@@ -48,7 +48,7 @@ func loadSecrets(ctx context.Context, s *scope, mounts []mounted, prefixes prefi
 			continue
 		}
 		if m.Mounted == nil {
-			s.warn("Secrets in some child namespaces are not included: they are locked, or your token may not run this report there.")
+			s.warn("Secrets in some child namespaces are not included: those namespaces are locked, or your token may not run this report there.")
 			continue
 		}
 		lister, ok := m.Engine.(engine.SecretLister)
@@ -61,7 +61,7 @@ func loadSecrets(ctx context.Context, s *scope, mounts []mounted, prefixes prefi
 				return nil, err
 			}
 			if size += index.add(strings.Clone(name)); size > maxNameBytes {
-				return nil, engine.Invalidf(`the mounts of the changed rules have too many secrets for a dry run: check single paths with "vault policy who"`)
+				return nil, engine.Invalidf(`the changed rules cover mounts that have too many secrets for a dry run: check individual paths with "vault policy who"`)
 			}
 		}
 		indexes = append(indexes, index)

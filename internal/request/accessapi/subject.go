@@ -59,7 +59,7 @@ func findRole(ctx context.Context, k *checker, name string) (*holder, error) {
 	case err != nil || exact != nil:
 		return exact, err
 	case len(paths) == 0:
-		return nil, engine.Invalidf("no role or user %q assigns policies in this namespace: give its name, or a path such as auth/kubernetes/role/app. For a plugin's role, check one of its tokens", name)
+		return nil, engine.Invalidf("no role or user %q assigns policies in this namespace: give the name of a role or user, or a path such as auth/kubernetes/role/app. For a plugin's role, check one of its tokens", name)
 	case len(paths) > 1:
 		return nil, engine.Invalidf("several roles are named %q: give one of %s", name, strings.Join(paths, ", "))
 	}

@@ -57,13 +57,13 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 func (q *query) caveat() string {
 	switch {
 	case q.mount == nil && !q.privileged:
-		return "The path was checked as an API path, because your token may not see the mounts of its namespace."
+		return "The path was checked as an API path, because your token may not see the mounts in the path's namespace."
 	case q.mount != nil && q.mount.Personal:
 		return "Each token has its own cubbyhole, and cannot read another token's cubbyhole."
 	}
 	for route, other := range map[string]string{"sys/policy/": "sys/policies/acl/", "sys/policies/acl/": "sys/policy/"} {
 		if name, ok := strings.CutPrefix(q.Path, route); ok {
-			return "The path " + other + name + " gives the same access. Check it too."
+			return "The path " + other + name + " gives the same access. Check that path too."
 		}
 	}
 	return q.routeProblem()

@@ -26,7 +26,7 @@ const (
 type SearchResults struct {
 	Results    []Item `json:"results" help:"The results, with the best matches first."`
 	Total      int    `json:"total" help:"Number of matches, including those beyond the limit."`
-	Incomplete bool   `json:"incomplete" help:"Not all names were searched. A warning gives the reason."`
+	Incomplete bool   `json:"incomplete" help:"Whether some names were not searched. A warning gives the reason."`
 }
 
 // source is one collection of one mount, as the caller sees it.
@@ -65,7 +65,7 @@ func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.R
 	for _, s := range sources(c) {
 		err := s.visit(limited, matches.collector(s))
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-			resp.Warnings = []string{fmt.Sprintf("The search timed out in %s, so some names are missing. Open a folder and filter there.", s.mount.Entry.Path)}
+			resp.Warnings = []string{fmt.Sprintf("The search timed out in %s, so some names are missing. Open a folder and filter its list instead.", s.mount.Entry.Path)}
 			break
 		}
 		if err != nil {

@@ -17,7 +17,7 @@ const maxUsable = 5000
 // UsableItem is an item that the token's rules name. It need not exist.
 type UsableItem struct {
 	Item
-	Wildcard bool     `json:"wildcard" help:"The name is a pattern, with + or a final *."`
+	Wildcard bool     `json:"wildcard" help:"Whether the name is a pattern that contains + or ends in *."`
 	Literal  string   `json:"literal" help:"The name up to its first wildcard."`
 	Actions  []string `json:"actions" help:"Actions that the token may perform on the item."`
 }
@@ -25,7 +25,7 @@ type UsableItem struct {
 // UsableItems is the response of sys/internal/ui/usable.
 type UsableItems struct {
 	Items     []UsableItem `json:"items" help:"Empty for a root token, which has no rules."`
-	Truncated bool         `json:"truncated" help:"The list was truncated because there are more than 5000 items."`
+	Truncated bool         `json:"truncated" help:"Whether the list was truncated because there are more than 5000 items."`
 }
 
 func readUsable(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {

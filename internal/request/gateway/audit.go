@@ -32,8 +32,8 @@ type auditor struct {
 
 // What a client is told when no device can record (status 500, as Vault's).
 const (
-	unrecordedText = "no audit device could record the request, so it was not served: fix one of the enabled devices; the server's log has each device's error"
-	withheldText   = "no audit device could record the response, so it was withheld, but the request may have taken effect: fix one of the enabled devices; the server's log has each device's error"
+	unrecordedText = "no audit device could record the request, so the request was not served: fix one of the enabled devices; the server's log has each device's error"
+	withheldText   = "no audit device could record the response, so the response was withheld, but the request may have taken effect: fix one of the enabled devices; the server's log has each device's error"
 )
 
 // recording is the audit of one request. It writes one record before the request acts,

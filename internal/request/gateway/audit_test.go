@@ -191,10 +191,10 @@ func TestUnrecordedIsNotServed(t *testing.T) {
 	}
 	// Requests are recorded, answers are not: what was done stays, and is not told.
 	c.Refuse(func(line string) bool { return strings.Contains(line, `"type":"response"`) })
-	s.Fails(engine.Internal, "no audit device could record the response, so it was withheld", s.Root, engine.Update, "secret/data/app/db", `{"data":{"k":"w"}}`)
+	s.Fails(engine.Internal, "no audit device could record the response, so the response was withheld", s.Root, engine.Update, "secret/data/app/db", `{"data":{"k":"w"}}`)
 	s.Fails(engine.Internal, "no audit device could record the request", s.Root, engine.Read, "secret/data/app/db", "")
-	s.Fails(engine.Internal, "so it was withheld", "", engine.Update, "auth/login/login", `{"policies":"reader"}`)
-	s.Fails(engine.Internal, "so it was withheld", s.Root, engine.Delete, "sys/policy/default", "") // its error too
+	s.Fails(engine.Internal, "so the response was withheld", "", engine.Update, "auth/login/login", `{"policies":"reader"}`)
+	s.Fails(engine.Internal, "so the response was withheld", s.Root, engine.Delete, "sys/policy/default", "") // its error too
 	c.Refuse(nil)
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "secret/data/app/db", "")); got["data"].(map[string]any)["k"] != "w" {
 		t.Errorf("the write reads back as %v", got)

@@ -113,7 +113,7 @@ func TestChildren(t *testing.T) {
 			t.Errorf("%s by a token without the default policy gives %v", body, got)
 		}
 	}
-	s.Fails(engine.Invalid, "cannot grant it", bare, engine.Update, "auth/token/create", `{"policies":["default"]}`)
+	s.Fails(engine.Invalid, "cannot grant that policy", bare, engine.Update, "auth/token/create", `{"policies":["default"]}`)
 
 	tok, _ := s.Login(`{"policies":["maker","reader"]}`)
 	child := s.Must(tok, engine.Update, "auth/token/create", `{}`).Auth.ClientToken

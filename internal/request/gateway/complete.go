@@ -35,7 +35,7 @@ func (l *lender) complete(ctx context.Context, resp *Response) error {
 		if c.wrapped != nil {
 			inner = c.wrapped
 		}
-		inner.Warnings = append(inner.Warnings, fmt.Sprintf("the TTL is %s instead of %s, because the system that issued the secret has shortened it", c.asked.TTL, c.granted.TTL))
+		inner.Warnings = append(inner.Warnings, fmt.Sprintf("the TTL is %s instead of %s, because the system that issued the secret has shortened the TTL", c.asked.TTL, c.granted.TTL))
 		c.granted.TTL = c.asked.TTL
 	}
 	ctx = context.WithoutCancel(ctx) // the secret exists, whether or not the client still waits
@@ -48,7 +48,7 @@ func (l *lender) complete(ctx context.Context, resp *Response) error {
 			c.asked.Undo(undoing)
 		}
 		// The cause is not wrapped: after storage.ErrNotLeader the request would run again, although it has had an effect.
-		return engine.Errorf(engine.Unavailable, "the secret was created, but its response could not be stored (%v): request a new one", err)
+		return engine.Errorf(engine.Unavailable, "the secret was created, but its response could not be stored (%v): request a new secret", err)
 	}
 	return nil
 }
@@ -62,7 +62,7 @@ func (c *completion) store(ctx context.Context, tx *storage.Tx, leaseID string) 
 	book := lease.Open(lease.Namespace(leaseID))
 	rec, _, err := book.Get(ctx, tx, leaseID)
 	if err == nil && rec == nil && c.replaced() {
-		return errors.New("its lease was revoked meanwhile")
+		return errors.New("the secret's lease was revoked in the meantime")
 	}
 	if err == nil && rec != nil {
 		err = book.Complete(tx, rec, seconds(c.granted.TTL), c.asked.Revoke)

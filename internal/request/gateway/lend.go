@@ -37,7 +37,7 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 		return engine.Errorf(engine.Denied, "permission denied: the token was revoked or expired during the request, so no secret was issued")
 	}
 	if err == token.ErrInvalid {
-		return engine.Invalidf("no secret was issued: this request is the token's last use, and a lease is revoked with its token. Give the token one more use (num_uses)")
+		return engine.Invalidf("no secret was issued: this request is the token's last use, so the lease would be revoked at once, along with the token. Give the token one more use (num_uses)")
 	}
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (l *lender) forget(ctx context.Context, resp *Response) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	if err := l.revoker.drop(ctx, lease.Namespace(resp.LeaseID), resp.LeaseID); err != nil {
-		l.logger.Warn("cannot delete the lease of a secret that was never created; when it expires, it may revoke a secret that another request created", "lease_id", resp.LeaseID, "error", err)
+		l.logger.Warn("cannot delete the lease of a secret that was never created; the lease's expiry may revoke a secret that another request created", "lease_id", resp.LeaseID, "error", err)
 	}
 }
 
@@ -153,6 +153,6 @@ func (l *lender) withdraw(ctx context.Context, resp *Response) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	if err := l.revoker.endSoon(ctx, lease.Namespace(resp.LeaseID), resp.LeaseID); err != nil {
-		l.logger.Warn("cannot revoke the lease of an undelivered secret now; it will be revoked when it expires", "lease_id", resp.LeaseID, "error", err)
+		l.logger.Warn("cannot revoke the lease of an undelivered secret now; the lease will be revoked when it expires", "lease_id", resp.LeaseID, "error", err)
 	}
 }

@@ -227,7 +227,7 @@ path "team-a/auth/token/create" { capabilities = ["update"] }`
 			t.Errorf("%v; %v", look, a)
 		}
 		// Made by a token of above, it is of the namespace; its maker's policies are none of this one's.
-		s.Fails(engine.Invalid, "cannot grant it", token, engine.Update, "team-a/auth/token/create", `{"policies":"admin"}`)
+		s.Fails(engine.Invalid, "cannot grant that policy", token, engine.Update, "team-a/auth/token/create", `{"policies":"admin"}`)
 		made := s.Must(token, engine.Update, "team-a/auth/token/create", `{}`).Auth
 		if !slices.Equal(made.Token.Policies, []string{"default"}) || !strings.HasSuffix(made.ClientToken, "."+a.id) {
 			t.Errorf("made %+v", made.Token)

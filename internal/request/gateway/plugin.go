@@ -167,7 +167,7 @@ func (l *lender) revokeUnrecorded(ctx context.Context, v *visit, result *engine.
 	defer cancel()
 	req := &engine.Request{Mount: v.Mount.Mount, Server: engine.Origin{Issued: time.Now()}}
 	if err := v.Mount.Engine.(engine.Revoker).Revoke(ctx, req, result.Lease.Revoke); err != nil {
-		l.logger.Error("a plugin created a secret that has no lease, and did not revoke it: remove it from the system that the plugin manages",
+		l.logger.Error("a plugin created a secret that has no lease, and did not revoke the secret: remove it from the system that the plugin manages",
 			"path", v.Here.Path+v.path, "request_id", v.req.ID, "error", err)
 	}
 }
@@ -179,7 +179,7 @@ func final(err error) error {
 	if e, ok := err.(*engine.Error); ok && !repeats && e != errContended {
 		return e
 	}
-	return engine.Errorf(engine.Upstream, "the plugin served the request, but its result could not be stored (%v): check what it changed before you try again", err)
+	return engine.Errorf(engine.Upstream, "the plugin served the request, but the result could not be stored (%v): check what the plugin changed before you try again", err)
 }
 
 // pluginHelp returns a plugin's own help for the path rest.

@@ -65,7 +65,7 @@ func (v snapshotVisit) checkAccess() error {
 
 // errConstrained: a recover has no parameters to which the constraints could be applied, so it would bypass them.
 var errConstrained = engine.Errorf(engine.Denied, "permission denied: the policy restricts parameters on this path, which a recover operation would bypass. "+
-	"Read the value from the snapshot, and write it")
+	"Read the value from the snapshot, and write it back instead")
 
 // recoverSource returns the path on the mount from which v recovers, and its parameters. It authorizes the source of a copy.
 func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request, error) {
@@ -73,14 +73,14 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 		return v.engReq, nil
 	}
 	if !recovery.Copies {
-		return nil, engine.Invalidf("a role can only be recovered under its own name. For a copy, read it from the snapshot and write it")
+		return nil, engine.Invalidf("a role can only be recovered under its own name. To copy the role, read it from the snapshot and write it under the new name")
 	}
 	here, path := v.Tree.Resolve(v.req.Namespace, v.req.Snapshot.SourcePath)
 	source := visit{Call: v.Call, req: &Request{Operation: engine.Read, Snapshot: SnapshotRef{ID: v.req.Snapshot.ID}}, path: path}
 	source.Mount = nil
 	rest, params := match(&source)
 	if here != v.Here || source.Mount != v.Mount || source.route != v.route {
-		return nil, engine.Invalidf("the source must be a path of the same kind on the mount %s. For a copy elsewhere, read it from the snapshot and write it", v.Mount.Entry.Path)
+		return nil, engine.Invalidf("the source must be a path of the same kind on the mount %s. To copy data elsewhere, read it from the snapshot and write it to the new path", v.Mount.Entry.Path)
 	}
 	source.engReq = &engine.Request{Operation: engine.Read, Path: rest}
 	if err := source.decode(params); err != nil {

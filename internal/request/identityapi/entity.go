@@ -22,7 +22,7 @@ type entityInput struct {
 type merger struct {
 	From  []string `param:"from_entity_ids" help:"IDs of the entities to merge from."`
 	To    string   `param:"to_entity_id" help:"ID of the entity to merge into."`
-	Force bool     `param:"force" help:"If several entities have a second factor for one MFA method, keep the factor of to_entity_id and delete the others."`
+	Force bool     `param:"force" help:"If several entities have a second factor for one MFA method, keep only the first factor found. The search starts with to_entity_id."`
 	Keep  []string `param:"conflicting_alias_ids_to_keep" help:"IDs of the aliases to keep if two of the entities have an alias in the same mount."`
 }
 
@@ -30,7 +30,7 @@ type merger struct {
 // (https://developer.hashicorp.com/vault/api-docs/secret/identity/entity).
 func entityRoutes() []engine.Route {
 	rest := param.Fields[entityInput]()
-	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the entity. If set, it must match the entity with this name."}}, rest...)
+	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the entity. If set, it must be the ID of the entity that the path names."}}, rest...)
 	made := engine.Answers{engine.Update: engine.Maybe{Data: entityMade{}}}
 	one := engine.Answers{engine.Read: entityInfo{}, engine.Update: engine.Maybe{Data: entityMade{}}, engine.Delete: engine.Nothing{}}
 	return []engine.Route{

@@ -22,7 +22,7 @@ type groupInput struct {
 // (https://developer.hashicorp.com/vault/api-docs/secret/identity/group).
 func groupRoutes() []engine.Route {
 	rest := param.Fields[groupInput]()
-	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the group. If set, it must match the group with this name."}}, rest...)
+	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the group. If set, it must be the ID of the group that the path names."}}, rest...)
 	made := engine.Answers{engine.Update: engine.Maybe{Data: groupMade{}}}
 	one := engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Maybe{Data: groupMade{}}, engine.Delete: engine.Nothing{}}
 	return []engine.Route{

@@ -53,7 +53,7 @@ func writeGroupAlias(ctx context.Context, c *call.Call, req *engine.Request) (*e
 		a, into = *g.Alias, cmp.Or(into, g.ID)
 	}
 	if g != nil && in.ID == "" && into != g.ID { // moving it would silently take the group's policies from its members
-		return nil, engine.Invalidf("group alias name %q is already in use by the group %s: to move it, write to identity/group-alias/id/%s", a.Name, g.ID, a.ID)
+		return nil, engine.Invalidf("group alias name %q is already in use by the group %s: to move the alias, write to identity/group-alias/id/%s", a.Name, g.ID, a.ID)
 	}
 	a.Name, a.Accessor = cmp.Or(in.Name, a.Name), cmp.Or(in.Accessor, a.Accessor)
 	if err := checkAccessor(c.Routing, a.Accessor); err != nil {

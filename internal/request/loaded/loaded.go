@@ -28,7 +28,7 @@ const (
 
 // errNotLoaded is not a NotFound: clients would report that the snapshot lacks the path.
 var errNotLoaded = engine.Invalidf("no snapshot with this ID is loaded, and the live data was not touched. " +
-	`A snapshot is unloaded after 72 hours, and by a seal, restore, restart or change of the active node: load it again with "vault operator raft snapshot load"`)
+	`A snapshot is unloaded after 72 hours, or earlier on a seal, restore, restart or change of the active node. Load the snapshot again with "vault operator raft snapshot load"`)
 
 // Config is what a Slot needs of its node.
 type Config struct {
@@ -133,7 +133,7 @@ func (s *Slot) fill(e *entry, r io.Reader) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.current != e {
-		return engine.Invalidf("the snapshot was unloaded, or the active node changed, while it was loading: load it again")
+		return engine.Invalidf("while the snapshot was loading, it was unloaded or the active node changed: load the snapshot again")
 	}
 	if err != nil {
 		return err

@@ -58,7 +58,7 @@ func (c Config) checkSignature(checked *snapshot.Checked) error {
 	sums, err := c.Decrypt(snapshot.SealPath, checked.Sealed)
 	switch {
 	case errors.Is(err, barrier.ErrCorrupt):
-		return engine.Invalidf("this cluster's keys did not sign the snapshot, so nothing was loaded. Restore it on another server, and read it there")
+		return engine.Invalidf("this cluster's keys did not sign the snapshot, so nothing was loaded. Restore the snapshot on another server, and read its data there")
 	case err == nil && subtle.ConstantTimeCompare(sums, checked.Sums) != 1:
 		return engine.Invalidf("the snapshot was altered after it was taken; nothing was loaded")
 	}

@@ -37,8 +37,8 @@ func (a *API) authenticatorRoutes() []engine.Route {
 
 var errNoEntityHere = engine.Invalidf("the request's token has no entity in this namespace: log in with an auth method of this namespace")
 
-// hasEntityHere reports whether the caller has an entity in the request's namespace. It is false in a descendant of the token's
-// namespace, because the caller's factors do not belong there.
+// hasEntityHere reports whether the caller has an entity in the request's namespace. The result is false in a descendant of the
+// token's namespace, because the caller's factors do not belong there.
 func hasEntityHere(c *call.Call) bool { return c.Identity != nil && c.Home.Here == c.Here }
 
 func listAuthenticators(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {

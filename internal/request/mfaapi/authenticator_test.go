@@ -49,7 +49,7 @@ func TestReplaceAuthenticator(t *testing.T) {
 		s.Fails(engine.Denied, "does not allow self-enrolment", token, engine.Update, path, `{}`)
 		old.allowSelfEnrolment(true)
 		app := old.newApp(token, old.method)
-		old.signIn() // a proposal changes nothing
+		old.signIn() // generating a new secret changes nothing
 
 		s.Fails(engine.Invalid, "current_code is required", token, engine.Update, path, app.setup("", ""))
 		s.Fails(engine.Denied, "invalid", token, engine.Update, path, app.setup("", app.code(0)))
@@ -77,7 +77,7 @@ func TestATokenAloneAddsNoAuthenticator(t *testing.T) {
 		s.Must(token, engine.Update, authenticators+second.method, second.setup(p.method, p.code(0)))
 		time.Sleep(time.Minute)
 
-		// The second app does not replace the first, and guesses are limited.
+		// A code from the second app cannot authorize replacing the first app. The number of wrong codes is limited.
 		app := p.newApp(token, p.method)
 		for range 4 {
 			s.Fails(engine.Denied, "invalid", token, engine.Update, authenticators+p.method, app.setup(second.method, second.code(0)))

@@ -83,7 +83,7 @@ func TestFactorLeftByAnEarlierMergeStaysInvalid(t *testing.T) {
 	})
 }
 
-// A user who has a factor must send its code to generate another secret.
+// A user who has a factor must send a code for that factor to generate another secret.
 func TestGenerateNeedsAnExistingFactor(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.s.Must(p.s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "identity/mfa/method/totp/generate" { capabilities = ["update"] }`)+`}`)
@@ -136,7 +136,7 @@ func TestConcurrentFirstEnrolments(t *testing.T) {
 	})
 }
 
-// Every route for one method type rejects the ID of a method of the other type, and leaves that method unchanged.
+// TOTP routes reject the ID of a passkey method, and passkey routes reject the ID of a TOTP method. The method stays unchanged.
 func TestRoutesRefuseAMethodOfAnotherType(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.s.Must(p.s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "identity/*" { capabilities = ["create", "read", "update", "delete"] }`)+`}`)
@@ -176,7 +176,8 @@ func TestRoutesRefuseAMethodOfAnotherType(t *testing.T) {
 	})
 }
 
-// Deleting a passkey cancels an addition that it may have authorized.
+// Deleting a passkey cancels the pending addition of another passkey, because the deleted passkey may have authorized that
+// addition.
 func TestDeletingAPasskeyCancelsAnAddition(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		const own = "identity/mfa/passkeys"

@@ -58,7 +58,7 @@ type methodMade struct {
 	ID string `json:"method_id"`
 }
 
-// unsupportedRoutes returns routes that reject the method types that Vault documents and Strongroom does not support.
+// unsupportedRoutes returns routes that reject unsupported method types. They cover the types that Vault documents.
 func unsupportedRoutes() (all []engine.Route) {
 	collectionResponses := engine.Answers{engine.Update: engine.Never{}, engine.List: engine.Never{}}
 	itemResponses := engine.Answers{engine.Read: engine.Never{}, engine.Update: engine.Never{}, engine.Delete: engine.Never{}}
@@ -145,8 +145,8 @@ func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.M
 // anyType is the method type for routes that accept every method.
 const anyType = ""
 
-// checkType rejects a method whose type does not match the route. Handlers rely on the type, and so do policies, which match the
-// path.
+// checkType rejects a method whose type does not match the route. Handlers rely on the type. So do policies, because the type is
+// part of the path that they match.
 func checkType(m *mfa.Method, methodType string) error {
 	if methodType != anyType && m.Type() != methodType {
 		return engine.Invalidf("there is no MFA method %q of type %s: its type is %s, so use the paths under identity/mfa/method/%[3]s", m.ID, methodType, m.Type())
@@ -231,7 +231,7 @@ func (a *API) deleteMethod(methodType string) call.Handler {
 		if err := checkType(m, methodType); err != nil {
 			return nil, err
 		}
-		for _, n := range append(c.Tree.Below(c.Here, false), c.Here) { // enforcements in descendant namespaces may use it too
+		for _, n := range append(c.Tree.Below(c.Here, false), c.Here) { // enforcements in descendant namespaces may use the method too
 			all, err := a.guard.Enforcements(ctx, c.Tx, n.ID)
 			if err != nil {
 				return nil, err

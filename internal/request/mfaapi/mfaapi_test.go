@@ -32,7 +32,7 @@ type person struct {
 	secret string // secret in her app
 }
 
-// inBubble runs f in a synctest bubble. ada has an authenticator app, and every userpass login requires its code.
+// inBubble runs f in a synctest bubble. ada has an authenticator app, and every userpass login requires a code from that app.
 func inBubble(t *testing.T, f func(t *testing.T, p *person)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -162,8 +162,8 @@ func TestLessonCodesWorkOnceHoweverTheyAreWritten(t *testing.T) {
 	})
 }
 
-// CVE-2025-6015: an attacker with the password has a limited number of guesses, across logins and the header. During the lockout,
-// even the correct code is rejected.
+// CVE-2025-6015: an attacker with the password has a limited number of guesses. The limit is shared by all logins, including those
+// that send the code in X-Vault-MFA. During the lockout, even the correct code is rejected.
 func TestLessonGuessesOfCodesAreLimited(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		id := p.beginLogin()
@@ -260,7 +260,7 @@ func TestEnforcementHoldsBelow(t *testing.T) {
 	})
 }
 
-// Users can generate their own secret, but this does not replace an existing one.
+// Users can generate their own secret, but this does not replace an existing secret.
 func TestGenerateOwn(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		resp, err := p.loginWithHeader(p.method + ":" + p.code(0))
@@ -299,7 +299,7 @@ func TestSelfEnrolment(t *testing.T) {
 		p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-destroy", `{"method_id":"`+p.method+`","entity_id":"`+p.entity+`"}`)
 		p.s.Fails(engine.Denied, "mfa_request_id", "", engine.Update, path, body("none"))
 		id := p.beginLogin()
-		for range 2 { // as for a user who did not scan the first QR code
+		for range 2 { // start again, like a user who did not scan the first QR code
 			generated := activetest.Data(t, p.s.Must("", engine.Update, path, body(id)))
 			u, err := url.Parse(generated["url"].(string))
 			if err != nil {

@@ -6,8 +6,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// This file has the administrator's actions in TestModel. A user is reset by admin-destroy, or by deleting a method, an entity or
-// an alias.
+// This file has the administrator's actions in TestModel. A user's factors are reset by admin-destroy, or by deleting a method, an
+// entity or an alias.
 
 const modelPeriod = 10 // seconds
 
@@ -91,7 +91,7 @@ func (w *world) adminGenerate() {
 	}
 }
 
-// adminDestroy resets all of a person's factors, or some.
+// adminDestroy resets some or all of a user's factors.
 func (w *world) adminDestroy() {
 	e, all := pick(w, w.entities), w.coin()
 	for _, m := range w.methods {
@@ -102,7 +102,7 @@ func (w *world) adminDestroy() {
 	}
 }
 
-// revoke removes a user's factor from the model. The thief gets the revoked TOTP secret, as if from a lost phone.
+// revoke removes a user's factor from the model. The attacker (thief) gets the revoked TOTP secret, as if from a lost phone.
 func (w *world) revoke(e *entity, m *method) {
 	if c := e.factors[m]; c != nil && m.kind == "totp" {
 		w.thief.apps = append(w.thief.apps, c)
@@ -110,7 +110,7 @@ func (w *world) revoke(e *entity, m *method) {
 	delete(e.factors, m)
 }
 
-// otherEntity returns a random entity except e, which may be a new one.
+// otherEntity returns a random entity other than e. The result may be a new entity.
 func (w *world) otherEntity(e *entity) *entity {
 	if other := pick(w, w.entities); other != e && w.rand.IntN(3) > 0 {
 		return other
@@ -160,7 +160,7 @@ func (w *world) merge() {
 	w.forget(from)
 }
 
-// forget removes e from the model, with the aliases and factors that it still has.
+// forget removes e from the model, along with the aliases and factors that e still has.
 func (w *world) forget(e *entity) {
 	for _, a := range w.accounts {
 		if a.entity == e {

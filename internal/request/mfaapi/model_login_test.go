@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/openapi"
 )
 
-// This file has the actions of the account owners and the thief in TestModel.
+// This file has the actions of the account owners and of the attacker (thief) in TestModel.
 
 // credential is an authenticator app, or the devices with the passkeys for one method.
 type credential struct {
@@ -22,7 +22,7 @@ type credential struct {
 	secret  string
 	devices []*passkeytest.Device
 	created string // the browser's response that completes the enrolment of the first passkey
-	merged  bool   // it was enrolled for an entity that has been merged since
+	merged  bool   // the credential was enrolled for an entity that was later merged
 }
 
 // app returns an authenticator app with the secret from an enrolment response.
@@ -34,7 +34,7 @@ func (w *world) app(m *method, data object) *credential {
 	return &credential{method: m, secret: key.Secret()}
 }
 
-// firstProof returns the proof that completes the enrolment of c. For an app, it is the current code.
+// firstProof returns the proof that completes the enrolment of c. For an app, the proof is the current code.
 func (w *world) firstProof(c *credential) string {
 	if c.secret == "" {
 		return c.created
@@ -159,7 +159,8 @@ func (w *world) ownerAddsPasskey(token string, c *credential) {
 	w.reached["owner adds a passkey"]++
 }
 
-// thief knows all passwords and keeps everything obtained with them, but never uses a user's current factor.
+// thief is an attacker who knows all passwords and keeps everything obtained with them. The attacker never uses a user's current
+// factor.
 type thief struct {
 	logins []*stolenLogin
 	tokens []stolenToken
@@ -217,8 +218,8 @@ func (w *world) thiefFinishes() {
 	}
 }
 
-// thiefAttacks tries the thief's proofs against a user who has a factor. It sends each proof separately, and this login's proofs
-// together.
+// thiefAttacks tries the attacker's codes and passkey responses against a user who has a factor. It sends each one separately. It
+// also sends those for this login's enrolments in one request.
 func (w *world) thiefAttacks(l *stolenLogin) {
 	together := object{}
 	payloads := []object{together}
@@ -236,7 +237,7 @@ func (w *world) thiefAttacks(l *stolenLogin) {
 	}
 }
 
-// thiefGenerates asks for a TOTP secret with a token from a login that no enforcement applied to.
+// thiefGenerates uses a token to request a TOTP secret. The token comes from a login that needed no second factor.
 func (w *world) thiefGenerates() {
 	stolen, m := pick(w, w.thief.tokens), pick(w, w.methods)
 	i := slices.IndexFunc(w.entities, func(e *entity) bool { return slices.Contains(e.ids, stolen.entity) })
@@ -255,7 +256,7 @@ func (w *world) thiefGenerates() {
 	}
 }
 
-// thiefEnrolled records a first factor. The model treats the first person to enrol as the owner.
+// thiefEnrolled records that the attacker enrolled a user's first factor. The model treats the first person to enrol as the owner.
 func (w *world) thiefEnrolled(e *entity, c *credential) {
 	e.factors[c.method] = c
 	w.thief.apps = without(w.thief.apps, c)

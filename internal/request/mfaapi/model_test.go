@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
 
-// TestModel runs random actions by an administrator, several account owners and a thief who knows all passwords. It checks:
-//   - Once an owner has a factor, the thief can neither complete a login that requires MFA nor add a factor.
+// TestModel runs random actions by an administrator, several account owners and an attacker who knows all passwords. It checks:
+//   - Once an owner has a factor, the attacker can neither complete a login that requires MFA nor add a factor.
 //     This lasts until an administrator resets the owner's factors.
 //   - An owner can log in if, for every enforcement, they are enrolled in one of its methods or can enrol themselves.
 //
@@ -66,7 +66,7 @@ type account struct {
 	alias                 string  // ID
 }
 
-// enforcement applies to an entity ID, to an accessor, or to all logins if both are empty.
+// enforcement applies to an entity ID or to an accessor. If both are empty, it applies to all logins.
 type enforcement struct {
 	namespace, name  string
 	methods          []*method
@@ -78,7 +78,7 @@ type world struct {
 	t         *testing.T
 	s         *activetest.Server
 	rand      *rand.Rand
-	namespace string // namespace of the accounts; methods and enforcements are in it or in the root
+	namespace string // namespace of the accounts; methods and enforcements are there or in the root namespace
 	reached   map[string]int
 
 	accounts     []*account
@@ -207,7 +207,7 @@ func pick[T any](w *world, from []T) (one T) {
 
 func (w *world) coin() bool { return w.rand.IntN(2) == 0 }
 
-// applying returns the enforcements that apply to a login of a.
+// applying returns the enforcements that apply when the account a logs in.
 func (w *world) applying(a *account) []*enforcement {
 	return slices.DeleteFunc(slices.Clone(w.enforcements), func(e *enforcement) bool {
 		if e.entity != "" {

@@ -20,7 +20,7 @@ type ownKey struct {
 
 func (a *API) ownPasskeyRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "mfa/passkeys", Help: "List or add the caller's passkeys. Adding takes three writes. The first returns a challenge for an existing passkey, the second a challenge to create the new one, and the third stores it.",
+		{Path: "mfa/passkeys", Help: "List or add the caller's passkeys. Adding takes three writes. The first returns a challenge for an existing passkey. The second returns a challenge to create the new passkey, and the third stores that passkey.",
 			Fields: []engine.Field{
 				methodField(),
 				{Name: "answer", Help: "The browser's response to the last challenge, as a JSON string. Omit it in the first request."},

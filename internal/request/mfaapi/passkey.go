@@ -45,7 +45,7 @@ func writePasskeyMethod(ctx context.Context, c *call.Call, req *engine.Request) 
 		return nil, err
 	}
 	if domain != "" && m.Passkeys.ID != domain {
-		return nil, engine.Invalidf("relying_party_id cannot be changed from %q, because existing passkeys are bound to it: create a new method for %q", domain, m.Passkeys.ID)
+		return nil, engine.Invalidf("relying_party_id cannot be changed from %q, because existing passkeys are bound to that domain: create a new method for %q", domain, m.Passkeys.ID)
 	}
 	m.Name = m.Passkeys.Name
 	return saveMethod(ctx, c, req, m)

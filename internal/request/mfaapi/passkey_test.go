@@ -99,7 +99,7 @@ func TestLessonPasskeysAreForTheirSiteAndDevice(t *testing.T) {
 	})
 }
 
-// A user who has one of an enforcement's factors cannot enrol another with only the password.
+// A user who has one of an enforcement's factors cannot use the password alone to enrol another factor.
 func TestLessonNoEnrolmentBesideAFactor(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		codes := p.method

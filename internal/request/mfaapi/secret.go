@@ -13,7 +13,7 @@ func (a *API) secretRoutes() []engine.Route {
 	responses := engine.Answers{engine.Update: engine.Maybe{Data: mfa.Enrolment{}}}
 	entityFields := []engine.Field{methodField(), {Name: "entity_id", Help: "ID of the entity that owns the secret."}}
 	return []engine.Route{
-		{Path: "mfa/method/totp/generate", Help: "Generate a TOTP secret for the caller. A caller who already has a second factor must send its code in X-Vault-MFA.", Fields: []engine.Field{methodField()}, Answers: responses, Write: call.Handle(a.generateOwn)},
+		{Path: "mfa/method/totp/generate", Help: "Generate a TOTP secret for the caller. A caller who already has a second factor must send a code for that factor in X-Vault-MFA.", Fields: []engine.Field{methodField()}, Answers: responses, Write: call.Handle(a.generateOwn)},
 		{Path: "mfa/method/totp/self-enroll", Help: "Generate a TOTP secret during login, for a user who has none yet.", Public: true, Answers: engine.Answers{engine.Update: mfa.Enrolment{}},
 			Fields: []engine.Field{{Name: "mfa_request_id", Help: "Request ID from the login response."}, {Name: "mfa_method_id", Help: "ID of the method."}}, Write: call.Handle(a.enrolAtLogin)},
 		{Path: "mfa/method/totp/admin-generate", Help: "Generate a TOTP secret for an entity.", Fields: entityFields, Answers: responses, Write: call.Handle(adminGenerate)},
@@ -50,7 +50,8 @@ func requireEntity(ctx context.Context, c *call.Call, req *engine.Request) (*ide
 	return e, err
 }
 
-// generate calls enrol for the request's method and responds with the new secret. If p already has a secret, it only warns.
+// generate calls enrol for the request's method and responds with the new secret. If p already has a secret, generate only returns
+// a warning.
 func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Person, enrol func(context.Context, mfa.Method) (*mfa.Enrolment, error)) (*engine.Response, error) {
 	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {

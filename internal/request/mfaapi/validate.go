@@ -12,7 +12,7 @@ import (
 
 // LoginRoutes returns the routes that complete a login, relative to sys/.
 func (a *API) LoginRoutes() []engine.Route {
-	return []engine.Route{{Path: "mfa/validate", Help: "Verify the second factor of a pending login, and return its token.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
+	return []engine.Route{{Path: "mfa/validate", Help: "Verify the second factor of a pending login, and return the login's token.", Public: true, Answers: engine.Answers{engine.Update: engine.Envelope{}},
 		Fields: []engine.Field{
 			{Name: "mfa_request_id", Help: "Request ID from the login response."},
 			{Name: "mfa_payload", Type: engine.Object, Help: "Codes, keyed by method ID or name: {\"ID\": [\"123456\"]}. For a passkey, send the browser's response as a JSON string."},
@@ -43,7 +43,7 @@ func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (
 	return &engine.Response{Warnings: warnings}, nil
 }
 
-// loginState is a pending login, with its user and its MFA constraints as they are now.
+// loginState holds a pending login, and the current state of the login's user and MFA constraints.
 type loginState struct {
 	*mfa.Pending
 	id     string
@@ -81,8 +81,8 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 	return &loginState{p, id, c.Person(caller.Entity), needs}, err
 }
 
-// updatePendingLogin calls update with the request's pending login and MFA method, which must be of methodType. It then stores
-// the login and responds with the result of update.
+// updatePendingLogin calls update with the request's pending login and MFA method. The method's type must be methodType.
+// updatePendingLogin then stores the login and responds with the result of update.
 func (a *API) updatePendingLogin(ctx context.Context, c *call.Call, req *engine.Request, methodType string, update func(*loginState, mfa.Method) (any, error)) (*engine.Response, error) {
 	w, err := a.loadPendingLogin(ctx, c, req)
 	if err != nil {

@@ -21,7 +21,7 @@ type oldDevice struct {
 }
 
 // importAuditDevices imports the audit devices during an in-place import. In any other import, their files and sockets are on
-// other machines, so it only reports the commands that enable them.
+// other machines, so the function only reports the commands that enable the devices.
 func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	for _, table := range []string{"audit", "local-audit"} {
 		devices, err := readTableEntries[oldDevice](r.source, ns.prefix+"core/"+table)
@@ -42,10 +42,10 @@ func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespa
 
 func (r settingsImporter) importAuditDevice(ctx context.Context, ns *oldNamespace, w *batchWriter, d *oldDevice, apiPath string) error {
 	if r.Audit.Declares(d.Path) {
-		r.report.Note(apiPath, "the audit device in this server's configuration replaces this one, and produces different hashes")
+		r.report.Note(apiPath, "the audit device in this server's configuration replaces the old server's device, and produces different hashes")
 		return nil
 	}
-	salt, err := r.snapshot.Get(ns.prefix + "audit/" + d.UUID + "/salt") // absent until the first record
+	salt, err := r.snapshot.Get(ns.prefix + "audit/" + d.UUID + "/salt") // the salt is absent until the device writes its first record
 	if err != nil {
 		return err
 	}

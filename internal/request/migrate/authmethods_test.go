@@ -15,7 +15,7 @@ func TestAuthMethodsReadBackAsInVault(t *testing.T) {
 		for path, want := range v.Reads {
 			got := activetest.Data(t, v.s.Must(v.s.Root, engine.Read, path, ""))
 			if strings.HasPrefix(path, "auth/token/roles/") && want["explicit_max_ttl"] == 0.0 {
-				delete(want, "explicit_max_ttl") // this server always shows it under both names
+				delete(want, "explicit_max_ttl") // this server always shows the setting under both of its names
 			}
 			compareFields(t, path, want, got)
 			if before, after := want["allowed_entity_aliases"], got["allowed_entity_aliases"]; (before == nil) != (after == nil) {
@@ -44,7 +44,7 @@ func TestImportedCredentialsKeepTheirLimits(t *testing.T) {
 				t.Errorf("%s: got error %v", c.what, err)
 			}
 			if err == nil && c.body == string(v.Logins["bound"]) {
-				v.s.Fails(engine.Denied, "", resp.Auth.ClientToken, engine.Read, "auth/token/lookup-self", "") // from another address
+				v.s.Fails(engine.Denied, "", resp.Auth.ClientToken, engine.Read, "auth/token/lookup-self", "") // the request comes from another address
 			}
 		}
 		v.s.Fails(engine.Invalid, "not configured", "", engine.Update, "auth/lossy-ldap/login/ada", `{"password":"Secret-1-ada"}`)

@@ -12,7 +12,7 @@ import (
 
 // These are the reasons for not importing a cluster-wide setting.
 const (
-	reasonClusterWide = "not imported into a namespace, because it applies to the whole cluster. Set it in the root namespace"
+	reasonClusterWide = "not imported into a namespace, because this setting applies to the whole cluster. Set it in the root namespace"
 	reasonAlreadySet  = "not imported: this cluster keeps its existing setting"
 )
 
@@ -46,7 +46,7 @@ func (r settingsImporter) importUIHeaders(ctx context.Context, ns *oldNamespace,
 	for _, name := range slices.Sorted(maps.Keys(old.Headers)) {
 		apiPath, values := "sys/config/ui/headers/"+name, old.Headers[name]
 		if name = http.CanonicalHeaderKey(name); name == "Content-Security-Policy" {
-			r.report.Note(apiPath, "not imported: it was written for the old web UI, and this server's UI has its own policy")
+			r.report.Note(apiPath, "not imported: the header was written for the old web UI, and this server's UI has its own content security policy")
 			continue
 		}
 		if err := r.importBrowserSetting(ctx, ns, w, apiPath, browser.CheckHeader(name, values), func(s *browser.Settings) bool {

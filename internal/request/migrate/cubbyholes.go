@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// cubbyholeMount returns the old mount at cubbyhole/. If damaged data lacks that mount, it returns an empty mount that matches no
-// records.
+// cubbyholeMount returns the old mount at cubbyhole/. If that mount is missing from damaged data, the function returns an empty
+// mount that matches no records.
 func (ns *oldNamespace) cubbyholeMount() *oldMount {
 	for _, m := range ns.mounts {
 		if m.mountType() == "cubbyhole" {
@@ -78,7 +78,7 @@ func (r tokenImporter) importWrapped(ctx context.Context, ns *oldNamespace, w *b
 		r.report.AddLoss(ns.path+"auth/token/accessors/"+t.Accessor, "the wrapping token is not imported: its response cannot be read. Wrap the response again")
 		return false, nil
 	}
-	t.Path = cmp.Or(wrapped.Path, t.Path) // they differ after a rewrap, and clients check the original
+	t.Path = cmp.Or(wrapped.Path, t.Path) // the paths differ after a rewrap, and clients check the original path
 	return true, w.do(ctx, func(tx *storage.Tx) error {
 		ns.tokens.AdoptAnswer(tx, t, payload)
 		return nil

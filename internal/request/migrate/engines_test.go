@@ -40,14 +40,14 @@ func flattenValues(into map[string]string, apiPath string, v any) map[string]str
 	return into
 }
 
-// Every value that Vault returned is the same after the import, and only the lossy mount has losses.
+// Every value that Vault returned is the same after the import, and only the mount lossy-database has reported losses.
 func TestEnginesOfVault(t *testing.T) {
 	old := vaultdata.Load(t, "engines")
 	var values struct{ Responses map[string]any }
 	if err := json.Unmarshal(old.Values, &values); err != nil {
 		t.Fatal(err)
 	}
-	// These have no effect here, are in another order, or are rounded to seconds.
+	// These fields may differ: they have no effect on this server, list their values in another order, or are rounded to seconds.
 	differs := []string{"acme_account_safety_buffer", "tidy_acme", "revocation_queue_safety_buffer", "min_startup_backoff_duration", "max_startup_backoff_duration",
 		"usage", "revocation_time_rfc3339"}
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
@@ -118,7 +118,7 @@ func TestACMEAccountsOfVault(t *testing.T) {
 		if _, err := client("bob_key", "roles/web/acme").GetReg(ctx, ""); err == nil || !strings.Contains(err.Error(), "revoked") {
 			t.Errorf("the revoked account: %v", err)
 		}
-		key, _ := base64.RawURLEncoding.DecodeString(old.Value(t, "eab_key")) // a wrong one is refused below
+		key, _ := base64.RawURLEncoding.DecodeString(old.Value(t, "eab_key")) // a decoding error makes the test fail below
 		if _, err := client("bob_key", "acme").Register(ctx, &acme.Account{}, acme.AcceptTOS); err == nil {
 			t.Error("registered without an EAB key")
 		}

@@ -14,11 +14,11 @@ import (
 	"github.com/strongroom/strongroom/internal/core/token"
 )
 
-// Records calls visit for each record of an export, in key order. It can be called more than once.
+// Records calls visit for each record of an export, in key order. A Records function can be called more than once.
 type Records func(visit func(key string, value []byte) error) error
 
-// FromExport imports an export into a namespace of a running cluster. That namespace receives the content of the export's root
-// namespace.
+// FromExport imports the records of an export file into a namespace of a running cluster. That namespace receives the content of
+// the export's root namespace.
 func FromExport(ctx context.Context, c Config, from Records, o Options) (*takeover.Report, error) {
 	return runAtomically(ctx, c, o, func(r *importRun) error {
 		p := &exportImporter{importRun: r, mounts: map[string]*takeover.Mount{}, builtinUUIDs: map[string]string{}, parents: map[string]string{}}
@@ -37,14 +37,14 @@ func FromExport(ctx context.Context, c Config, from Records, o Options) (*takeov
 	})
 }
 
-// exportImporter imports an export into a namespace.
+// exportImporter imports the records of an export file into a namespace.
 type exportImporter struct {
 	*importRun
 	uuids         []string                   // UUIDs of the imported mounts
-	mounts        map[string]*takeover.Mount // their report entries, by UUID
-	builtinUUIDs  map[string]string          // maps the old root's built-in mounts to the destination's
-	parents       map[string]string          // maps non-root tokens to their parents, both as ID.namespace
-	droppedTokens int                        // tokens of the old root namespace, and their descendants
+	mounts        map[string]*takeover.Mount // report entries of the imported mounts, by UUID
+	builtinUUIDs  map[string]string          // maps the UUID of each built-in mount in the old root namespace to its UUID in the destination
+	parents       map[string]string          // maps tokens outside the root namespace to their parents, both as ID.namespace
+	droppedTokens int                        // number of tokens not imported: those of the old root namespace, and their descendants
 }
 
 // planExport reads the namespaces and mount tables, and checks that they do not conflict with this cluster.
@@ -144,8 +144,8 @@ func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, o
 	return nil
 }
 
-// isTokenDropped reports whether a token is not imported, because it or one of its ancestors is missing or belongs to the old root
-// namespace.
+// isTokenDropped reports whether the import leaves a token out. That happens if the token or one of its ancestors is missing or
+// belongs to the old root namespace.
 func (p *exportImporter) isTokenDropped(id, nsID string) bool {
 	if nsID == namespace.RootID {
 		return true
@@ -166,11 +166,11 @@ func (p *exportImporter) finishReport() {
 		}
 	}
 	if p.droppedTokens > 0 {
-		p.report.AddLoss(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they or their ancestors belong to the root namespace, and a token's ID encodes its namespace. Their clients must log in again", p.droppedTokens))
+		p.report.AddLoss(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they or their ancestors belong to the old root namespace. A token cannot move to another namespace, because its ID encodes the namespace. Their clients must log in again", p.droppedTokens))
 	}
 }
 
-// detachLease clears the lease's reference to the old quotas. It also clears the owner if that token is not imported.
+// detachLease clears the lease's reference to the old quotas. It also clears the lease's owner if the owning token is not imported.
 func (p *exportImporter) detachLease(l *lease.Lease, nsID string) {
 	l.Quota = ""
 	id, ownerNS, ok := strings.Cut(l.Owner, ".")

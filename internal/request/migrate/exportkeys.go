@@ -67,7 +67,8 @@ func (p *exportImporter) mapNamespace(nsID string) (id, suffix string) {
 	return nsID, ""
 }
 
-// importNamespaceRecord stores a record that belongs to a namespace. The rest argument is its key without the namespace prefix.
+// importNamespaceRecord stores a record that belongs to a namespace. The rest argument is the record's key without the namespace
+// prefix.
 func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWriter, nsID, rest string, value []byte) error {
 	id, suffix := p.mapNamespace(nsID)
 	part, name, _ := strings.Cut(rest, "/")
@@ -161,7 +162,7 @@ func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, 
 	return w.put(ctx, "ns/"+id+"/lease/id/"+leaseID+suffix, text)
 }
 
-// importDueKey stores an entry of the due index. Its key has the format kind/time/item.
+// importDueKey stores an entry of the due index. The entry's key has the format kind/time/item.
 func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key string) error {
 	parts := strings.SplitN(key, "/", 3)
 	if len(parts) != 3 {

@@ -34,8 +34,8 @@ type identityImporter struct{ *importRun }
 // importIdentities imports a namespace's entities, groups and login MFA. Groups are read first, because they list their member
 // entities.
 //
-// No entity or group is ever skipped. It may be disabled, have a deny policy or require a second factor, and a login would create
-// a new one without that restriction.
+// No entity or group is ever skipped. An entity or group may be disabled, have a deny policy or require a second factor. If it were
+// skipped, a login would create a new entity without that restriction.
 func (r identityImporter) importIdentities(ctx context.Context, ns *oldNamespace) error {
 	w := &batchWriter{store: r.store}
 	if err := (mfaImporter{r.importRun, w}).importConfig(ctx, ns); err != nil {
@@ -99,14 +99,14 @@ func (r *source) readLocalAliases(buckets string) (map[string][]identity.Alias, 
 	})
 }
 
-// importEntity stores e. If its name is not valid here, the entity is renamed. It is then also disabled, because policy templates
-// may depend on the name.
+// importEntity stores e. If its name is not valid here, the entity is renamed. A renamed entity is also disabled, because policy
+// templates may depend on the name.
 func (r identityImporter) importEntity(ctx context.Context, tx *storage.Tx, ns *oldNamespace, e *identity.Entity) error {
 	ns.policies.recordAssigned(e.Policies)
 	r.report.Counts["entities"]++
 	err := ns.identities.Entities.Adopt(ctx, tx, e)
 	if nameErr, ok := errors.AsType[*identity.NameError](err); ok {
-		r.report.Alert(ns.path+"identity/entity/id/"+e.ID, fmt.Sprintf("the entity %q is renamed and disabled, so its tokens and logins are refused: %v. Give it a valid name and set disabled=false", e.Name, nameErr))
+		r.report.Alert(ns.path+"identity/entity/id/"+e.ID, fmt.Sprintf("the entity %q is renamed and disabled, so its tokens and logins are refused: %v. Give the entity a valid name and set disabled=false", e.Name, nameErr))
 		e.Name, e.Disabled = "entity_"+e.ID, true
 		err = ns.identities.Entities.Adopt(ctx, tx, e)
 	}
@@ -119,7 +119,7 @@ func (r identityImporter) importGroup(ctx context.Context, tx *storage.Tx, ns *o
 	r.report.Counts["groups"]++
 	err := ns.identities.Groups.Adopt(ctx, tx, g)
 	if nameErr, ok := errors.AsType[*identity.NameError](err); ok && !ns.policies.usesGroupNames {
-		r.report.AddLoss(ns.path+"identity/group/id/"+g.ID, fmt.Sprintf("the group %q is renamed to group_%s, also in identity tokens: %v. It keeps its members and policies", g.Name, g.ID, nameErr))
+		r.report.AddLoss(ns.path+"identity/group/id/"+g.ID, fmt.Sprintf("the group %q is renamed to group_%s: %v. The group keeps its members and policies, but identity tokens show the new name", g.Name, g.ID, nameErr))
 		g.Name = "group_" + g.ID
 		err = ns.identities.Groups.Adopt(ctx, tx, g)
 	}
@@ -148,7 +148,7 @@ func (r identityImporter) importGroups(ctx context.Context, ns *oldNamespace, w 
 	}); err != nil {
 		return nil, err
 	}
-	for _, g := range all { // the old server stores only the parents
+	for _, g := range all { // the old server stores only each group's parents, not its member groups
 		g.Parents = slices.DeleteFunc(g.Parents, func(id string) bool { return all[id] == nil })
 		for _, id := range g.Parents {
 			all[id].Children = append(all[id].Children, g.ID)
@@ -162,7 +162,8 @@ func (r identityImporter) importGroups(ctx context.Context, ns *oldNamespace, w 
 	return members, nil
 }
 
-// countOrReport counts an imported object. If err is this server's rejection of the object, it reports a loss at apiPath instead.
+// countOrReport counts an imported object. If err means that this server rejects the object, countOrReport reports a loss at
+// apiPath instead.
 func (r *source) countOrReport(label, apiPath string, err error) error {
 	if rejection, ok := errors.AsType[*engine.Error](err); ok {
 		r.report.AddLoss(apiPath, "not imported: "+rejection.Error())

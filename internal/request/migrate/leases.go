@@ -13,7 +13,7 @@ import (
 )
 
 // importLeases imports the leases of secrets. It includes expired and irrevocable leases, because their secrets still work until
-// this server revokes them. Token leases are read with the tokens.
+// this server revokes the leases. Token leases are read with the tokens.
 func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error {
 	if err := r.snapshot.Skip(ns.prefix + "sys/expire/token/"); err != nil {
 		return err
@@ -72,7 +72,7 @@ func (r tokenImporter) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lea
 	return l, nil
 }
 
-// bindToToken makes l expire when the old server would have revoked it along with its token, whose ID is raw.
+// bindToToken makes l expire when the old server would have revoked l along with its token. The raw argument is that token's ID.
 func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldNamespace, l *lease.Lease, raw string, keys token.OldKeys) (err error) {
 	if parent, expires, ok := keys.BatchParent(raw); ok {
 		raw = parent
@@ -83,11 +83,11 @@ func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldN
 	case node.state == tokenRevoked:
 		capExpiry(l, time.Now().Unix())
 	case node.state == tokenWithheld:
-		capExpiry(l, node.expires) // its client can still use the secret until then
+		capExpiry(l, node.expires) // the token's client can still use the secret until then
 	default:
 		tokens := node.ns.tokens
 		l.Owner, err = tokens.Lend(ctx, tx, &token.Token{ID: tokens.IDOf(raw)}, ns.id)
-		if err == token.ErrInvalid { // it expired during the import
+		if err == token.ErrInvalid { // the token expired during the import
 			l.Owner, err = "", nil
 			capExpiry(l, time.Now().Unix())
 		}
@@ -95,7 +95,7 @@ func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldN
 	return err
 }
 
-// capExpiry keeps l from lasting beyond the Unix time limit, even if it is renewed. A limit of 0 has no effect.
+// capExpiry makes l expire no later than limit, a Unix time, even if l is renewed. A limit of 0 has no effect.
 func capExpiry(l *lease.Lease, limit int64) {
 	if limit != 0 {
 		l.Expires, l.Max = min(l.Expires, limit), min(l.Max, limit-l.Issued)

@@ -9,24 +9,24 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// journalKey marks an import that an earlier release did not finish. Those releases wrote directly to the cluster's storage.
+// journalKey marks an import that an earlier release did not finish. Earlier releases wrote directly to the cluster's storage.
 const journalKey = "core/import"
 
 type journal struct {
 	Mounts    []string `json:"mounts"`    // UUIDs
-	Namespace string   `json:"namespace"` // ID of the target
+	Namespace string   `json:"namespace"` // ID of the destination namespace
 }
 
 // handleLeftovers rejects a destination in which an earlier release left a partial import. That import's tokens and policies
-// cannot be distinguished from the cluster's own. For any other destination, it deletes the partial import's data that belongs to
-// no mount.
+// cannot be distinguished from the cluster's own. If the partial import is in another namespace, handleLeftovers deletes that
+// import's data, except for data that belongs to a mount.
 func handleLeftovers(ctx context.Context, store storage.Store, h *destination, dryRun bool) error {
 	unfinished := journal{Namespace: namespace.RootID}
 	if found, err := storage.GetJSON(ctx, store, journalKey, &unfinished); err != nil || !found {
 		return err
 	}
 	if unfinished.Namespace == h.ID {
-		return engine.Invalidf("nothing was imported: an earlier release left a partial import in %s, and its tokens and policies may be active; import into a new cluster or namespace", h.displayName())
+		return engine.Invalidf("nothing was imported: an earlier release left a partial import in %s, and that import's tokens and policies may be active; import into a new cluster or namespace", h.displayName())
 	}
 	for _, uuid := range unfinished.Mounts {
 		if _, mounted := h.mounts[uuid]; mounted || dryRun {
@@ -34,7 +34,7 @@ func handleLeftovers(ctx context.Context, store storage.Store, h *destination, d
 		}
 		if disabled, err := mount.Disabled(ctx, store, uuid); err != nil {
 			return err
-		} else if disabled { // its leases may still need the data
+		} else if disabled { // the disabled mount's leases may still need the data
 			continue
 		}
 		if err := mount.Erase(ctx, store, uuid); err != nil {

@@ -16,8 +16,8 @@ import (
 // available here.
 const defaultLockout = 15 * time.Minute
 
-// importLockouts imports the users who are still locked out. A record's key contains the namespace, mount accessor and alias. Its
-// value is the time of the last failed login.
+// importLockouts imports the users who are still locked out. A record's key contains the namespace, mount accessor and alias. The
+// record's value is the time of the last failed login.
 func (r settingsImporter) importLockouts(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var locks []lockout.Lock
 	err := r.eachRecord(ns.prefix+"core/login/lockedUsers/", func(name string, value []byte) error {
@@ -32,7 +32,7 @@ func (r settingsImporter) importLockouts(ctx context.Context, ns *oldNamespace, 
 			return nil
 		}
 		failed, duration := time.Now().Unix(), defaultLockout
-		_ = json.Unmarshal(value, &failed) // otherwise the lock starts now
+		_ = json.Unmarshal(value, &failed) // if the value cannot be parsed, the lockout starts now
 		if tuned := owner.mounts[i].Config.Lockout; tuned != nil {
 			duration = cmp.Or(tuned.Duration, duration)
 		}

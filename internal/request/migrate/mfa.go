@@ -13,7 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// mfaImporter imports login MFA. Enforcements are always imported, because an enforcement with missing methods rejects its logins.
+// mfaImporter imports login MFA. Enforcements are always imported, even if their methods are not. This is safe, because an
+// enforcement whose methods are missing rejects the logins that it applies to.
 type mfaImporter struct {
 	*importRun
 	writer *batchWriter
@@ -113,7 +114,7 @@ func (r mfaImporter) importEnforcement(ctx context.Context, ns *oldNamespace, va
 	}
 	apiPath := ns.path + "identity/mfa/login-enforcement/" + e.Name
 	if slices.ContainsFunc(e.Methods, func(id string) bool { return r.mfaMethods[id].TOTP == nil }) {
-		r.report.Alert(apiPath, "it requires an MFA method that is not imported, so logins that depend on that method are refused. Add a TOTP or passkey method to the enforcement")
+		r.report.Alert(apiPath, "the enforcement requires an MFA method that is not imported, so logins that depend on that method are refused. Add a TOTP or passkey method to the enforcement")
 	}
 	r.report.Counts["MFA enforcements"]++
 	return r.writer.do(ctx, func(tx *storage.Tx) error {
@@ -129,7 +130,8 @@ func (r mfaImporter) importEnforcement(ctx context.Context, ns *oldNamespace, va
 	})
 }
 
-// readEnforcement parses an enforcement. It rejects unknown fields, because they could require a second factor for more logins.
+// readEnforcement parses an enforcement. It rejects unknown fields, because an unknown field could extend the enforcement to more
+// logins.
 func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err error) {
 	e = new(mfa.Enforcement)
 	stringFields := map[int]*string{1: &e.Name, 2: &namespaceID, 8: &e.ID}

@@ -26,8 +26,8 @@ import (
 // Config describes the cluster that receives an import.
 type Config struct {
 	Store storage.Store // an open barrier
-	// Scratch is an empty store that holds the import until it is committed. If it is nil, the import writes directly to Store.
-	// Leave it nil only for a cluster that is not in use yet, and that the caller discards after an error.
+	// Scratch is an empty store that holds the import until it is committed. If Scratch is nil, the import writes directly to
+	// Store. Leave it nil only if the cluster is not in use yet. The caller must then discard the cluster after an error.
 	Scratch storage.Store
 	Mounts  *mount.Manager
 	Plugins *catalog.Catalog
@@ -42,7 +42,8 @@ type Options struct {
 	// Namespace is the path of the existing namespace that receives the old root namespace and its descendants. If it is empty,
 	// the import goes to the root namespace of a new cluster.
 	Namespace string
-	// InPlace means that this cluster replaces the old one on the same machines, so its audit devices are imported too.
+	// InPlace means that this cluster replaces the old one on the same machines, so the old cluster's audit devices are imported
+	// too.
 	InPlace bool
 }
 
@@ -74,7 +75,7 @@ func Run(ctx context.Context, c Config, snapshot *foreign.Snapshot, o Options) (
 	return report, err
 }
 
-// importAll imports everything that plan has found.
+// importAll imports everything that the plan method has found.
 func (r *importRun) importAll(ctx context.Context) error {
 	for _, ns := range r.namespaces {
 		for _, m := range ns.mounts {

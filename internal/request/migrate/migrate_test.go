@@ -34,8 +34,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// The snapshot in testdata is from OpenBao 2.6.2. answers.json has its API responses by path, and given.json has the values that
-// it issued to clients.
+// The snapshot in testdata is from OpenBao 2.6.2. answers.json has that server's API responses by path, and given.json has the
+// values that the server issued to clients.
 const testdataDir = "testdata/openbao-2.6.2/"
 
 func readTestdata[T any](t testing.TB, name string) (out T) {
@@ -93,7 +93,7 @@ func unsealSnapshot(t testing.TB, r io.Reader) *foreign.Snapshot {
 	return from
 }
 
-// runAtSnapshotTime runs test an hour after the snapshot was taken, when its tokens and certificates were valid.
+// runAtSnapshotTime runs test an hour after the snapshot was taken, when the snapshot's tokens and certificates were valid.
 func runAtSnapshotTime(t *testing.T, test func(t *testing.T, s *activetest.Server)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 12, 20, 17, 0, 0, 0, time.UTC)))

@@ -19,7 +19,7 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 	if e.Fixed() {
 		return r.tuneBuiltin(ns, m, e)
 	}
-	// Clear the path even if m is not imported. Its policies, tokens and leases must not apply to another mount at that path.
+	// Clear the path even if m is not imported. The policies, tokens and leases for m must not apply to another mount at that path.
 	if err := r.clearMountPath(ctx, ns, e); err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 		description := map[bool]string{true: "auth method, so its clients cannot log in", false: "secrets engine"}[m.Table == "auth"]
 		m.lossReason = fmt.Sprintf("not imported: this server has no %q %s", e.Type, description)
 		if !mount.Reserved(r.Mounts.Types(), e.Type) {
-			m.lossReason += ". To keep it, register its plugin under that name before the import"
+			m.lossReason += ". To import the mount, first register its plugin under that name"
 		}
 		if unused, err := r.isUnusedBuiltin(ns, m); unused || err != nil {
 			return err
@@ -58,13 +58,13 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 }
 
 func unknownTuningReason(m *oldMount) string {
-	return fmt.Sprintf("it is tuned with %s, which this server does not support and which may restrict access. Reset the unsupported settings on the old server, and import again", strings.Join(m.Config.unknown, ", "))
+	return fmt.Sprintf("it is tuned with %s, which this server does not support. These settings may restrict access. Reset them on the old server, and import again", strings.Join(m.Config.unknown, ", "))
 }
 
 // tuneBuiltin applies the settings of m to one of the server's built-in mounts. The mount keeps its UUID, because no engine owns
 // its data.
 func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) error {
-	if len(m.Config.unknown) > 0 { // a built-in mount cannot be withheld
+	if len(m.Config.unknown) > 0 { // a built-in mount cannot be left out of the import
 		return engine.Invalidf("nothing was imported: the built-in mount %s%s cannot be skipped, and %s", ns.path, e.Path, unknownTuningReason(m))
 	}
 	existing, ok := ns.table.Find(e.Path)
@@ -73,9 +73,9 @@ func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) er
 	}
 	defaults := mount.System()
 	if untuned, _ := defaults.Find(e.Path); untuned != nil && !sameJSON(existing.Config, untuned.Config) && !sameJSON(existing.Config, e.Config) {
-		return engine.Invalidf("nothing was imported: %s%s is already tuned on this cluster, and an import never overwrites settings. Reset its tuning, and tune it again after the import", ns.path, e.Path)
+		return engine.Invalidf("nothing was imported: %s%s is already tuned on this cluster, and an import never overwrites settings. Reset the mount's settings, and tune the mount again after the import", ns.path, e.Path)
 	}
-	if existing.Config = e.Config; !ns.moved { // for a moved root, this cluster's root namespace may already use that accessor
+	if existing.Config = e.Config; !ns.moved { // in an import into a namespace, this cluster's root may already use the accessor
 		existing.Accessor, existing.Description = e.Accessor, e.Description
 	}
 	return nil

@@ -92,7 +92,7 @@ func TestSnapshotIntoNamespace(t *testing.T) {
 		checkOrgNamespace(t, s, report)
 		s.Must(s.Root, engine.Read, "secret/data/app/db", "") // existing data is kept
 		s.Must(s.Root, engine.Update, "sys/namespaces/again", "")
-		if _, err := s.Session.Import(t.Context(), openSnapshot(t), migrate.Options{Namespace: "again"}); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "already exists at") {
+		if _, err := s.Session.Import(t.Context(), openSnapshot(t), migrate.Options{Namespace: "again"}); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "already exists in this cluster at") {
 			t.Errorf("the same once more: %v", err)
 		}
 	})

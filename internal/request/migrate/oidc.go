@@ -22,10 +22,10 @@ import (
 // oldOIDC is a role, client, scope, provider or assignment as the old server stores it. Durations are nanoseconds.
 type oldOIDC struct {
 	oidcapi.ImportedRecord
-	Type              int           `json:"type"` // of a client; 1 means public
+	Type              int           `json:"type"` // client type; 1 means public
 	ClientCredentials bool          `json:"client_credentials"`
 	AuthorizationCode *bool         `json:"authorization_code"` // OpenBao only
-	TokenTTL          time.Duration `json:"token_ttl"`          // of a role
+	TokenTTL          time.Duration `json:"token_ttl"`          // set only for a role
 }
 
 // oldSigningKey is a named OIDC key. Its previous key pairs are stored separately, under public_keys/.
@@ -65,10 +65,10 @@ func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *b
 		name := strings.TrimPrefix(key, identityPrefix+"oidc_tokens/named_keys/")
 		k, err := r.readSigningKey(key, identityPrefix)
 		if err != nil {
-			if name == "default" { // the built-in default key would replace it, and allow every client
+			if name == "default" { // if this key were skipped, the built-in default key would allow every client
 				return refuseImport(engine.Invalidf("%v", err), ns.path+"identity/oidc/key/default")
 			}
-			r.report.AddLoss(ns.path+"identity/oidc/key/"+name, "not imported, so its roles and clients get no tokens: "+err.Error())
+			r.report.AddLoss(ns.path+"identity/oidc/key/"+name, "not imported, so the roles and clients that use this key get no tokens: "+err.Error())
 			continue
 		}
 		if k == nil {
@@ -100,7 +100,7 @@ func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *b
 	return r.snapshot.Skip(identityPrefix + "oidc_tokens/public_keys/")
 }
 
-// readOIDCObject reads an oldOIDC and converts its durations to seconds. It returns nil if the object is withheld.
+// readOIDCObject reads an oldOIDC and converts its durations to seconds. It returns nil if the object must not be imported.
 func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key string) (*oldOIDC, error) {
 	apiPath, old, fields := ns.path+"identity/oidc/"+kind+"/"+name, new(oldOIDC), takeover.Record{}
 	for _, into := range []any{old, &fields} {
@@ -112,7 +112,7 @@ func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key strin
 	if old.AuthorizationCode != nil && !*old.AuthorizationCode {
 		unknown = append(unknown, "authorization_code=false")
 	}
-	if len(unknown) > 0 && kind == "provider" && name == "default" { // the built-in default provider would replace it
+	if len(unknown) > 0 && kind == "provider" && name == "default" { // if this provider were skipped, the built-in one would replace it
 		return nil, refuseImport(engine.Invalidf("it sets %s", strings.Join(unknown, ", ")), apiPath)
 	}
 	if len(unknown) > 0 {
@@ -127,8 +127,8 @@ func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key strin
 	return old, nil
 }
 
-// readSigningKey reads and converts a named key. If the key was never used, it generates the first key pairs. It returns nil for
-// an unused default key without restrictions, because every server has that key.
+// readSigningKey reads and converts a named key. If the key was never used, readSigningKey generates its first key pairs. It
+// returns nil for the default key if that key is unused and has no restrictions, because every server has that key.
 func (r identityImporter) readSigningKey(key, identityPrefix string) (*oidc.Key, error) {
 	var old oldSigningKey
 	if _, err := r.readJSON(key, &old); err != nil {

@@ -20,7 +20,7 @@ type oldToken struct {
 	Path           string            `json:"path"`
 	Meta           map[string]string `json:"meta"`
 	DisplayName    string            `json:"display_name"`
-	NumUses        int               `json:"num_uses"`      // negative: it is being revoked
+	NumUses        int               `json:"num_uses"`      // negative while the token is being revoked
 	Created        int64             `json:"creation_time"` // Unix seconds
 	TTL            time.Duration     `json:"ttl"`
 	ExplicitMaxTTL time.Duration     `json:"explicit_max_ttl"`
@@ -68,7 +68,7 @@ type oldLease struct {
 // storedToken is a token together with its storage name and lease.
 type storedToken struct {
 	oldToken
-	name    string   // the name of its record, which is a salted hash of the token
+	name    string   // the name of the token's record, which is a salted hash of the token
 	unknown []string // unsupported fields that are set, such as inline_policy
 	lease   oldLease
 	leased  bool
@@ -97,8 +97,8 @@ func (r *source) readToken(ns *oldNamespace, key string) (*storedToken, error) {
 		return nil, err
 	}
 	t := &storedToken{name: path.Base(key)}
-	// Four fields are safe to ignore. Only service tokens are stored, so type is redundant, and the key identifies the namespace.
-	// The external_id is the token's long format, and internal_meta is only informational.
+	// Four fields are safe to ignore. The type is redundant, because only service tokens are stored. The namespace is redundant,
+	// because the storage key identifies it. The external_id is the token's long format, and internal_meta is only informational.
 	if t.unknown, err = takeover.Decode(value, &t.oldToken, "type", "namespace_id", "external_id", "internal_meta"); err != nil || t.ID == "" {
 		return nil, takeover.Malformed("the record at %s", key)
 	}
@@ -120,12 +120,13 @@ func stricterLimit[T ~int | ~int64](a, b T) T {
 	return min(a, b)
 }
 
-// revoked reports whether the old server would reject the token at the time now, and revoke it with its children and leases.
+// revoked reports whether the old server would reject the token at the time given by now. The old server would then also revoke the
+// token, its children and its leases.
 func (t *storedToken) revoked(now time.Time) bool {
 	switch {
 	case t.NumUses < 0:
 		return true
-	case !t.leased: // only a root token without a TTL needs no lease
+	case !t.leased: // every token needs a lease, except a root token without a TTL
 		return t.TTL != 0 || !slices.Equal(t.Policies, []string{"root"})
 	}
 	return !t.lease.Expires.IsZero() && !now.Before(t.lease.Expires)

@@ -59,8 +59,8 @@ func (r *importRun) openNamespace(ctx context.Context, ns *oldNamespace) (err er
 }
 
 // openDestination loads the mount table of the namespace that receives the import. It rejects a namespace that already has
-// imported tokens, because another import would revive revoked tokens. It also rejects a namespace that has identities, whose
-// names could collide.
+// imported tokens, because another import would revive revoked tokens. It also rejects a namespace that has identities, because
+// their names could collide with imported names.
 func (r *importRun) openDestination(ctx context.Context, ns *oldNamespace) (err error) {
 	if ns.table, err = mount.Load(ctx, storage.Begin(r.store), ns.id); err != nil {
 		return err
@@ -83,7 +83,7 @@ func (r *importRun) openDestination(ctx context.Context, ns *oldNamespace) (err 
 // cluster.
 func (r *importRun) clearMountPath(ctx context.Context, ns *oldNamespace, e mount.Entry) error {
 	if apiPath, ok := r.dest.mounts[e.UUID]; ok {
-		return engine.Invalidf("nothing was imported: the mount %s%s already exists at %s; you can import the same data into a cluster only once", ns.path, e.Path, apiPath)
+		return engine.Invalidf("nothing was imported: the mount %s%s already exists in this cluster at %s; you can import the same data into a cluster only once", ns.path, e.Path, apiPath)
 	}
 	if disabled, err := mount.Disabled(ctx, r.Store, e.UUID); err != nil {
 		return err

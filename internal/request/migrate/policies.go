@@ -19,7 +19,7 @@ import (
 // policyUse records how the policies of a namespace are used.
 type policyUse struct {
 	stored         map[string]bool // the names of the old server's policies
-	assigned       []string        // distinct policy names of entities and groups that are not in stored
+	assigned       []string        // distinct policies that entities and groups have, except those in the stored map
 	templated      []*policy.Policy
 	usesGroupNames bool // a template may depend on the name of a group
 }
@@ -75,24 +75,24 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 
 var errSentinel = engine.Invalidf("nothing was imported: the old server has Sentinel policies, and this server cannot enforce them. Replace them with ACL policies first")
 
-// importPolicy stores one policy. A policy is never skipped, because its holders would lose its restrictions. Any part that this
-// server cannot interpret denies access instead.
+// importPolicy stores one policy. A policy is never skipped, because the tokens that have the policy would lose its restrictions.
+// Any part that this server cannot interpret denies access instead.
 func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNamespace, name string, p oldPolicy) error {
 	apiPath, text, parsed := ns.path+"sys/policies/acl/"+name, p.Raw, policy.Salvage(name, p.Raw)
 	_, parseErr := policy.Parse(name, text)
 	switch {
 	case parsed.DeniesAll:
-		r.report.Alert(apiPath, fmt.Sprintf("the policy cannot be parsed, so tokens that have it are denied every request until you rewrite it: %v", parseErr))
+		r.report.Alert(apiPath, fmt.Sprintf("the policy cannot be parsed, so tokens that have it are denied every request until you rewrite the policy: %v", parseErr))
 	case !p.Expiration.IsZero():
 		text = denyPaths(parsed.Policy)
-		r.report.Alert(apiPath, "the policy would expire at "+p.Expiration.UTC().Format(time.RFC3339)+", but policies cannot expire on this server, so it now denies its paths. Write the policy again, and delete it at that time")
+		r.report.Alert(apiPath, "the policy would expire at "+p.Expiration.UTC().Format(time.RFC3339)+", but policies cannot expire on this server. The imported policy denies all of its paths instead. Write the policy again, and delete it at the expiry time")
 	case len(parsed.Denied) > 0:
-		r.report.Alert(apiPath, fmt.Sprintf("the policy uses a feature that this server cannot enforce, so tokens that have it are denied %s until you rewrite it. Its other rules still apply", strings.Join(parsed.Denied, ", ")))
+		r.report.Alert(apiPath, fmt.Sprintf("the policy uses a feature that this server cannot enforce, so tokens that have the policy are denied %s until you rewrite it. The policy's other rules still apply", strings.Join(parsed.Denied, ", ")))
 	case parseErr != nil:
-		r.report.Note(apiPath, fmt.Sprintf("it works as before, but this server will reject its text if you write it again: %v", parseErr))
+		r.report.Note(apiPath, fmt.Sprintf("the policy works as before, but this server will reject the same text if you write the policy again: %v", parseErr))
 	case len(parsed.Rules) > 0:
 		for _, warning := range parsed.Warnings() {
-			r.report.Note(apiPath, "it works as before, but check "+warning)
+			r.report.Note(apiPath, "the policy works as before, but check "+warning)
 		}
 	}
 	if err := r.storePolicy(ctx, tx, acl.Open(ns.id, ns.identities), name, text); err != nil {
@@ -106,8 +106,8 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 	return nil
 }
 
-// storePolicy stores a policy. It fails the import if this cluster has a different policy with that name, because the holders of
-// one policy would get the other. Only an unmodified default policy is replaced.
+// storePolicy stores a policy. It fails the import if this cluster has a different policy with that name, because tokens that refer
+// to one of the two policies would get the other policy. Only an unmodified default policy is replaced.
 func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Store, name, text string) error {
 	existing, found, err := acls.Text(ctx, tx, name)
 	if err != nil {
@@ -116,7 +116,7 @@ func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Stor
 	switch {
 	case !found || existing == text || name == "default" && policy.Current(name, existing) == policy.Default:
 	case name == "default":
-		return engine.Invalidf("nothing was imported: the policy \"default\" was changed in %s, and an import never overwrites it. First replace it with the old server's default policy", r.dest.displayName())
+		return engine.Invalidf("nothing was imported: the policy \"default\" was changed in %s, and an import never overwrites a changed policy. First replace that policy with the old server's default policy", r.dest.displayName())
 	default:
 		return engine.Invalidf("nothing was imported: %s has another policy named %q, which imported tokens and roles would get. Rename or delete the existing policy", r.dest.displayName(), name)
 	}

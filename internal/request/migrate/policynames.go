@@ -25,7 +25,7 @@ func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace)
 	check := func(holder string, named []string) error {
 		for _, name := range existing {
 			if slices.ContainsFunc(named, func(pattern string) bool { return matchesPolicy(pattern, name) }) {
-				return engine.Invalidf("nothing was imported: %s refers to the policy %q, which exists in %s but not on the old server. It would gain that policy's permissions, so first rename or delete the policy on the new server",
+				return engine.Invalidf("nothing was imported: %s refers to the policy %q, which exists in %s but not on the old server. After the import, that reference would grant the policy's permissions. First rename or delete the policy on the new server",
 					holder, name, r.dest.displayName())
 			}
 		}
@@ -48,8 +48,8 @@ func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace)
 	return nil
 }
 
-// grantedPolicies returns the policy names and patterns in a stored JSON object. It works for any auth method, because the names
-// of such lists always contain "policies".
+// grantedPolicies returns the policy names and patterns in a stored JSON object. It works for any auth method, because the names of
+// fields that list policies always contain "policies".
 func grantedPolicies(record []byte) (names []string) {
 	var fields map[string]json.RawMessage
 	_ = json.Unmarshal(record, &fields) // a record that is not a JSON object has no policies

@@ -27,8 +27,8 @@ import (
 // patch replaces old with new in the records whose keys begin with prefix. With old == "" it stores new at prefix.
 type patch struct{ prefix, old, new string }
 
-// loadRestricted loads the recorded Vault that has restrictions. Patches add records that Vault cannot store without a licence or
-// a cloud account.
+// loadRestricted loads the recorded Vault data that contains access restrictions. Patches add the records that could not be
+// recorded, because Vault needs a licence or a cloud account to store them.
 func loadRestricted(t *testing.T, patches ...patch) *vaultdata.Cluster {
 	t.Helper()
 	c := vaultdata.Load(t, "restricted")
@@ -79,11 +79,12 @@ func wantDangerous(t *testing.T, report *takeover.Report, path, text string) {
 	}
 }
 
-// Service tokens, batch tokens and members of nested groups keep the restrictions of a policy that cannot be enforced as written.
+// Service tokens, batch tokens and members of nested groups stay restricted by a policy even if this server cannot enforce that
+// policy as written.
 func TestPolicyHoldersGetNoMore(t *testing.T) {
 	for name, tc := range map[string]struct {
 		patches []patch
-		denied  []string // although Vault allowed it
+		denied  []string // denied after the import, although Vault allowed it
 		alert   string
 	}{
 		"an unknown key":      {nil, []string{"coded"}, "denied kv/coded until"},
@@ -136,12 +137,12 @@ func TestOwnPoliciesGrantNothing(t *testing.T) {
 	}
 }
 
-// A restriction fails the import if it cannot be enforced and its object cannot be withheld.
+// The import fails if this server can neither enforce a restriction nor leave out the restricted object.
 func TestUnknownRestrictionsRefuseTheImport(t *testing.T) {
 	for want, patches := range map[string][]patch{
 		"Sentinel policies":        {{"sys/policy-egp/hours", "", "{}"}},
 		"enforcement \"by-mount\"": {{"sys/login-mfa/enforcement/", "\n\bby-mount", "\n\bby-mountz\x01x"}},
-		"has the same alias":       {{"logical/", ":\x03bob", ":\x03OFF"}},
+		"already has the alias":    {{"logical/", ":\x03bob", ":\x03OFF"}},
 		"identity.Entitz":          {{"logical/", "identity.Entity", "identity.Entitz"}},
 		"tuned with only_mondays":  {{"core/auth", `"options":null`, `"config":{"only_mondays":true}`}},
 		"the group":                {policyRecord("groups", `path "kv/{{identity.groups.names.x.id}}" { capabilities = ["deny"] }`), {"logical/", "/org/outer", "\norg/outer"}},
@@ -156,7 +157,7 @@ func TestUnknownRestrictionsRefuseTheImport(t *testing.T) {
 	}
 }
 
-// loginWithTOTP logs in with the password and a code of the secret in the otpauth URL.
+// loginWithTOTP logs in with the password and a TOTP code. It computes the code from the secret in the otpauth URL.
 func loginWithTOTP(t *testing.T, s *activetest.Server, mount, user, method, url string) error {
 	t.Helper()
 	key, err := otp.NewKeyFromURL(url)
@@ -184,7 +185,7 @@ func TestLoginMFAIsImported(t *testing.T) {
 		c := loadRestricted(t, patches...)
 		c.Run(t, func(t *testing.T, s *activetest.Server) {
 			report, method := c.Import(t, s), c.Value(t, "method")
-			for user, mount := range map[string]string{"ada": "strict", "bob": "userpass", "cy": "userpass"} { // by mount, by entity, by group
+			for user, mount := range map[string]string{"ada": "strict", "bob": "userpass", "cy": "userpass"} { // enforced by mount, by entity, by group
 				if passwordLogin(s, mount, user) != "" {
 					t.Errorf("%s: the password of %s is enough", kind, user)
 				}
@@ -299,7 +300,7 @@ func TestSettingsReadAsInVault(t *testing.T) {
 	})
 }
 
-// withAuditLog reopens s with an audit log, and returns the function that closes both.
+// withAuditLog reopens s with an audit log, and returns the function that closes s and the log.
 func withAuditLog(t *testing.T, s *activetest.Server) func() {
 	t.Helper()
 	log, err := audit.Open(nil, audit.Options{Stdout: io.Discard})
@@ -380,8 +381,8 @@ func TestOwnMountDoesNotReplaceALostOne(t *testing.T) {
 	})
 }
 
-// During an in-place import, there is no active node yet. The first active node loads the lockouts, and later ones do not lock an
-// unlocked user again.
+// During an in-place import, there is no active node yet. The first active node loads the lockouts, and later active nodes do not
+// restore the lockout of a user who was unlocked.
 func TestLockoutsSurviveATakeoverInPlace(t *testing.T) {
 	c := loadRestricted(t)
 	c.Run(t, func(t *testing.T, s *activetest.Server) {

@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// internalPrefixes match records about the old servers and their keys, and copies of other records. Skipping them is not a loss.
+// internalPrefixes match records that describe the old servers and their keys, and records that are copies of other records.
+// Skipping these records is not a loss.
 var internalPrefixes = []string{
 	"core/activation-flags", "core/autoloaded-license", "core/autopilot/", "core/canary-keyring", "core/cluster/", "core/hsm/", "core/index-header-hmac-key",
 	"core/initialize-lock", "core/keyring", "core/leader", "core/license", "core/lock", "core/master", "core/plugin-catalog-initialized", "core/poison-pill", "core/raft/",
@@ -43,15 +44,15 @@ func (r *importRun) importSettings(ctx context.Context) error {
 	return r.checkExistingPolicies(ctx, r.namespaces[0])
 }
 
-// reportEmpty reports the empty files of the file backend. A crash or a full disk can leave one, either as a record or as a
-// temporary file.
+// reportEmpty reports the empty files of the file backend. A crash or a full disk can leave an empty file, either as a record or as
+// a temporary file.
 func (r *source) reportEmpty() {
 	for _, key := range r.snapshot.EmptyKeys() {
 		report := r.report.AddLoss
-		if strings.HasPrefix(key, "sys/policy/") { // it may have denied something
+		if strings.HasPrefix(key, "sys/policy/") { // the policy may have denied access
 			report = r.report.Alert
 		}
-		report("sys/raw/"+key, "not imported: the record's file is empty, so Vault cannot read it either. Restore the file from a backup, or delete it if it was left by a crash")
+		report("sys/raw/"+key, "not imported: the record's file is empty, so Vault cannot read it either. Restore the file from a backup, or delete the file if a crash left it behind")
 	}
 }
 

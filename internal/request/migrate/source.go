@@ -65,7 +65,7 @@ type oldMount struct {
 	NamespaceID string            `json:"namespace_id"`
 	Version     string            `json:"plugin_version"`
 
-	lossReason string // why it is not imported; "" if it is
+	lossReason string // why the mount is not imported; "" if it is imported
 }
 
 // oldConfig holds a mount's tunable settings. Durations are nanoseconds.
@@ -106,7 +106,7 @@ func (c *oldConfig) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// unknownFields returns the names of the non-zero fields of r that have no JSON field in the struct T.
+// unknownFields returns the names of the fields of r that are non-zero and have no matching JSON field in the struct T.
 func unknownFields[T any](r takeover.Record) (names []string) {
 	fields := reflect.VisibleFields(reflect.TypeFor[T]())
 	for name := range r {
@@ -234,7 +234,7 @@ func (r *source) readNamespaces() error {
 			if n.UnlockKey != "" {
 				sum := sha256.Sum256([]byte(n.UnlockKey))
 				child.adopted.Locked, child.adopted.UnlockKey = true, sum[:]
-				r.report.Note(path, "the namespace is still locked, and its unlock key is the same")
+				r.report.Note(path, "the namespace is still locked, and its unlock key is unchanged")
 			}
 			r.namespaces, r.byID[n.ID] = append(r.namespaces, child), child
 		}

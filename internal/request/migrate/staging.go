@@ -15,7 +15,7 @@ import (
 // maxListedLosses limits how many losses an error lists. A dry run lists all of them.
 const maxListedLosses = 100
 
-// runAtomically calls convert to write an import to the staging store, and then commits it atomically.
+// runAtomically calls convert to write an import to the staging store, and then commits the import atomically.
 func runAtomically(ctx context.Context, c Config, o Options, convert func(r *importRun) error) (*takeover.Report, error) {
 	if o.DryRun && c.Scratch == nil {
 		return nil, errors.New("migrate: a dry run needs a scratch store")
@@ -63,22 +63,22 @@ func (r *importRun) commit(ctx context.Context) error {
 // explainError turns staging and commit errors into errors that tell the user what to do.
 func explainError(err error, h *destination) error {
 	if exists, ok := errors.AsType[*stage.ExistsError](err); ok {
-		return engine.Invalidf("nothing was imported: %s already has %s, and an import never overwrites data; delete it, or import into a new cluster or namespace", h.displayName(), describeKey(exists.Key))
+		return engine.Invalidf("nothing was imported: %s already has %s, and an import never overwrites data; delete the existing item, or import into a new cluster or namespace", h.displayName(), describeKey(exists.Key))
 	}
 	if full, ok := errors.AsType[*stage.DiskFullError](err); ok {
 		return engine.Invalidf("nothing was imported: on the server's data volume, %v; enlarge the volume and run the import again", full)
 	}
 	switch {
 	case errors.Is(err, storage.ErrUnknownOutcome):
-		text := "the leader was lost while committing the import, so either everything or nothing was imported. Run the import again; it is rejected if the first attempt succeeded"
+		text := "the active node lost leadership while committing the import, so either everything or nothing was imported. Run the import again; the second attempt is rejected if the first attempt succeeded"
 		return &engine.Error{Kind: engine.Unavailable, Text: text, Err: fmt.Errorf("%v", err)}
 	case errors.Is(err, storage.ErrConflict):
-		return engine.Invalidf("nothing was imported: the mounts, policies, identities or keys of %s changed during the import; run it again", h.displayName())
+		return engine.Invalidf("nothing was imported: the mounts, policies, identities or keys of %s changed during the import; run the import again", h.displayName())
 	}
 	return err
 }
 
-// requireEmpty reports whether the cluster has no key below prefix. If it has none, the commit later checks that
+// requireEmpty reports whether the cluster has no key below prefix. If there is no such key, the commit later checks that
 // this is still true.
 func (r *importRun) requireEmpty(ctx context.Context, prefix string) (bool, error) {
 	for _, err := range r.Store.Keys(ctx, prefix, "") {

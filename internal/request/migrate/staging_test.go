@@ -41,7 +41,8 @@ func importInSteps(t *testing.T, old *vaultdata.Cluster, s *activetest.Server, o
 	return err
 }
 
-// Until the commit the store is unchanged, so nothing serves or sweeps the import. It stays unchanged if any step fails.
+// The store is unchanged until the commit, so the imported data is neither served nor swept before then. The store stays unchanged
+// if any step fails.
 func TestImportIsAllOrNothing(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	for _, o := range []migrate.Options{{}, {Namespace: "team"}} {
@@ -137,7 +138,7 @@ func TestSecondImportIsRefused(t *testing.T) {
 }
 
 // An earlier release's unfinished import blocks further imports into the same namespace. An import into another namespace deletes
-// its orphaned data, but not the data of a live mount.
+// the unfinished import's orphaned data, but not the data of a live mount.
 func TestLeftoversOfAnEarlierRelease(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	old.Run(t, func(t *testing.T, s *activetest.Server) {

@@ -44,7 +44,7 @@ type batchWriter struct {
 }
 
 // commitBytes is the size at which a batch is committed, so a batch can exceed it by one write. An import's memory use is bounded
-// by a small multiple of it.
+// by a small multiple of commitBytes.
 const commitBytes = 2 << 20
 
 func (w *batchWriter) do(ctx context.Context, do func(tx *storage.Tx) error) error {

@@ -63,16 +63,16 @@ func (r tokenImporter) importTokens(ctx context.Context, ns *oldNamespace, w *ba
 		case node.state == tokenRevoked:
 			r.report.Counts["tokens that had ended"]++
 		case len(old.unknown) > 0:
-			r.report.Alert(apiPath, "the token is not imported: it sets "+strings.Join(old.unknown, ", ")+", which this server cannot enforce. Its client must log in again")
+			r.report.Alert(apiPath, "the token is not imported: it sets "+strings.Join(old.unknown, ", ")+", which this server cannot enforce. The token's client must log in again")
 		default:
-			r.report.AddLoss(apiPath, "the token is not imported, because its parent is not imported. Its client must log in again")
+			r.report.AddLoss(apiPath, "the token is not imported, because its parent is not imported. The token's client must log in again")
 		}
 		return nil
 	})
 }
 
-// reportMovedTokens reports the tokens of an old root namespace that is imported into a non-root namespace. They are lost, because
-// a token's ID encodes its namespace.
+// reportMovedTokens reports the tokens of an old root namespace that is imported into a non-root namespace. These tokens are lost,
+// because a token's ID encodes its namespace.
 func (r tokenImporter) reportMovedTokens(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
 	valid := 0
 	err := r.eachToken(ns, func(old *storedToken) error {
@@ -82,7 +82,7 @@ func (r tokenImporter) reportMovedTokens(_ context.Context, ns *oldNamespace, _ 
 		return nil
 	})
 	if valid > 0 {
-		r.report.AddLoss(ns.path+"auth/token/", fmt.Sprintf("%d tokens are not imported: their IDs belong to the root namespace. Their clients must log in again", valid))
+		r.report.AddLoss(ns.path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they belong to the old root namespace, and a token cannot move to another namespace. Their clients must log in again", valid))
 	}
 	return err
 }
@@ -154,8 +154,9 @@ func (r tokenImporter) importProof(ctx context.Context, tx *storage.Tx, ns *oldN
 // maxTTL returns the maximum lifetime of a token or lease of the mount e, in seconds. ownLimit is the token's or lease's own
 // maximum, or 0.
 //
-// An untuned mount uses the limit in the server's configuration, which the old server's data does not contain. That limit was at
-// least the lifetime already granted, so a renewal does not shorten that lifetime.
+// An untuned mount used the limit in the old server's configuration file, which is not part of the imported data. That limit was at
+// least the lifetime already granted. maxTTL therefore uses this server's limit or the granted lifetime, whichever is longer, so
+// that a renewal does not shorten the lifetime.
 func (r tokenImporter) maxTTL(e *mount.Entry, granted, ownLimit int64) int64 {
 	limit := e.Config.MaxLeaseTTL
 	if limit == 0 {

@@ -109,7 +109,8 @@ func TestVaultTokensLookUpAndRenewAsInVault(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			// A limit that is measured from the token's creation is now closer by the token's age.
+			// A maximum TTL is measured from the token's creation. The granted TTL may therefore be shorter than Vault's by up to
+			// the token's age.
 			age := time.Now().Unix() - int64(c.Lookup["creation_time"].(float64))
 			if granted := int64(resp.Auth.LeaseDuration.Seconds()); granted > c.Renewal || granted < c.Renewal-age || resp.Auth.ClientToken != c.Token {
 				t.Errorf("%s: renewed by %d s as %s, and Vault granted %d s", name, granted, resp.Auth.ClientToken, c.Renewal)
@@ -131,7 +132,7 @@ func TestImportedLoginsAreCheckedAtRenewal(t *testing.T) {
 			}
 		}
 		refused("cert", "", "same certificate")
-		refused("cert", "other", "same certificate") // of the same CA and name
+		refused("cert", "other", "same certificate") // a different certificate with the same CA and name
 		v.s.Must(v.s.Root, engine.Update, "auth/cert/certs/web", `{"allowed_organizations":"Theirs"}`)
 		refused("cert", "web", "no role accepts")
 

@@ -9,10 +9,10 @@ type tokenState uint8
 const (
 	tokenImported tokenState = iota
 	tokenWithheld            // valid on the old server, but not imported
-	tokenRevoked             // it has expired, or was being revoked
+	tokenRevoked             // the token has expired, or was being revoked
 )
 
-// tokenKey identifies an old token in less memory than its ID.
+// tokenKey identifies an old token, and uses less memory than the token's ID.
 type tokenKey [16]byte
 
 // tokenNode holds the details of a token that are needed to import its children and leases.
@@ -76,7 +76,7 @@ func (tree tokenTree) resolve(n *tokenNode) {
 	}
 	n.visiting = true
 	if parent := tree[n.parent]; parent == nil {
-		n.parent = tokenKey{} // Vault accepts a token whose parent record is missing, and tidy makes it an orphan
+		n.parent = tokenKey{} // Vault accepts a token whose parent record is missing, and tidy makes the token an orphan
 	} else {
 		tree.resolve(parent)
 		n.state, n.expires = max(n.state, parent.state), stricterLimit(n.expires, parent.expires)

@@ -102,7 +102,7 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	case app == nil:
 		return in.reject("", oauthError{"invalid_client", "no client has this client_id"})
 	case !p.allows(app.ID):
-		return in.reject("", oauthError{"unauthorized_client", "this client may not use the provider: list it in allowed_client_ids"})
+		return in.reject("", oauthError{"unauthorized_client", "this client may not use the provider: list the client in the provider's allowed_client_ids"})
 	case !app.allowsRedirect(in.RedirectURI):
 		return in.reject("", oauthError{"invalid_request", "redirect_uri is not registered for this client"})
 	}
@@ -171,7 +171,7 @@ func isPKCEValue(value string) bool {
 	return len(value) >= 43 && len(value) <= 128 && pkceCharset.MatchString(value)
 }
 
-// validate returns the error in a request from the client app, or nil if the request is valid.
+// validate checks a request from the client app. It returns the OAuth error, or nil if the request is valid.
 func (in *authRequest) validate(app *client) *oauthError {
 	age, err := strconv.ParseInt(in.MaxAge, 10, 64)
 	switch {
@@ -242,8 +242,8 @@ func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *cl
 	return user, nil, err
 }
 
-// loginTime returns the Unix time of the caller's login, or 0 if the request has no token. A child token inherits the time of its
-// oldest ancestor with the same entity.
+// loginTime returns the Unix time of the caller's login, or 0 if the request has no token. A child token uses the creation time of
+// the oldest ancestor that has the same entity.
 func loginTime(ctx context.Context, c *call.Call) (int64, error) {
 	if c.Token == nil {
 		return 0, nil

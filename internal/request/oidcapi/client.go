@@ -149,8 +149,8 @@ func checkRedirect(uri string) error {
 	return nil
 }
 
-// allowsRedirect reports whether users may be redirected to uri. It must match a registered URI exactly, except that the port of
-// a loopback address may differ (RFC 8252, 7.3).
+// allowsRedirect reports whether users may be redirected to uri. The URI must match a registered URI exactly, except that the port
+// of a loopback address may differ (RFC 8252, 7.3).
 func (c *client) allowsRedirect(uri string) bool {
 	if slices.Contains(c.Redirects, uri) {
 		return true

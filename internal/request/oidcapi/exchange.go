@@ -51,7 +51,7 @@ func (a *API) exchangeRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "oidc/provider/{name}/token", Help: "Exchange an authorization code for tokens.", Fields: withNameField("Name of the provider.", param.Fields[tokenRequest]()...), Public: true, FreeForm: true,
 			Answers: engine.Answers{engine.Update: engine.Bare{Data: engine.Either{tokens{}, refusal{}}}}, Write: call.Handle(a.exchange)},
-		{Path: "oidc/provider/{name}/userinfo", Help: "Return the claims about the user of an access token.", Public: true, FreeForm: true,
+		{Path: "oidc/provider/{name}/userinfo", Help: "Return the claims about the user that an access token was issued for.", Public: true, FreeForm: true,
 			Fields:  withNameField("Name of the provider.", engine.Field{Name: "access_token", Help: "Access token, unless it is in a header."}),
 			Answers: engine.Answers{engine.Read: info, engine.Update: info}, Read: call.Handle(a.userinfo), Write: call.Handle(a.userinfo)},
 	}
@@ -156,7 +156,7 @@ func (a *API) issueTokens(ctx context.Context, c *call.Call, req *engine.Request
 		return nil, err
 	}
 	if !app.canUseKey(k) {
-		return nil, engine.Invalidf("the key %q may not sign for this client: add %s to its allowed_client_ids", app.Key, app.ID)
+		return nil, engine.Invalidf("the key %q may not sign for this client: add %s to the key's allowed_client_ids", app.Key, app.ID)
 	}
 	issuer, err := a.providerIssuer(c, allowed.provider, stored.Provider)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
 
-// The information that a code or an access token reveals.
+// These constants describe how much information a code or an access token reveals.
 const (
 	allClaims   = "all claims"
 	subjectOnly = "the subject only"

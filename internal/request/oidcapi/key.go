@@ -168,7 +168,7 @@ func (a keyring) rotateKey(ctx context.Context, req *engine.Request) (*engine.Re
 	return nil, rotate(req, name, k, next, verificationTTL)
 }
 
-// rotate makes k's next pair the signing pair, and schedules the following rotation.
+// rotate starts signing with k's next pair, and schedules the following rotation.
 func rotate(req *engine.Request, name string, k *oidc.Key, next oidc.Pair, verificationTTL time.Duration) error {
 	rotated, err := k.Rotated(next, verificationTTL, time.Now())
 	if err != nil {
@@ -221,7 +221,7 @@ func (a keyring) algorithmIfDue(ctx context.Context, committer engine.Committer,
 // checkTokenTTL returns an error if tokens with this TTL could outlive the public key that verifies them.
 func checkTokenTTL(field string, ttl int64, k *oidc.Key) error {
 	if ttl > k.VerificationTTL {
-		return engine.Invalidf("%s exceeds the key's verification_ttl (%s), so tokens would outlive their public key: shorten it, or raise verification_ttl", field, time.Duration(k.VerificationTTL)*time.Second)
+		return engine.Invalidf("%s exceeds the key's verification_ttl (%s), so tokens would outlive their public key: shorten that TTL, or raise verification_ttl", field, time.Duration(k.VerificationTTL)*time.Second)
 	}
 	return nil
 }

@@ -175,8 +175,8 @@ func cleanIssuer(issuer string) (string, error) {
 	return strings.TrimSuffix(issuer, "/"), nil
 }
 
-// baseURL returns the URL of identity/oidc in c's namespace. It starts with configured, or with this node's address if configured
-// is empty.
+// baseURL returns the URL of identity/oidc in c's namespace. The URL starts with the configured argument, or with this node's
+// address if that argument is empty.
 func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) {
 	if configured == "" {
 		configured = a.addr

@@ -22,7 +22,7 @@ type provider struct {
 	AllowedClients []string `json:"allowed_client_ids" help:"Client IDs of the applications that may use the provider. \"*\" allows all."`
 	Scopes         []string `json:"scopes_supported" help:"Scopes that applications may request, in addition to openid."`
 
-	// ID distinguishes the provider from a deleted one with the same name. It is empty for the built-in provider and for
+	// ID distinguishes the provider from a deleted one with the same name. ID is empty for the built-in provider and for
 	// providers that earlier releases created.
 	ID string `json:"id,omitempty" param:"-"`
 }

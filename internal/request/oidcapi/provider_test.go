@@ -36,7 +36,7 @@ type relyingParty struct {
 	user       string // token of the signed-in user; empty if nobody is signed in
 }
 
-// register creates a client with the given name. more holds additional JSON members, starting with a comma.
+// register creates a client with the given name. The argument more holds additional JSON members, starting with a comma.
 func register(t testing.TB, s *activetest.Server, user, name, more string) *relyingParty {
 	t.Helper()
 	s.Must(s.Root, engine.Update, "identity/oidc/client/"+name, `{"key":"k","assignments":"allow_all","redirect_uris":["`+callback+`","http://127.0.0.1/cb","com.example.app:/cb"]`+more+`}`)
@@ -158,7 +158,7 @@ func TestBasicProvider(t *testing.T) {
 		if _, info := p.send(engine.Update, "userinfo", "", nil, map[string]string{"access_token": out["access_token"].(string)}); info["sub"] != claims["sub"] { // oidcc-userinfo-post-body
 			t.Errorf("userinfo: %v", info)
 		}
-		p.s.Fails(engine.Denied, "invalid token", out["access_token"].(string), engine.Read, "auth/token/lookup-self", "") // an access token is not a server token
+		p.s.Fails(engine.Denied, "invalid token", out["access_token"].(string), engine.Read, "auth/token/lookup-self", "") // an OIDC access token is not valid as a Strongroom token
 	})
 	t.Run("oidcc-codereuse", func(t *testing.T) {
 		code, _, _ := p.authorize()
@@ -176,7 +176,7 @@ func TestBasicProvider(t *testing.T) {
 			t.Errorf("claims: %v", p.claims(out))
 		}
 	})
-	t.Run("oidcc-ensure-request-with-unknown-parameter-succeeds", func(t *testing.T) { // and display, ui_locales, claims_locales, acr_values, login_hint, id_token_hint
+	t.Run("oidcc-ensure-request-with-unknown-parameter-succeeds", func(t *testing.T) { // also covers display, ui_locales, claims_locales, acr_values, login_hint, id_token_hint
 		if code, response, _ := p.authorize("extra=foobar", "display=popup", "ui_locales=se", "claims_locales=se", "acr_values=1 2", "login_hint=a@b", "id_token_hint=x", "scope=email openid phone"); code == "" {
 			t.Errorf("%v", response)
 		}

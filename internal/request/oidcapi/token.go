@@ -153,7 +153,7 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 		return nil, err
 	}
 	if !k.Allows(r.ClientID) {
-		return nil, engine.Invalidf("the key %q may not sign for the role %q: add %s to its allowed_client_ids", r.Key, req.Data.String("name"), r.ClientID)
+		return nil, engine.Invalidf("the key %q may not sign for the role %q: add %s to the key's allowed_client_ids", r.Key, req.Data.String("name"), r.ClientID)
 	}
 	issuer, err := a.issuer(ctx, c, req)
 	if err != nil {
@@ -174,7 +174,7 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	return &engine.Response{Data: issued{r.ClientID, token, r.TTL}}, nil
 }
 
-// setStandardClaims sets the claims that every token has. Call it after filling templates, so that they cannot override these
+// setStandardClaims sets the claims that every token has. Call it after filling templates, so that a template cannot override these
 // claims.
 func setStandardClaims(claims map[string]any, issuer, subject, audience, ns string, now time.Time, ttl int64) {
 	claims["iss"], claims["sub"], claims["aud"], claims["namespace"] = issuer, subject, audience, ns

@@ -32,7 +32,7 @@ type staleSecret struct {
 type staleSecrets struct {
 	Secrets      []staleSecret     `json:"secrets" help:"One entry for each secret and reason, sorted by path."`
 	Total        int               `json:"total" help:"Number of entries, including those beyond the limit."`
-	Checked      int               `json:"checked" help:"Number of secrets that the caller may see, and that were checked."`
+	Checked      int               `json:"checked" help:"Number of secrets that were checked. Only secrets that the caller may see are checked."`
 	Truncated    bool              `json:"truncated"`
 	Counts       map[string]int    `json:"counts" help:"Number of entries for each reason."`
 	TrackedSince map[string]string `json:"tracked_since" help:"For each mount, the date when read tracking started."`
@@ -41,7 +41,7 @@ type staleSecrets struct {
 // Routes returns the route of sys/kv/stale.
 func (m *Monitor) Routes() []engine.Route {
 	return []engine.Route{{
-		Path: "kv/stale", Help: "List the KV secrets that are expired, due for rotation or unread, or that contain an expiring certificate.",
+		Path: "kv/stale", Help: "List the KV secrets that are expired, due for rotation or unread. The list also includes secrets that contain an expiring certificate.",
 		Fields: []engine.Field{
 			{Name: "path", Help: "A mount, folder or secret, such as secret/apps. The default is all KV mounts."},
 			{Name: "unread_days", Type: engine.Int, Default: int64(defaultUnreadDays), Help: "Report secrets that were not read for this many days. 0 turns this off."},

@@ -23,7 +23,7 @@ func capabilityRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "capabilities-self", Help: "Return the calling token's capabilities on the given paths.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesSelf)},
 		{Path: "capabilities", Help: "Return a token's capabilities on the given paths.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesOf(tokenapi.MustExist))},
-		{Path: "capabilities-accessor", Help: "Return a token's capabilities on the given paths, by its accessor.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesOf(tokenapi.ByAccessor))},
+		{Path: "capabilities-accessor", Help: "Look up a token by its accessor, and return the token's capabilities on the given paths.", Fields: paths, Answers: can, Write: call.Handle(capabilitiesOf(tokenapi.ByAccessor))},
 	}
 }
 
@@ -57,7 +57,7 @@ func capabilities(acl *policy.ACL, known func(string) (string, bool), req *engin
 	case len(paths) == 0:
 		return nil, engine.Invalidf("paths must be supplied")
 	case len(paths) > maxChecked:
-		return nil, engine.Invalidf("a request can check at most %d paths, not %d: send the rest in another request", maxChecked, len(paths))
+		return nil, engine.Invalidf("a request can check at most %d paths, but this one has %d: send the rest in another request", maxChecked, len(paths))
 	}
 	data := map[string]any{}
 	for _, p := range paths {

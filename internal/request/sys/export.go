@@ -16,7 +16,7 @@ type ExportInput struct {
 // Package httpapi serves the stream itself.
 func exportRoutes() []engine.Route {
 	return []engine.Route{{
-		Path: "storage/export", Help: "Export all of the cluster's data, decrypted from storage and encrypted to a PGP or age key.", Sudo: true, RootOnly: true, External: true,
+		Path: "storage/export", Help: "Export all of the cluster's data. The data is decrypted from storage, and then encrypted to a PGP or age key.", Sudo: true, RootOnly: true, External: true,
 		Fields: param.Fields[ExportInput](), Answers: engine.Answers{engine.Update: engine.Stream("application/octet-stream")}, Write: notStreamed,
 	}}
 }

@@ -24,7 +24,7 @@ type Health struct {
 	ClusterName string `json:"cluster_name,omitempty"`
 	ClusterID   string `json:"cluster_id,omitempty"`
 	Removed     *bool  `json:"removed_from_cluster,omitempty"`
-	Connected   *bool  `json:"ha_connection_healthy,omitempty" help:"On a standby, whether the node knows the current leader."`
+	Connected   *bool  `json:"ha_connection_healthy,omitempty" help:"On a standby, whether the node knows which node is active."`
 
 	// Enterprise's in Vault; always the same here.
 	PerformanceStandby bool   `json:"performance_standby"`
@@ -57,13 +57,13 @@ type SealStatus struct {
 	ClusterName      string `json:"cluster_name,omitempty"`
 	ClusterID        string `json:"cluster_id,omitempty"`
 
-	SharesUnseal *bool         `json:"shares_unseal,omitempty" help:"The recovery keys can unseal the cluster without any other seal, and decrypt every snapshot. Omitted if there are no recovery keys."`
+	SharesUnseal *bool         `json:"shares_unseal,omitempty" help:"Whether the recovery keys alone can unseal the cluster and decrypt every snapshot. Omitted if there are no recovery keys."`
 	Seals        []SealBackend `json:"seals,omitempty" help:"The health of each seal on this node. Omitted if key shares are the only seal."`
 
-	VaultData string   `json:"vault_data,omitempty" help:"Set to found or conflict while the node does not serve requests because its storage directory contains Vault's data."`
+	VaultData string   `json:"vault_data,omitempty" help:"Set to found or conflict if the storage directory contains Vault's data that keeps the node from serving requests."`
 	Warnings  []string `json:"warnings,omitempty" help:"Problems that the node has found, and how to resolve them."`
 
-	Restore *RestoreStatus `json:"restore,omitempty" help:"Set on an empty node with a restore block, and until restored data is unsealed."`
+	Restore *RestoreStatus `json:"restore,omitempty" help:"Progress of a restore. It is set on an empty node that has a restore block in its configuration. It is also set after a restore, until the node is unsealed."`
 }
 
 // RestoreStatus is how far the restore of an empty node is.
@@ -110,7 +110,7 @@ type Founded struct {
 	RecoveryKeys    []string `json:"recovery_keys,omitempty" help:"With an auto seal, the shares of the recovery key."`
 	RecoveryKeysB64 []string `json:"recovery_keys_base64,omitempty"`
 	RootToken       string   `json:"root_token"`
-	KeysAlsoUnseal  bool     `json:"keys_also_unseal,omitempty" help:"The cluster unseals itself, and the shares also unseal it and decrypt its snapshots."`
+	KeysAlsoUnseal  bool     `json:"keys_also_unseal,omitempty" help:"True if the cluster unseals itself, but the key shares can also unseal the cluster and decrypt its snapshots."`
 }
 
 // DecodedToken is a token that was encoded for a one-time password, in an envelope of its own.

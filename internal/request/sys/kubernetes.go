@@ -22,17 +22,17 @@ func (r consumerRoutes) routes() []engine.Route {
 	return []engine.Route{
 		{
 			Path: "kubernetes/report", Self: true, External: true, Write: call.Handle(r.report), Answers: engine.Answers{engine.Update: reported{}},
-			Help:   "Accept a Kubernetes operator's report of the resources that use paths which the calling token can access.",
+			Help:   "Accept a Kubernetes operator's report of which resources use which paths. Only paths that the calling token can access are recorded.",
 			Fields: param.Fields[reportInput](),
 		},
 		{
 			Path: "kubernetes/consumers", Read: call.Handle(r.consumers), Answers: engine.Answers{engine.Read: consumers{}},
-			Help:   "List the Kubernetes resources that use this server's secrets, as reported by their operators.",
+			Help:   "List the Kubernetes resources that use this server's secrets, as reported by the Kubernetes operators.",
 			Fields: append(param.Fields[consumerQuery](), limit),
 		},
 		{
 			Path: "kubernetes/consumers/{path...}", Self: true, Read: call.Handle(r.consumersOf), Answers: engine.Answers{engine.Read: consumers{}},
-			Help:   "List the Kubernetes resources that use one path. The caller must be able to read that secret's metadata.",
+			Help:   "List the Kubernetes resources that use one path. The caller must be able to read the metadata of the secret at that path.",
 			Fields: []engine.Field{{Name: "path", Required: true, Help: "API path, such as secret/data/app."}, limit},
 		},
 	}
@@ -85,7 +85,7 @@ func (r consumerRoutes) report(ctx context.Context, c *call.Call, req *engine.Re
 		}
 	}
 	if len(entries) > consumer.MaxBatch {
-		return nil, engine.Invalidf("a report can have at most %d resources, not %d: send the rest in further reports, without reset", consumer.MaxBatch, len(entries))
+		return nil, engine.Invalidf("a report can have at most %d resources, but this one has %d: send the rest in further reports, without reset", consumer.MaxBatch, len(entries))
 	}
 	out := r.registry.Report(consumer.Report{
 		Namespace: c.Namespace, Reporter: cmp.Or(c.Token.EntityID, c.Token.Accessor, c.Token.DisplayName), Name: c.Token.DisplayName,

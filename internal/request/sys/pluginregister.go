@@ -70,7 +70,7 @@ func (in registration) plugin() (p catalog.Plugin, err error) {
 	case len(words) == 0:
 		return p, engine.Invalidf("command is missing: name the plugin's file in plugin_directory")
 	case len(words) > 1 && len(p.Args) > 0:
-		return p, engine.Invalidf("both command and args have arguments: put all of them into args")
+		return p, engine.Invalidf("both command and args have arguments: put all arguments into args")
 	default:
 		p.Command, p.Args = words[0], append(p.Args, words[1:]...)
 	}
@@ -87,7 +87,7 @@ func requireRoot(c *call.Call) error {
 // refuseBuiltin keeps a plugin from taking a built-in name. The server treats some mounts by their type's name.
 func (r pluginRoutes) refuseBuiltin(id catalog.ID) error {
 	if id.Type == catalog.Database && slices.Contains(r.builtinNames(id.Type), id.Name) || id.Type != catalog.Database && mount.Reserved(r.mounts.Types(), id.Name) {
-		return engine.Invalidf("%q is built in, so it cannot be registered or deregistered: give a plugin another name, such as %s-plugin", id.Name, id.Name)
+		return engine.Invalidf("%q is built in, so it cannot be registered or deregistered: give your plugin another name, such as %s-plugin", id.Name, id.Name)
 	}
 	return nil
 }
@@ -130,7 +130,7 @@ func (r pluginRoutes) register(ctx context.Context, c *call.Call, req *engine.Re
 	case id.Type == "" && (err != nil || reported.Type == ""):
 		return nil, engine.Invalidf("the plugin did not report its type: register it as auth, database or secret")
 	case err != nil: // it may need something that only a real mount gives it
-		resp = &engine.Response{Warnings: []string{"The plugin is registered, but did not start when it was asked for its version: " + err.Error()}}
+		resp = &engine.Response{Warnings: []string{"The plugin is registered, but it failed to start when the server tried to read its version: " + err.Error()}}
 	case p.Version != "" && reported.Version != "" && p.Version != reported.Version:
 		return nil, engine.Invalidf("the plugin reports the version %s, not %s: leave version out, or correct it", reported.Version, p.Version)
 	}

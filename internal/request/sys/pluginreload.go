@@ -21,7 +21,7 @@ type reloadInput struct {
 }
 
 type reloadScope struct {
-	Scope string `param:"scope" help:"Empty or global. Both have the same effect, because only the active node runs plugins."`
+	Scope string `param:"scope" help:"Scope of the reload: empty or global. Both have the same effect, because only the active node runs plugins."`
 }
 
 type reloaded struct {

@@ -70,8 +70,8 @@ type leaseCount struct {
 // quotaConfigInput has the parameters that hold for all rate limits.
 type quotaConfigInput struct {
 	ExemptPaths     []string `param:"rate_limit_exempt_paths" help:"Paths that are exempt from rate limits. A final * is a wildcard."`
-	AuditLogging    bool     `param:"enable_rate_limit_audit_logging" help:"Write requests that a rate limit rejects to the audit log."`
-	ResponseHeaders bool     `param:"enable_rate_limit_response_headers" help:"Tell clients their remaining requests, in X-Ratelimit-* headers."`
+	AuditLogging    bool     `param:"enable_rate_limit_audit_logging" help:"Record a request in the audit log when a rate limit rejects it."`
+	ResponseHeaders bool     `param:"enable_rate_limit_response_headers" help:"Send X-Ratelimit-* headers, which tell clients how many requests they have left."`
 }
 
 // ruleInput has the parameters that all quotas share; nil means not given.

@@ -20,11 +20,11 @@ type snapshotPlan struct {
 	OnChange      time.Duration `param:"on_change" help:"Also take a snapshot this long after a change of secrets, keys, policies, roles or mounts. 0 turns it off."`
 	PathPrefix    string        `param:"path_prefix" help:"For local, an absolute directory on the nodes. For aws-s3, the prefix in the bucket."`
 	FilePrefix    string        `param:"file_prefix" help:"Prefix of the file names. The default is vault-snapshot."`
-	Retain        int64         `param:"retain" help:"Number of recent snapshots to keep. The default is 1. With on_change, the last snapshot of that many intervals is also kept."`
+	Retain        int64         `param:"retain" help:"Number of recent snapshots to keep. The default is 1. With on_change, the schedule also keeps the newest snapshot from each of that many recent intervals."`
 	Thinning      schedule.Thinning
-	LocalMaxSpace int64 `param:"local_max_space" help:"Bytes that all snapshots of a local schedule may use on a node. 0 is unlimited."`
+	LocalMaxSpace int64 `param:"local_max_space" help:"Maximum total size of a local schedule's snapshots on each node, in bytes. 0 is unlimited."`
 	S3            schedule.S3
-	Autoload      bool   `param:"autoload_enabled" help:"Must be false: load a snapshot when you need it."`
+	Autoload      bool   `param:"autoload_enabled" help:"Must be false, because snapshots are not loaded automatically. Load a snapshot when you need it."`
 	Credentials   string `param:"credentials_source,readonly" help:"Where the bucket's credentials come from. Empty for a local schedule."`
 }
 
@@ -139,7 +139,7 @@ func (in snapshotPlan) validateSchedule() error {
 	case t.Recent < 0 || t.Hourly < 0 || t.Daily < 0 || t.Weekly < 0:
 		return engine.Invalidf("retain_recent, retain_hourly, retain_daily and retain_weekly cannot be negative")
 	case in.OnChange > 0 && t.Recent < schedule.MinRecent:
-		return engine.Invalidf("with on_change, retain_recent must be at least %.0fm: otherwise a few writes would push out every older snapshot", schedule.MinRecent.Minutes())
+		return engine.Invalidf("with on_change, retain_recent must be at least %.0fm: otherwise a few writes would trigger enough new snapshots to replace all older ones", schedule.MinRecent.Minutes())
 	case in.FilePrefix == "" || len(in.FilePrefix) > 128 || strings.ContainsFunc(in.FilePrefix, func(r rune) bool { return r == '/' || r < ' ' || r == 0x7f }):
 		return engine.Invalidf("file_prefix must be a valid file name prefix of 1 to 128 bytes")
 	case in.Autoload:
@@ -173,7 +173,7 @@ func validateS3(s schedule.S3) error {
 	case s.Bucket == "":
 		return engine.Invalidf("aws_s3_bucket is required")
 	case (s.AccessKeyID == "") != (s.SecretAccessKey == "") || s.AccessKeyID == "" && s.SessionToken != "":
-		return engine.Invalidf("give both aws_access_key_id and aws_secret_access_key, or no credentials to use the server's own")
+		return engine.Invalidf("give both aws_access_key_id and aws_secret_access_key, or omit both to use the server's own credentials")
 	case strings.Contains(s.CACertificate, "PRIVATE KEY"): // the certificate is read back
 		return engine.Invalidf("aws_s3_ca_certificate contains a private key: give only the certificates")
 	case s.EnableKMS && s.ServerSideEncryption:

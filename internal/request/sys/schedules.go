@@ -24,7 +24,7 @@ func (s scheduleRoutes) routes() []engine.Route {
 			Read:    call.Handle(readPlan), Write: call.Handle(s.writePlan), Delete: call.Handle(deletePlan)},
 		{Path: auto + "status/{name}", Help: "Read the status of a snapshot schedule.", Fields: name, Answers: engine.Answers{engine.Read: snapshotPlanStatus{}}, Read: s.status},
 		{Path: auto + "snapshots/{name}", Help: "List the snapshots in a schedule's storage, newest first.", Fields: name, Answers: engine.Answers{engine.Read: storedSnapshots{}}, Read: call.Handle(s.snapshots)},
-		{Path: auto + "resume/{name}", Help: "Resume a schedule that a restored cluster has paused.", Sudo: true, Fields: name, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(resumePlan)},
+		{Path: auto + "resume/{name}", Help: "Resume a schedule that was paused because this cluster is a restored copy.", Sudo: true, Fields: name, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(resumePlan)},
 		{Path: auto + "summary", Help: "Check whether there is a recent off-site backup.", Answers: engine.Answers{engine.Read: backupSummary{}}, Read: s.summary},
 	}
 }
@@ -40,7 +40,7 @@ type snapshotPlanStatus struct {
 	URL               string    `json:"snapshot_url"`
 	BehindSeconds     int64     `json:"behind_seconds" help:"Age of the oldest change that no valid snapshot contains. 0 if there is no such change."`
 	StorageType       string    `json:"storage_type"`
-	Paused            bool      `json:"paused" help:"This cluster is a restored copy, and the original still writes to the bucket."`
+	Paused            bool      `json:"paused" help:"Whether the schedule is paused. It pauses if this cluster is a restored copy, and the original cluster still writes to the bucket."`
 }
 
 type storedSnapshots struct {
@@ -52,7 +52,7 @@ type storedSnapshot struct {
 	Created   time.Time `json:"created"`
 	Size      int64     `json:"size" help:"Size in bytes."`
 	ClusterID string    `json:"cluster_id"`
-	WriterID  string    `json:"writer_id" help:"Identifies the snapshot's writer. It changes with every restore. Empty for a local file."`
+	WriterID  string    `json:"writer_id" help:"Identifies the copy of the cluster that wrote the snapshot. A cluster gets a new writer ID after every restore. Empty for a local file."`
 	Own       bool      `json:"own" help:"Whether this schedule's retention applies to the snapshot."`
 }
 
@@ -60,7 +60,7 @@ type backupSummary struct {
 	Offsite       bool   `json:"offsite" help:"Whether any schedule writes to a bucket."`
 	Last          string `json:"last_offsite_snapshot" help:"Time of the newest valid snapshot in a bucket, in RFC 3339 format. Empty if there is none."`
 	BehindSeconds int64  `json:"behind_seconds" help:"Age of the oldest change that is not yet backed up to a bucket. 0 if there is no such change, or no bucket."`
-	Healthy       bool   `json:"healthy" help:"Whether there are schedules that write to a bucket, and all of them work."`
+	Healthy       bool   `json:"healthy" help:"True if at least one schedule writes to a bucket, and all schedules that write to a bucket work."`
 	Problem       string `json:"problem" help:"Why healthy is false."`
 }
 

@@ -3,19 +3,19 @@ package sys
 // SealBackendStatus is the health of the seals of the node that is asked
 // (https://developer.hashicorp.com/vault/api-docs/system/seal-backend-status).
 type SealBackendStatus struct {
-	Healthy        bool          `json:"healthy" help:"Every enabled seal works, and at least one enrolled seal does."`
+	Healthy        bool          `json:"healthy" help:"True if every enabled seal works, and at least one enrolled seal works."`
 	UnhealthySince string        `json:"unhealthy_since,omitempty"`
 	Backends       []SealBackend `json:"backends"`
-	FullyWrapped   bool          `json:"fully_wrapped" help:"No seal change or seal migration is pending."`
+	FullyWrapped   bool          `json:"fully_wrapped" help:"True if no seal change or seal migration is pending."`
 }
 
 // SealBackend is one seal on one node. It is shown without a token, so it holds no error text, host or key name.
 type SealBackend struct {
 	Name           string `json:"name"`
 	Type           string `json:"type"`
-	Configured     bool   `json:"configured" help:"The seal is in this node's configuration."`
+	Configured     bool   `json:"configured" help:"Whether the seal is in this node's configuration."`
 	Disabled       bool   `json:"disabled"`
-	Enrolled       bool   `json:"enrolled" help:"The cluster stores a copy of the unseal key for the seal."`
+	Enrolled       bool   `json:"enrolled" help:"Whether the cluster stores a copy of the unseal key for this seal."`
 	Healthy        bool   `json:"healthy"`
 	UnhealthySince string `json:"unhealthy_since,omitempty"`
 	LastCheck      string `json:"last_check,omitempty"`

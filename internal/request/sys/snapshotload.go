@@ -20,7 +20,7 @@ func (s snapshotLoadRoutes) routes() []engine.Route {
 		{Path: "storage/raft/snapshot-load", Help: "Load a snapshot alongside the live data, or list the loaded snapshot.", External: true,
 			Answers: engine.Answers{engine.Update: loaded.Status{}, engine.List: engine.Keys{}}, Write: notStreamed, List: s.list},
 		{Path: "storage/raft/snapshot-load/{snapshot_id}", Help: "Read the status of a loaded snapshot, or unload it.", External: true,
-			Fields:  []engine.Field{{Name: "snapshot_id", Help: "ID that the load returned."}, {Name: "force", Type: engine.Bool, Help: "Accepted for compatibility: an unload always succeeds."}},
+			Fields:  []engine.Field{{Name: "snapshot_id", Help: "ID that was returned when the snapshot was loaded."}, {Name: "force", Type: engine.Bool, Help: "Accepted for compatibility: an unload always succeeds."}},
 			Answers: engine.Answers{engine.Read: loaded.Status{}, engine.Delete: engine.Nothing{}}, Read: s.read, Delete: s.unload},
 		{Path: "storage/raft/snapshot-auto/snapshot-load/{name}", Help: "Load a snapshot from a schedule's storage alongside the live data.", External: true,
 			Fields:  []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the schedule."}, {Name: "url", Required: true, Help: "URL of the snapshot, as the schedule lists it."}},

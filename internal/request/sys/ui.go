@@ -15,7 +15,7 @@ import (
 // the mounts in which its policies grant it something.
 func uiRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "internal/ui/mounts", Help: "List the mounts that the calling token can use, and those that listing_visibility makes public.", Public: true, Self: true, AnyNode: true,
+		{Path: "internal/ui/mounts", Help: "List the mounts that the calling token can use, and the mounts that listing_visibility makes public.", Public: true, Self: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: uiMounts{}}, Read: call.Handle(listUIMounts)},
 		{Path: call.Preflight, Help: "Read the mount that contains a path.", Answers: engine.Answers{engine.Read: uiMount{}}, Self: true, AnyNode: true, Read: call.Handle(readUIMount)},
 		{Path: "internal/ui/namespaces", Help: "List the namespaces that the calling token can use.", Answers: engine.Answers{engine.Read: engine.Keys{}}, Self: true, AnyNode: true, Read: call.Handle(uiNamespaces)},

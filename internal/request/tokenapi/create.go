@@ -26,7 +26,7 @@ type creation struct {
 	TTL             time.Duration     `param:"ttl" help:"Initial lifetime of the token."`
 	Lease           time.Duration     `param:"lease" help:"Legacy name for ttl." of:"ttl"`
 	ExplicitMaxTTL  time.Duration     `param:"explicit_max_ttl" help:"Hard limit on the token's lifetime, including renewals."`
-	Period          time.Duration     `param:"period" help:"Makes the token periodic: each renewal resets its lifetime to this, with no maximum."`
+	Period          time.Duration     `param:"period" help:"Makes the token periodic: each renewal resets its lifetime to this duration, with no maximum."`
 	DisplayName     string            `param:"display_name" help:"Display name of the token."`
 	NumUses         int64             `param:"num_uses" help:"Number of requests that the token allows. 0 is unlimited."`
 	Type            string            `param:"type" help:"Token type: \"service\" or \"batch\". Batch tokens are not stored."`
@@ -168,15 +168,15 @@ func mayCreate(c *call.Call, req *engine.Request, in *creation, spec *token.Spec
 	case c.Token.Type == token.Batch:
 		return engine.Invalidf("batch tokens cannot create more tokens")
 	case c.Token.MaxUses > 0:
-		return engine.Invalidf("a token with num_uses cannot create tokens, because they would bypass its limit: use a token without num_uses")
+		return engine.Invalidf("a token with num_uses cannot create tokens, because its child tokens would bypass the use limit: use a token without num_uses")
 	case spec.Raw != "" && !c.Token.Root():
 		return engine.Invalidf("only a root token may choose the id of a new token: leave id out")
 	case strings.ContainsAny(spec.Raw, "\r\n\t ."):
 		return engine.Invalidf("a token id must not contain whitespace or '.'")
 	case in.NoParent && !sudo && role == nil: // a role decides whose child the token is
-		return engine.Invalidf("no_parent needs sudo on %s: leave it out, and use auth/token/create-orphan or a role with orphan=true", path)
+		return engine.Invalidf("no_parent needs sudo on %s: leave no_parent out, and use auth/token/create-orphan or a role with orphan=true", path)
 	case in.Period > 0 && !sudo:
-		return engine.Invalidf("period needs sudo on %s: leave it out, and set token_period on a token role", path)
+		return engine.Invalidf("period needs sudo on %s: leave period out, and set token_period on a token role", path)
 	case spec.NumUses < 0 || in.NumUses < 0:
 		return engine.Invalidf("number of uses cannot be negative")
 	case in.EntityAlias != "" && role == nil:
@@ -234,7 +234,7 @@ func mayHave(maker *token.Token, here bool, spec *token.Spec, role *token.Role, 
 	}
 	for _, p := range want {
 		if !slices.Contains(own, p) {
-			return engine.Invalidf("your token does not have the policy %q, so it cannot grant it: use a token role that allows it, or get sudo on auth/token/create (for an orphan, on create-orphan too)", p)
+			return engine.Invalidf("your token does not have the policy %q, so it cannot grant that policy: use a token role that allows the policy, or get sudo on auth/token/create (for an orphan, on create-orphan too)", p)
 		}
 	}
 	return nil

@@ -31,7 +31,7 @@ func Routes() []engine.Route {
 	info := engine.Answers{engine.Update: tokenInfo{}}
 	routes := []engine.Route{
 		{Path: "create", Help: "Create a token.", Fields: create, Answers: login, Write: call.Handle(createToken)},
-		{Path: "create/{role_name}", Help: "Create a token with a role.", Fields: append(create, roleName), Answers: login, Write: call.Handle(createByRole)},
+		{Path: "create/{role_name}", Help: "Create a token from a token role.", Fields: append(create, roleName), Answers: login, Write: call.Handle(createByRole)},
 		{Path: "create-orphan", Help: "Create a token without a parent.", Fields: create, Answers: login, Write: call.Handle(createOrphan)},
 		{Path: "lookup-self", Help: "Look up the calling token.", Fields: own, Answers: engine.Answers{engine.Read: tokenInfo{}, engine.Update: tokenInfo{}}, AnyNode: true, Read: call.Handle(lookup(callingToken)), Write: call.Handle(lookup(callingToken))},
 		{Path: "lookup", Help: "Look up a token, or the calling token if none is given.", Fields: tok, Answers: engine.Answers{engine.Read: tokenInfo{}, engine.Update: tokenInfo{}},
@@ -42,7 +42,7 @@ func Routes() []engine.Route {
 		{Path: "renew-accessor", Help: "Renew a token by its accessor.", Fields: append(acc, increment), Answers: login, Write: call.Handle(renew(ByAccessor))},
 		{Path: "revoke-self", Help: "Revoke the calling token, with its child tokens and leases.", Answers: nothing, Write: call.Handle(revoke(callingToken))},
 		{Path: "revoke", Help: "Revoke a token, with its child tokens and leases.", Fields: tok, Answers: nothing, Write: call.Handle(revoke(inBody))},
-		{Path: "revoke-accessor", Help: "Revoke a token by its accessor, with its child tokens and leases.", Fields: acc, Answers: nothing, Write: call.Handle(revoke(ByAccessor))},
+		{Path: "revoke-accessor", Help: "Revoke a token by its accessor. The token's child tokens and leases are revoked too.", Fields: acc, Answers: nothing, Write: call.Handle(revoke(ByAccessor))},
 		{Path: "revoke-orphan", Help: "Revoke a token, and leave its child tokens as orphans.", Fields: tok, Answers: nothing, Sudo: true, Write: call.Handle(revokeOrphan)},
 		{Path: "accessors", Help: "List the accessors of all tokens.", Sudo: true, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(accessors)},
 		{Path: "tidy", Help: "Clean up leftover data of expired and revoked tokens.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(Tidy)},

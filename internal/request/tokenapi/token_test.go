@@ -28,7 +28,7 @@ func TestTokens(t *testing.T) {
 	s.Must(s.Root, engine.Update, "sys/policy/maker", `{"policy":"path \"auth/token/create\" { capabilities = [\"update\"] }"}`)
 	maker := s.Must(s.Root, engine.Update, "auth/token/create", `{"policies":["maker","reader"]}`).Auth.ClientToken
 	child := s.Must(maker, engine.Update, "auth/token/create", `{"policies":["reader"]}`).Auth.ClientToken
-	s.Fails(engine.Invalid, "cannot grant it", maker, engine.Update, "auth/token/create", `{"policies":["other"]}`)
+	s.Fails(engine.Invalid, "cannot grant that policy", maker, engine.Update, "auth/token/create", `{"policies":["other"]}`)
 	s.Fails(engine.Invalid, "only a root token can grant", maker, engine.Update, "auth/token/create", `{"policies":["root"]}`)
 	s.Fails(engine.Invalid, "orphan", maker, engine.Update, "auth/token/create", `{"no_parent":true}`)
 	s.Must(child, engine.Read, "secret/data/app/db", "")
@@ -95,7 +95,7 @@ func TestCreateOrphanGrantsNothingMore(t *testing.T) {
 		if got := s.Must(maker, engine.Update, "auth/token/create-orphan", "").Auth.Token; got.Parent != "" || got.Path != "auth/token/create-orphan" {
 			t.Errorf("created %+v", got)
 		}
-		for body, text := range map[string]string{`{"policies":"other"}`: "cannot grant it", `{"policies":"root"}`: "only a root token", `{"period":"1h"}`: "needs sudo", `{"id":"x"}`: "only a root token"} {
+		for body, text := range map[string]string{`{"policies":"other"}`: "cannot grant that policy", `{"policies":"root"}`: "only a root token", `{"period":"1h"}`: "needs sudo", `{"id":"x"}`: "only a root token"} {
 			s.Fails(engine.Invalid, text, maker, engine.Update, "auth/token/create-orphan", body)
 		}
 	}
@@ -119,7 +119,7 @@ func TestCreateOrphanNeedsSudoOnBothPaths(t *testing.T) {
 `
 	limited := s.Grant("limited", create+`path "auth/token/create-orphan" { capabilities = ["update"] }`)
 	s.Must(limited, engine.Update, "auth/token/create", `{"policies":"app"}`)
-	s.Fails(engine.Invalid, "cannot grant it", limited, engine.Update, "auth/token/create-orphan", `{"policies":"admin"}`)
+	s.Fails(engine.Invalid, "cannot grant that policy", limited, engine.Update, "auth/token/create-orphan", `{"policies":"admin"}`)
 	s.Fails(engine.Invalid, "sudo on auth/token/create and auth/token/create-orphan", limited, engine.Update, "auth/token/create-orphan", `{"period":"1h"}`)
 	both := s.Grant("both", create+`path "auth/token/create-orphan" { capabilities = ["update", "sudo"] }`)
 	s.Must(both, engine.Update, "auth/token/create-orphan", `{"policies":"admin","period":"1h"}`)
