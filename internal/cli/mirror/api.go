@@ -43,8 +43,8 @@ func summarizeError(err error) string {
 	return strings.Join(strings.Fields(fmt.Sprintf("HTTP %d %s", respErr.StatusCode, strings.Join(respErr.Errors, "; "))), " ")
 }
 
-// isFatal reports whether err is a connection failure, a server error or a rate limit, rather than the rejection of one request.
-// The sync cannot continue after such an error.
+// isFatal reports whether err stops the sync. A connection failure, a server error or a rate limit stops it. The rejection of one
+// request does not.
 func isFatal(err error) bool {
 	var respErr *api.ResponseError
 	return err != nil && (!errors.As(err, &respErr) || respErr.StatusCode >= http.StatusInternalServerError || respErr.StatusCode == http.StatusTooManyRequests)
@@ -68,7 +68,7 @@ func (r *namespaceCopy) listSource(ctx context.Context, apiPath string) (found [
 	return found, err == nil, nil
 }
 
-// writeOrReport writes data to a path on the new server, and reports a loss if that fails. It returns whether it succeeded.
+// writeOrReport writes data to a path on the new server, and reports a loss if that fails. It returns whether the write succeeded.
 func (r *namespaceCopy) writeOrReport(ctx context.Context, apiPath string, data map[string]any) bool {
 	err := r.writeIfChanged(ctx, apiPath, data)
 	if err != nil {
@@ -117,13 +117,13 @@ func withoutNils(data map[string]any) map[string]any {
 	return out
 }
 
-// asBool returns a response value as a bool, or false.
+// asBool returns a response value as a bool, or false if the value has another type.
 func asBool(v any) bool { typed, _ := v.(bool); return typed }
 
-// asString returns a response value as a string, or "".
+// asString returns a response value as a string, or "" if the value has another type.
 func asString(v any) string { typed, _ := v.(string); return typed }
 
-// asInt returns a response value as an integer, or 0.
+// asInt returns a response value as an integer, or 0 if the value is not an integer.
 func asInt(v any) int64 {
 	typed, ok := v.(json.Number)
 	if !ok {
@@ -136,7 +136,7 @@ func asInt(v any) int64 {
 	return n
 }
 
-// asMap returns a response value as a JSON object, or nil.
+// asMap returns a response value as a JSON object, or nil if the value has another type.
 func asMap(v any) map[string]any { typed, _ := v.(map[string]any); return typed }
 
 // asStrings returns a list in a response as strings.
@@ -148,8 +148,8 @@ func asStrings(v any) (all []string) {
 	return all
 }
 
-// isZero reports whether a response value is that of an unset parameter.
+// isZero reports whether a response value means that a parameter is unset, such as null, 0 or "".
 func isZero(v any) bool {
-	encoded, _ := json.Marshal(v) // it was decoded from JSON
+	encoded, _ := json.Marshal(v) // cannot fail, because v was decoded from JSON
 	return slices.Contains([]string{"null", "false", "0", `""`, `"0s"`, "[]", "{}"}, string(encoded))
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // copyCRL copies a CRL of a cert auth method. It reports whether the new server rejects every certificate that the old server
-// does.
+// rejects.
 func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
@@ -36,7 +36,7 @@ func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 	}
 	m.saveState(apiPath, stateOf(serials))
 	if asString(asMap(data["cdp"])["url"]) != "" {
-		m.alert(apiPath, "the new server does not fetch CRLs from a URL. Upload the CRL's content to the old server and copy again. Update the CRL whenever it changes")
+		m.alert(apiPath, "the new server does not fetch CRLs from a URL. Upload the CRL's content to the old server and copy again. Upload the CRL again whenever it changes")
 		return false, nil
 	}
 	return true, nil

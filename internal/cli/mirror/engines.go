@@ -11,12 +11,13 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// mountLayout lists the API paths of a mount type, in the order in which they are copied. A name that ends in a slash is a list.
+// mountLayout lists the API paths of a mount type, in the order in which they are copied. A path that ends in a slash is listed,
+// and each of its objects is copied.
 type mountLayout struct {
-	restrictions []string          // these restrict the whole mount; unless all are copied, nothing else is
+	restrictions []string          // paths that restrict the whole mount; if one is not copied, no objects are copied
 	objects      []string          // all other paths that can be read and written
-	writeOnly    map[string]string // advice about an unreadable secret, keyed by the parameter that shows that it is set
-	uncopyable   map[string]string // lists of objects that cannot be copied, and why
+	writeOnly    map[string]string // advice about an unreadable secret; the key is a parameter that shows that the secret is set
+	uncopyable   map[string]string // maps the path of a list to the reason why its objects cannot be copied
 }
 
 var jwtLayout = mountLayout{objects: []string{"config", "role/"}, writeOnly: map[string]string{"oidc_client_id": "oidc_client_secret cannot be read; set it on the new server"}}
@@ -48,7 +49,7 @@ var mountLayouts = map[string]mountLayout{
 		"keys":                    "private keys cannot be read; import a snapshot, or create a new issuer",
 		"issuers":                 "issuers are not copied without their keys; import a snapshot, or create a new issuer",
 		"certs":                   "certificates and their revocations are not copied",
-		"eab":                     "the key cannot be read; create a new one",
+		"eab":                     "the EAB key cannot be read; create a new one",
 		"acme/mgmt/account/keyid": "ACME accounts are not copied; the client must register again",
 	}},
 	"ssh":     {objects: []string{"roles/", "config/zeroaddress", "config/ca"}},
@@ -103,14 +104,14 @@ func (m *mount) copy(ctx context.Context) error {
 	return nil
 }
 
-// reportIfUnreadable raises an alert and returns true if the token cannot read a secrets engine's configuration. Missing that
-// configuration grants no access, so the content is still copied.
+// reportIfUnreadable raises an alert and returns true if the token cannot read a secrets engine's configuration. A mount without
+// that configuration grants no extra access, so the content is still copied.
 func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 	_, err := read(ctx, m.from, m.path+name)
 	if err == nil || isNotConfigured(err) || isFatal(err) {
 		return false
 	}
-	m.alert(m.path+name, "the token cannot read this path, so the mount is copied without these settings and their limits. Grant the token read access and copy again")
+	m.alert(m.path+name, "the token cannot read this path, so the mount is copied without the settings and limits at this path. Grant the token read access and copy again")
 	return true
 }
 
@@ -123,11 +124,11 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 	}
 	if m.mountType == "ldap" || m.mountType == "github" { // the configuration is enough to allow logins, and cannot be deleted
 		if dstData, _ := read(ctx, m.to, m.path+"config"); !isZero(dstData["userdn"]) || !isZero(dstData["upndomain"]) || !isZero(dstData["organization"]) {
-			m.alert(m.path+"config", "this configuration exists on the new server and allows logins without the restriction; disable the auth method there")
+			m.alert(m.path+"config", "this configuration exists on the new server and allows logins without the old server's restriction; disable the auth method on the new server")
 		}
 		return nil
 	}
-	list := m.path + c.objects[len(c.objects)-1] // of roles, users or certificates
+	list := m.path + c.objects[len(c.objects)-1] // the list of roles, users or certificates
 	names, listedAll, err := m.listSource(ctx, strings.TrimSuffix(list, "/"))
 	if err != nil {
 		return err
@@ -136,7 +137,7 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 	return forEachParallel(ctx, names, func(ctx context.Context, name string) error {
 		data, err := m.readSource(ctx, list+name)
 		if err == nil && !m.deleteEarlierCopy(ctx, list+name, data) {
-			m.alert(list+name, "the new server has its own version, which allows logins without the restriction; review that version")
+			m.alert(list+name, "the new server has its own version, which allows logins without the old server's restriction; review that version")
 		}
 		return err
 	})
@@ -202,8 +203,8 @@ func (m *mount) copyObject(ctx context.Context, apiPath string) (bool, error) {
 	return m.putRestricted(ctx, apiPath, data)
 }
 
-// copySingleton copies a path that holds a single object, and reports any secret in it that cannot be read. An object that is not
-// configured is treated as copied.
+// copySingleton copies a path that holds a single object, and reports the object's secret fields that cannot be read. An object
+// that is not configured is treated as copied.
 func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 	apiPath := m.path + name
 	data, err := read(ctx, m.from, apiPath)
@@ -231,7 +232,7 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 		if isZero(data["roles"]) {
 			return true, nil
 		}
-	case "config/auto-tidy": // other data needs no tidying here, and the deleted fields only control Vault's metrics
+	case "config/auto-tidy": // the new server needs to tidy only certificates and issuers; the fields deleted below only control Vault's metrics
 		data["enabled"] = asBool(data["enabled"]) && (asBool(data["tidy_cert_store"]) || asBool(data["tidy_revoked_certs"]) || asBool(data["tidy_expired_issuers"]))
 		delete(data, "maintain_stored_certificate_counts")
 		delete(data, "publish_stored_certificate_count_metrics")
@@ -270,8 +271,8 @@ func (m *mount) copyUser(ctx context.Context, apiPath string) (bool, error) {
 	return copied, err
 }
 
-// copyGitHubMapping copies the policies of a team or user. Vault stores the whole request, but uses only the value field, and only
-// if it is a string.
+// copyGitHubMapping copies the policies of a team or user. Vault stores the whole request, but uses only the value field. Vault
+// ignores that field unless it is a string.
 func (m *mount) copyGitHubMapping(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {

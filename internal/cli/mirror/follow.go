@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 
-// eventQueue collects the paths from the old server's events until they are drained.
+// eventQueue holds the paths from the old server's events until the queue is drained.
 type eventQueue struct {
 	mu         sync.Mutex
 	paths      map[string]bool
@@ -49,8 +49,8 @@ func (n *eventQueue) setSubscribed(subscribed bool) (was bool) {
 }
 
 // subscribe subscribes to the old server's events, unless it is already subscribed. It runs before a full sync, so that no change
-// is missed between the two. If the server does not support events or the token cannot subscribe, only the full syncs find
-// changes.
+// is missed between the sync and the subscription. If the server does not support events or the token cannot subscribe, only the
+// full syncs find changes.
 func (m *Mirror) subscribe(ctx context.Context) {
 	if m.events.setSubscribed(true) {
 		return
@@ -132,7 +132,7 @@ func (m *mount) syncSecret(ctx context.Context, relPath string) error {
 	if srcData != nil {
 		return copySecret(ctx, name)
 	}
-	if copied := m.lastState(apiPath); copied != (syncState{}) { // otherwise it was created on the new server
+	if copied := m.lastState(apiPath); copied != (syncState{}) { // a secret without a saved state was created on the new server
 		m.clearState(apiPath)
 		m.removeSecret(ctx, apiPath, copied)
 	}

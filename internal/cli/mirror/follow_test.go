@@ -11,7 +11,8 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// A deletion on the old server is repeated on the new server only for a secret that was copied and not modified since.
+// When a secret is deleted on the old server, the new server's copy is deleted too. A secret that was created or modified on the
+// new server is kept.
 func TestDeletesOnlyWhatWasCopied(t *testing.T) {
 	var dstData map[string]any
 	deleted := 0

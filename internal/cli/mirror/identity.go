@@ -12,7 +12,8 @@ import (
 type identityCopy struct{ *namespaceCopy }
 
 // copyIdentities copies entities, groups and their aliases. The new server assigns them new IDs. If a restriction on an entity
-// cannot be copied, the entity is copied as disabled. Skipping it would let its next login create an unrestricted entity.
+// cannot be copied, the entity is copied as disabled. Skipping the entity would let its user's next login create an unrestricted
+// entity.
 func (r identityCopy) copyIdentities(ctx context.Context) error {
 	groups := map[string]map[string]any{}
 	err := r.eachIdentity(ctx, "group", func(id string, data map[string]any) error {
@@ -40,8 +41,8 @@ func (r identityCopy) copyIdentities(ctx context.Context) error {
 	return nil
 }
 
-// eachIdentity calls fn for each entity or group, and deletes those that the old server no longer has. If any of them cannot be
-// read, all logins are withheld, because it may be disabled or have a deny policy.
+// eachIdentity calls fn for each entity or group, and deletes those that the old server no longer has. If an entity or group cannot
+// be read, all logins are withheld, because that object may be disabled or have a deny policy.
 func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id string, data map[string]any) error) error {
 	ids, listedAll, err := r.listSource(ctx, "identity/"+kind+"/id")
 	if err != nil {
@@ -59,7 +60,7 @@ func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id 
 	}
 	if !listedAll {
 		r.missing.all = "the token cannot read all of " + r.path + "identity/" + kind + " on the old server"
-		r.reportLoss("identity/"+kind+"/id", "not all of them can be read on the old server")
+		r.reportLoss("identity/"+kind+"/id", "some objects at this path cannot be read on the old server")
 	}
 	if listedAll {
 		r.pruneIdentities(ctx, kind, names)
@@ -73,7 +74,7 @@ func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []
 	prefix := "identity/" + kind + "/name/"
 	for apiPath := range r.takeDeleted(prefix, names) {
 		name := strings.TrimPrefix(apiPath, prefix)
-		if slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) }) { // only its case has changed
+		if slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) }) { // only the case of the name has changed
 			continue
 		}
 		if dstData, err := r.lookup(ctx, kind, name); err != nil {
@@ -106,7 +107,7 @@ func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause 
 	}
 }
 
-// restrictMethod withholds the auth method of an alias.
+// restrictMethod marks the auth method of an alias as withheld, so that the method's content is not copied.
 func (r identityCopy) restrictMethod(alias map[string]any, cause string) {
 	if accessor := asString(alias["mount_accessor"]); accessor != "" {
 		r.missing.methods[accessor] = cause
@@ -150,8 +151,8 @@ func (r identityCopy) putIdentity(ctx context.Context, kind, name, id string, wa
 	return dstData, fatalOnly(err)
 }
 
-// writeIdentity is like writeIfChanged, for an entity or a group. It sends the name in the body, because in a path "/org/dev"
-// would address "org/dev".
+// writeIdentity is like writeIfChanged, for an entity or a group. It sends the name in the body, because the name "/org/dev" would
+// become "org/dev" in a URL path.
 func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want map[string]any) error {
 	apiPath := "identity/" + kind + "/name/" + name
 	want["name"] = name
@@ -169,8 +170,8 @@ func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want
 	return nil
 }
 
-// copyAlias adds an alias to its entity or group, unless that already has the alias with the same custom_metadata. It reports
-// whether the alias exists afterwards.
+// copyAlias adds an alias to its entity or group, unless the entity or group already has the alias with the same custom_metadata.
+// It reports whether the alias exists afterwards.
 func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, existing any, srcAlias map[string]any) bool {
 	accessor := r.accessors[asString(srcAlias["mount_accessor"])]
 	if accessor == "" {
@@ -231,7 +232,7 @@ func (r identityCopy) copyGroup(ctx context.Context, groups map[string]map[strin
 	return nil
 }
 
-// translateIDs maps old entity or group IDs to their IDs on the new server. It skips those that were not copied.
+// translateIDs maps old entity or group IDs to their IDs on the new server. It skips the entities and groups that were not copied.
 func (r *namespaceCopy) translateIDs(ids any) []string {
 	all, _ := ids.([]any)
 	found := []string{}

@@ -12,7 +12,8 @@ type mfaCopy struct {
 }
 
 // checkEnforcements reports the login MFA enforcements that the new server lacks, and withholds the logins that they apply to.
-// They cannot be copied, because the API does not return second factors, and a user without one can enrol with only a password.
+// Enforcements cannot be copied, because the API does not return second factors. A user without a second factor could enrol a new
+// one with only a password.
 func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 	const apiPath = "identity/mfa/login-enforcement"
 	names, listedAll, err := r.listSource(ctx, apiPath)
@@ -41,14 +42,14 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 		case uncovered && dstData == nil:
 			r.alert(apiPath+"/"+name, "not copied, because second factors cannot be read. On the new server, create an enforcement with this name for the same logins and copy again. Or import a snapshot")
 		case uncovered:
-			r.alert(apiPath+"/"+name, "the new server's enforcement with this name covers fewer logins; add the same types, auth methods, entities and groups to it, and copy again")
+			r.alert(apiPath+"/"+name, "the new server's enforcement with this name covers fewer logins; add the old enforcement's auth method types, auth methods, entities and groups to it, and copy again")
 		}
 	}
 	return nil
 }
 
 // restrictUncovered withholds the logins that the old enforcement covers and the new server's enforcement does not. It reports
-// whether there are any.
+// whether it withheld any logins.
 func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]any, cause string) (found bool) {
 	has := func(field, value string) bool {
 		return value != "" && slices.Contains(asStrings(dstData[field]), value)

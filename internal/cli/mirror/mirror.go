@@ -1,8 +1,8 @@
 // Package mirror copies one server to another through the API, and then keeps copying changes. It copies everything that the old
 // server's token can read, and reports each path whose data the API does not return.
 //
-// It stores no state outside the process. It compares the two servers and copies the differences, so a restarted copy resumes
-// where it stopped.
+// The package stores no state outside the process. It compares the two servers and copies the differences, so a restarted copy
+// resumes where it stopped.
 package mirror
 
 import (
@@ -38,7 +38,7 @@ type Mirror struct {
 	mu       sync.Mutex
 	report   *takeover.Report
 	reported map[string]bool // the path and text of each entry in the report
-	writes   int             // in the current sync
+	writes   int             // number of writes in the current sync
 	states   map[string]syncState
 	events   *eventQueue
 
@@ -120,7 +120,7 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 
 // syncNamespace copies the namespace at nsPath and its descendants. The path is relative to each client's namespace. The mfa
 // argument holds the restrictions inherited from parent namespaces. Restrictions are copied before the objects that they restrict,
-// so that no login ever works without them.
+// so that no login ever works without its restrictions.
 func (m *Mirror) syncNamespace(ctx context.Context, nsPath string, mfa *restrictions) error {
 	r := &namespaceCopy{
 		Mirror: m, path: nsPath, from: clientInNamespace(m.From, nsPath), to: clientInNamespace(m.To, nsPath), accessors: map[string]string{}, identityIDs: map[string]string{},
@@ -259,11 +259,11 @@ func (r *namespaceCopy) clearState(apiPath string) {
 	delete(r.states, r.path+apiPath)
 }
 
-// slashNames matches the prefixes below which a slash is part of a name.
+// slashNames matches the path prefixes of objects whose names may contain a slash.
 var slashNames = regexp.MustCompile(`^(identity/(entity|group)/name|auth/.+/(groups|users))/$`)
 
-// takeDeleted finds the paths below prefix that an earlier sync copied and that are missing from names. It removes them from the
-// saved states, and returns each path with its last state.
+// takeDeleted finds the previously copied paths below prefix that are missing from names. It removes those paths from the saved
+// states, and returns each path with its last state.
 func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]syncState {
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {
@@ -275,7 +275,7 @@ func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]sy
 	for apiPath, copied := range r.states {
 		rest, ok := strings.CutPrefix(apiPath, r.path+prefix)
 		owner, _, nested := strings.Cut(rest, "/")
-		if !ok || exists[rest] || nested && exists[owner] && !slashNames.MatchString(prefix) { // a role has subpaths
+		if !ok || exists[rest] || nested && exists[owner] && !slashNames.MatchString(prefix) { // the subpaths of an existing role are not deleted
 			continue
 		}
 		found[prefix+rest] = copied

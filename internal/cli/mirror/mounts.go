@@ -20,8 +20,8 @@ type mount struct {
 	records    atomic.Int64
 }
 
-// builtinTypes are the mount types that are not copied: those that every server has, and Vault's agent registry,
-// which Strongroom does not support.
+// builtinTypes are the mount types that are not copied. Every server already has them, except for Vault's agent registry, which
+// Strongroom does not support.
 var builtinTypes = []string{"system", "cubbyhole", "identity", "token", "agent_registry"}
 
 // enableMounts enables and tunes the old server's mounts on the new server. It returns the mounts whose content must be copied.
@@ -77,18 +77,18 @@ func (m *mount) tuneBuiltin(ctx context.Context, apiPath string, entry, existing
 	m.tuneFailed = len(want) > 0 && !m.writeOrReport(ctx, apiPath+"/tune", want)
 }
 
-// enable enables and tunes the mount that entry describes on the new server. It reports whether the mount exists afterwards.
+// enable enables and tunes a mount on the new server, as entry describes it. It reports whether the mount exists afterwards.
 func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[string]any) bool {
 	if _, known := mountLayouts[m.qualifiedType()]; !known {
 		m.reportLoss(m.path, "not copied: the type "+m.mountType+" is not built in. If it is a plugin, register it on the new server and import a snapshot")
 		return false
 	}
 	if existing != nil && asString(existing["type"]) != m.mountType {
-		m.reportLoss(m.path, "the new server has a mount of type "+asString(existing["type"])+" at this path; disable it first")
+		m.reportLoss(m.path, "the new server has a mount of type "+asString(existing["type"])+" at this path; disable that mount first")
 		return false
 	}
 	config := withoutNils(asMap(entry["config"]))
-	delete(config, "user_lockout_config") // only the tune path takes it, with other names
+	delete(config, "user_lockout_config") // only the tune path accepts these settings, and under different field names
 	if existing == nil {
 		body := map[string]any{"type": m.mountType, "description": entry["description"], "options": entry["options"], "local": entry["local"], "seal_wrap": entry["seal_wrap"],
 			"external_entropy_access": entry["external_entropy_access"], "config": config}
@@ -111,7 +111,7 @@ func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[
 }
 
 // readLockout returns the mount's user lockout settings, in the format that the tune path accepts. Vault returns them in the mount
-// table, and Strongroom at the tune path.
+// table, and Strongroom returns them at the tune path.
 func (m *mount) readLockout(ctx context.Context, apiPath string, entry map[string]any) (config map[string]any, readable bool) {
 	tuned := asMap(asMap(entry["config"])["user_lockout_config"])
 	if tuned == nil && slices.Contains([]string{"auth/approle", "auth/ldap", "auth/userpass"}, m.qualifiedType()) {
@@ -144,7 +144,7 @@ func (m *mount) withholdReason() string {
 	switch {
 	case m.tuneFailed:
 		return "the mount's tuning is not copied"
-	case m.qualifiedType() == m.mountType || m.mountType == "token": // these have no logins
+	case m.qualifiedType() == m.mountType || m.mountType == "token": // secrets engines and the token auth method have no logins
 		return ""
 	}
 	return cmp.Or(m.missing.all, m.missing.methods[m.accessor], m.mfa.all, m.mfa.methods[m.accessor], m.mfa.methods[m.mountType])

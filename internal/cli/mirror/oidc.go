@@ -46,15 +46,15 @@ func (r oidcCopy) copyOIDC(ctx context.Context) error {
 func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 	switch kind {
 	case "role":
-		r.note(apiPath, "its tokens have a different signing key and subject; verifiers must fetch the keys again")
+		r.note(apiPath, "its tokens have a different signing key and subject on the new server; verifiers must fetch the keys again")
 		fallthrough
 	case "scope":
 		data["template"] = r.translateAccessors(asString(data["template"]))
 	case "assignment":
 		data["entity_ids"], data["group_ids"] = r.translateIDs(data["entity_ids"]), r.translateIDs(data["group_ids"])
 	case "provider":
-		// A read returns the full issuer URL, even if it is only derived from the server's address. A write accepts only the
-		// scheme and host.
+		// A read returns the full issuer URL, even if no issuer is configured and the URL is derived from the server's address. A write
+		// accepts only the scheme and host.
 		issuer, err := url.Parse(asString(data["issuer"]))
 		delete(data, "issuer")
 		if err != nil || issuer.Host == "" || apiPath == "identity/oidc/provider/default" {

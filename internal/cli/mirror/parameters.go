@@ -27,8 +27,8 @@ func isSafeToDrop(name string) bool {
 // helpParameter matches a parameter in the help text of a path.
 var helpParameter = regexp.MustCompile(`(?m)^    (\w+) \(`)
 
-// supportedParameters returns the parameters that the new server accepts at a path. They must be checked before a write, because
-// the server stores the known parameters and only warns about the others.
+// supportedParameters returns the parameters that the new server accepts at a path. The caller must check them before a write,
+// because the server does not reject unknown parameters. It stores the known parameters and only warns about the unknown ones.
 func (r *namespaceCopy) supportedParameters(ctx context.Context, apiPath string) ([]string, error) {
 	if names, ok := r.parameterCache.Load(r.path + apiPath); ok {
 		return names.([]string), nil
@@ -86,8 +86,8 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 	return true, nil
 }
 
-// reportRejected reports that the new server rejected an object. It deletes any earlier copy, which may lack a restriction that
-// was added since.
+// reportRejected reports that the new server rejected an object. It deletes any earlier copy, because the object may have gained a
+// restriction that the copy lacks.
 func (r *namespaceCopy) reportRejected(ctx context.Context, apiPath string, data map[string]any, err error) {
 	if r.lastState(apiPath) != (syncState{}) {
 		r.withhold(ctx, apiPath, data, "the new server rejected it: "+summarizeError(err))

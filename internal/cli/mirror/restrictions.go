@@ -11,8 +11,8 @@ import (
 	"github.com/ryanuber/go-glob"
 )
 
-// restrictions records the old server's restrictions that the new server lacks. The objects that they apply to are withheld. Each
-// value is a cause, worded to follow "because".
+// restrictions records the old server's restrictions that the new server lacks. The objects that these restrictions apply to are
+// withheld, which means that they are not copied. Each value is a cause, worded to follow "because".
 type restrictions struct {
 	all        string            // applies to every login in the namespace
 	policies   map[string]string // by name
@@ -24,8 +24,8 @@ func newRestrictions() *restrictions {
 	return &restrictions{policies: map[string]string{}, methods: map[string]string{}, identities: map[string]string{}}
 }
 
-// policyCause returns the cause if an object assigns a policy that was not copied. Any policy can restrict access, because its
-// exact path takes precedence over another policy's wildcard.
+// policyCause returns the reason to withhold an object that assigns an uncopied policy, or "". Any policy can restrict access,
+// because an exact path in one policy takes precedence over a wildcard in another.
 func (s *restrictions) policyCause(data map[string]any) string {
 	for _, field := range []string{"policies", "token_policies", "allowed_policies"} {
 		for _, name := range asStrings(data[field]) {
@@ -119,8 +119,8 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	if replaces {
 		r.replaced.Store(r.path+apiPath, true)
 	}
-	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // only the last report is printed
-		r.alert(apiPath, "it replaced a different policy with the same name on the new server. Unless that policy was an earlier copy, check who uses it")
+	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // repeated in every sync, because only the last sync's report is printed
+		r.alert(apiPath, "it replaced a different policy with the same name on the new server. Unless the replaced policy was an earlier copy, check who uses this policy name")
 	}
 	r.countObject("policies")
 	return true, nil
@@ -130,8 +130,8 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 // changes.
 const defaultPolicySum = "3aa14cfb795be566ee38c6b845f2285412a33997353ab35b13824d1b5346cae2"
 
-// replacesOtherPolicy reports whether the new server has a policy at apiPath that differs from rules,
-// and that this process did not write.
+// replacesOtherPolicy reports whether the new server's policy at apiPath differs from rules. It returns false for a policy that
+// this process wrote, and for the unchanged default policy.
 func (r accessCopy) replacesOtherPolicy(ctx context.Context, apiPath, rules string) bool {
 	written := r.lastState(apiPath)
 	if written == stateOf(map[string]any{"policy": rules}) {
@@ -156,8 +156,8 @@ func (r *namespaceCopy) translateAccessors(template string) string {
 }
 
 // withhold reports that the object at a path is not copied, and deletes any earlier copy. The data argument is the object on the
-// old server. If the new server's object differs from it and this process did not write it, it is kept, because someone created it
-// there.
+// old server. An object on the new server is treated as a copy if it matches data, or if this process wrote it. Any other object is
+// kept, because someone created it on the new server.
 func (r *namespaceCopy) withhold(ctx context.Context, apiPath string, data map[string]any, cause string) {
 	reason := "not copied, because " + cause
 	if !r.deleteEarlierCopy(ctx, apiPath, data) {

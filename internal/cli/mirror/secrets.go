@@ -50,8 +50,8 @@ func (m *mount) modifiedSinceCopy(dstData map[string]any, copied syncState) bool
 	return stateOf(dstData).sum != copied.sum
 }
 
-// walk lists folder recursively under the API prefix, and calls copySecret for each secret. It returns their names, and whether
-// every folder could be listed.
+// walk lists folder recursively under the API prefix, and calls copySecret for each secret. It returns the secrets' names, and
+// whether every folder could be listed.
 func (m *mount) walk(ctx context.Context, prefix, folder string, copySecret func(context.Context, string) error) (all []string, listedAll bool, err error) {
 	names, listedAll, err := m.listSource(ctx, m.path+prefix+folder)
 	if err != nil {
@@ -169,7 +169,7 @@ func (s *versionedSecret) copy(ctx context.Context) error {
 			want[name] = v
 		}
 	}
-	for _, name := range []string{"expires_at", "rotate_after"} { // omitted when unset, and cleared by ""
+	for _, name := range []string{"expires_at", "rotate_after"} { // a read omits these fields when they are unset; writing "" clears them
 		if s.srcData[name] != nil || s.dstData[name] != nil {
 			want[name] = asString(s.srcData[name])
 		}
@@ -189,7 +189,8 @@ func (s *versionedSecret) copy(ctx context.Context) error {
 	return s.copyDeletions(ctx)
 }
 
-// copyVersion copies version n. If its data cannot be read, it writes an empty version, so that later versions keep their numbers.
+// copyVersion copies version n. If the version's data cannot be read, copyVersion writes an empty version, so that later versions
+// keep their numbers.
 func (s *versionedSecret) copyVersion(ctx context.Context, n int64) error {
 	data := map[string]any{}
 	v := asMap(asMap(s.srcData["versions"])[strconv.FormatInt(n, 10)])
@@ -211,7 +212,7 @@ func (s *versionedSecret) copyVersion(ctx context.Context, n int64) error {
 	return err
 }
 
-// copyDeletions deletes or destroys the versions that are deleted or destroyed on the old server.
+// copyDeletions deletes or destroys versions on the new server, to match the old server.
 func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 	var deleted, destroyed []string
 	for n, v := range asMap(s.srcData["versions"]) {
@@ -239,8 +240,8 @@ func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 	return nil
 }
 
-// wasUndeleted reports whether a version is deleted on the new server but not on the old server. Such a version was undeleted, and
-// its data was never copied.
+// wasUndeleted reports whether a version is deleted on the new server but not on the old server. In that case, the version was
+// undeleted on the old server, and its data was never copied.
 func (s *versionedSecret) wasUndeleted() bool {
 	for n, v := range asMap(s.dstData["versions"]) {
 		if other := asMap(asMap(s.srcData["versions"])[n]); other != nil && isDeleted(asMap(v)) && !isDeleted(other) {

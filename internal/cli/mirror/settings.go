@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// readSource reads a path on the old server. It returns nil if the path does not exist. If the server rejects the read, it reports
-// a loss and also returns nil.
+// readSource reads a path on the old server. It returns nil if the path does not exist. If the server rejects the read, readSource
+// reports a loss and also returns nil.
 func (r *namespaceCopy) readSource(ctx context.Context, apiPath string) (map[string]any, error) {
 	data, err := read(ctx, r.from, apiPath)
 	if err != nil && !isFatal(err) {
@@ -123,7 +123,7 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 	return r.copyAuditSettings(ctx)
 }
 
-// reportClusterSettings reports the old cluster's settings, which cannot be copied into a namespace.
+// reportClusterSettings reports the old server's cluster-wide settings, because they cannot be copied into a namespace.
 func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
 	const reason = "not copied into a namespace, because it applies to the whole cluster; set it in the root namespace if you need it"
 	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count", "sys/config/ui/headers"} {

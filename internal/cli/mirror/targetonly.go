@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// onlyOnTarget has the same text for every object, so that the report folds them into one line.
+// onlyOnTarget has the same text for every object, so that the report combines the objects into one line.
 const onlyOnTarget = "only the new server has it, and it may grant access. If it was deleted on the old server, delete it on the new server too"
 
 // reportTargetOnly raises an alert for each object below prefix that exists only on the new server. It does nothing unless names
@@ -18,7 +18,7 @@ func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, pre
 	}
 	dstData, err := list(ctx, r.to, strings.TrimSuffix(prefix, "/"))
 	if err != nil && !isNotConfigured(err) {
-		r.alert(strings.TrimSuffix(prefix, "/"), "check this path for objects that were deleted on the old server, because listing it on the new server failed: "+summarizeError(err))
+		r.alert(strings.TrimSuffix(prefix, "/"), "check this path for objects that were deleted on the old server, because listing the path on the new server failed: "+summarizeError(err))
 	}
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {
@@ -34,7 +34,8 @@ func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, pre
 // generatedEntity matches the path of an entity that a first login has created.
 var generatedEntity = regexp.MustCompile(`^identity/entity/name/entity[_-][0-9a-f]{8}`)
 
-// isLoginEntity reports whether a path on the new server is an entity that a login created and that has no policies.
+// isLoginEntity reports whether a path on the new server is an entity that a login created. It returns false if the entity has
+// policies.
 func isLoginEntity(ctx context.Context, r *namespaceCopy, apiPath string) bool {
 	if !generatedEntity.MatchString(apiPath) {
 		return false

@@ -15,13 +15,13 @@ import (
 type transitCopy struct{ *mount }
 
 // copyKey copies a key with all its versions and settings, if the old server allows a backup. It replaces a key on the new server
-// only if that is an earlier state of the same key.
+// only if that key is an earlier state of the old server's key.
 func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
 	}
-	delete(data, "backup_info") // each backup changes it
+	delete(data, "backup_info") // each backup changes this field
 	dstData, err := read(ctx, m.to, apiPath)
 	if err == nil && m.lastState(apiPath) == stateOf([]any{data, dstData}) {
 		return true, nil
@@ -60,7 +60,7 @@ func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstDa
 			}
 		}
 		if !extendsBackup(asString(backup["backup"]), asString(dstBackup["backup"])) {
-			m.alert(apiPath, "not copied: the new server has a key with this name, and its versions differ or cannot be compared without a backup. That key is kept, and might not decrypt the old server's data. Restore a backup of the old key under another name")
+			m.alert(apiPath, "not copied: the new server has a key with this name, and the two keys' versions differ or cannot be compared without a backup. The new server's key is kept, and might not decrypt the old server's data. Restore a backup of the old key under another name")
 			return false, nil
 		}
 		compared := map[string]any{}
@@ -78,7 +78,8 @@ func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstDa
 	return true, nil
 }
 
-// extendsBackup reports whether a backup has every version of an earlier one, except the oldest, which may be trimmed.
+// extendsBackup reports whether backup has every key version that the earlier backup has. The oldest versions may be missing,
+// because a key can be trimmed.
 func extendsBackup(backup, earlier string) bool {
 	versions, _, err := keyMaterial(backup)
 	earlierVersions, latest, ownErr := keyMaterial(earlier)
@@ -102,7 +103,7 @@ type keyVersion struct {
 	PublicKey string                `json:"public_key"`
 }
 
-// fingerprint identifies the version. Servers differ in which of the redundant fields they fill.
+// fingerprint identifies the version. Some fields of keyVersion are redundant, and not every server fills the same ones.
 func (v keyVersion) fingerprint() [sha256.Size]byte {
 	switch {
 	case v.RSA != nil:
