@@ -119,8 +119,8 @@ func (a apt) fetch(ctx context.Context, names ...string) ([]deb, error) {
 			d, err = a.download(ctx, name)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%w\nCheck that this machine's apt sources provide the package %s. The mirror may not carry that architecture "+
-				"(Ubuntu uses a separate mirror): build only for this machine's architecture, or add a source", err, name)
+			return nil, fmt.Errorf("%w\nCheck that this machine's apt sources provide the package %s. The mirror may not carry the requested architecture "+
+				"(Ubuntu uses a separate mirror): build only for this machine's architecture, or add an apt source", err, name)
 		}
 		debs = append(debs, d)
 	}
@@ -152,7 +152,7 @@ func (a apt) download(ctx context.Context, name string) (deb, error) {
 		return deb{}, err
 	}
 	if sum(content) != uri[2] {
-		return deb{}, fmt.Errorf("%s does not match the signed package list: remove it and try again", file)
+		return deb{}, fmt.Errorf("%s does not match the signed package list: remove the file and try again", file)
 	}
 	return unpack(ctx, file)
 }

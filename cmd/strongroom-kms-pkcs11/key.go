@@ -125,7 +125,7 @@ func (s *session) encryptRSA(k key, plaintext []byte) ([]byte, error) {
 		}
 		stored := s.readPublicKey(handle)
 		if !found || stored == nil || public != nil && !public.Equal(stored) {
-			return nil, status.Errorf(codeNoKey, "the token has no public key for the private key with %s: import it with the same label and ID", k.name.Describe())
+			return nil, status.Errorf(codeNoKey, "the token has no public key for the private key with %s: import the public key with the same label and ID", k.name.Describe())
 		}
 		public, object = stored, handle
 	}
@@ -192,7 +192,7 @@ func (s *session) decrypt(k key, blob *wrapping.BlobInfo, aad []byte) ([]byte, e
 	if plaintext, err := s.decryptWithHash(k, blob, aad, s.config.OAEPHash); err == nil {
 		return plaintext, nil
 	}
-	return nil, status.Errorf(codeOtherKey, "the key with %s works, but did not encrypt this data: restore the original key, or use its token", k.name.Describe())
+	return nil, status.Errorf(codeOtherKey, "the key with %s works, but did not encrypt this data: restore the original key, or use the token that has the original key", k.name.Describe())
 }
 
 func (s *session) decryptWithHash(k key, blob *wrapping.BlobInfo, aad []byte, hash crypto.Hash) ([]byte, error) {

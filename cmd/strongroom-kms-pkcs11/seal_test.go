@@ -121,7 +121,7 @@ func TestMistakes(t *testing.T) {
 	k.generateAES("one")
 	k.tool("--keypairgen --key-type rsa:2048 --label rsa")
 	k.tool("--keypairgen --key-type rsa:1024 --label weak")
-	mustFail(t, k.seal(params{"lib": "/no/such.so"}), nil, seal.ErrUnreachable, "correct lib")
+	mustFail(t, k.seal(params{"lib": "/no/such.so"}), nil, seal.ErrUnreachable, "correct the lib setting")
 	mustFail(t, k.seal(params{"lib": "testdata/faulty.c"}), nil, seal.ErrUnreachable, "cannot be loaded")
 	mustFail(t, k.seal(params{"token_label": "other"}), nil, seal.ErrUnreachable, `found "vault" in slot`)
 	mustFail(t, k.seal(params{"serial": "0"}), nil, seal.ErrUnreachable, "not present")

@@ -30,7 +30,7 @@ func (l *libraries) load(path string) (*pkcs11.Ctx, error) {
 	lib := pkcs11.New(path)
 	if lib == nil {
 		if _, err := os.Stat(path); err != nil {
-			return nil, status.Errorf(codeUnreachable, "%v: install the token's PKCS#11 library, or correct lib", err)
+			return nil, status.Errorf(codeUnreachable, "%v: install the token's PKCS#11 library, or correct the lib setting", err)
 		}
 		return nil, status.Errorf(codeUnreachable, "%s cannot be loaded as a PKCS#11 library: check its architecture, and use ldd to check that its dependencies are installed", path)
 	}
@@ -62,7 +62,7 @@ func (w *wrapper) withSession(use func(*session) error) error {
 		return err
 	}
 	if err := lib.Initialize(); err != nil && !is(err, pkcs11.CKR_CRYPTOKI_ALREADY_INITIALIZED) {
-		return status.Errorf(codeUnreachable, "initialize the library: %v; check the library's own configuration, and pass its variables with env in the plugin block", err)
+		return status.Errorf(codeUnreachable, "initialize the library: %v; check the library's own configuration, and set its environment variables with env in the plugin block", err)
 	}
 	defer lib.Finalize()
 	slot, token, err := findToken(lib, w.config)

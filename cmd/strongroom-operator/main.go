@@ -64,11 +64,11 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 	flags.BoolVar(&s.LeaderElection, "leader-elect", false, "enable leader election, so that only one replica is active at a time")
 	flags.StringVar(&s.LeaseNamespace, "leader-election-namespace", "", "`namespace` of the Lease (default the pod's own)")
 	flags.StringVar(&s.LeaseName, "leader-election-id", "strongroom-operator", "`name` of the Lease; replicas of one operator share it")
-	flags.DurationVar(&s.LeaseDuration, "leader-election-lease-duration", 0, "`time` after which a replica that does not renew its Lease is considered dead (default 8s)")
-	flags.IntVar(&s.Shards, "shards", 1, "`number` of shards to divide the namespaces into; with more than one, all replicas are active")
+	flags.DurationVar(&s.LeaseDuration, "leader-election-lease-duration", 0, "`time` without a Lease renewal after which a replica is considered dead (default 8s)")
+	flags.IntVar(&s.Shards, "shards", 1, "`number` of shards to divide the namespaces into; with more than one shard, all replicas are active")
 	flags.IntVar(&s.Replicas, "replicas", 1, "expected `number` of replicas, used to distribute the shards evenly")
 	flags.StringVar(&s.OperatorNamespace, "operator-namespace", ownNamespace(), "`namespace` whose resources named \"default\" apply to all other namespaces (default the pod's own)")
-	flags.Func("global-vault-auth-options", "comma-separated `options` for VaultAuths: allow-default-globals lets them inherit from the default VaultAuthGlobal without naming it", func(value string) error {
+	flags.Func("global-vault-auth-options", "comma-separated `options` for VaultAuths: allow-default-globals lets a VaultAuth inherit from the default VaultAuthGlobal without naming it", func(value string) error {
 		for option := range strings.SplitSeq(value, ",") {
 			if option != "allow-default-globals" {
 				return fmt.Errorf("unknown option %q: only allow-default-globals is supported", option)
@@ -87,7 +87,7 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 		return nil
 	})
 	flags.BoolVar(&s.ConfigResources, "config-resources", false, "manage policies, roles and mounts with VaultPolicy, VaultAuthRole and VaultConfig")
-	flags.StringVar(&s.ReportAs, "report-as", "", "cluster `name` under which to report to each server the resources that use its secrets, with their status but no values (default: no reports)")
+	flags.StringVar(&s.ReportAs, "report-as", "", "`name` of this cluster in reports. A report tells a server which resources use its secrets, and their status. It contains no secret values (default: no reports)")
 	flags.Float64Var(&s.QPS, "kube-client-qps", 0, "average `requests` per second to the API server (default 500)")
 	flags.IntVar(&s.Burst, "kube-client-burst", 0, "maximum burst of `requests` to the API server (default 1000)")
 	flags.IntVar(&s.Concurrency, "concurrency", 0, "`number` of resources of each kind to reconcile concurrently (default 16)")
@@ -103,7 +103,7 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 		return nil
 	})
 	flags.Func("resolve", "`HOST:PORT=ADDRESS:PORT`: connect to ADDRESS:PORT instead of HOST:PORT, like curl's --connect-to. "+
-		"TLS still verifies HOST. Use it when cluster names do not resolve locally; may be repeated", func(value string) error {
+		"TLS still verifies HOST. Use this flag when in-cluster host names do not resolve locally; may be repeated", func(value string) error {
 		return addResolve(instead, value)
 	})
 	if err := flags.Parse(args); err != nil {

@@ -78,7 +78,7 @@ func (d schemaDiff) err() error {
 	if len(missing) > named {
 		text += fmt.Sprintf(" and %d more", len(missing)-named)
 	}
-	return fmt.Errorf("the cluster's CustomResourceDefinitions lack %s; stop any other operator that installs them, "+
+	return fmt.Errorf("the cluster's CustomResourceDefinitions lack %s; stop any other operator that installs these CRDs, "+
 		"then upgrade the Helm release with its hooks or run: strongroom-operator crds apply", text)
 }
 

@@ -13,14 +13,14 @@ const (
 // Holder is a policy, or something that has policies.
 type Holder struct {
 	Kind      string   `json:"kind" enum:"policy,role,group,entity,token"`
-	Name      string   `json:"name" help:"Name of the holder. For a token, its display name."`
-	Path      string   `json:"path" help:"API path of the holder's record. For a token, the path that issued it."`
+	Name      string   `json:"name" help:"Name of the policy, role, group or entity. For a token, its display name."`
+	Path      string   `json:"path" help:"API path of the holder's record. For a token, the path that issued the token."`
 	Namespace string   `json:"namespace,omitempty" help:"Full path of the holder's namespace. Omitted for the root namespace."`
 	Subjects  []string `json:"subjects,omitempty" help:"For a role, who can log in with it. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT."`
-	Via       []string `json:"via,omitempty" help:"For an entity, the roles that give it this access. It must log in with one of them."`
+	Via       []string `json:"via,omitempty" help:"For an entity, the roles that give it this access. The entity must log in with one of these roles."`
 	Entity    string   `json:"entity,omitempty" help:"For a token or a user, the name of its entity."`
 	Tokens    int      `json:"tokens,omitempty" help:"Number of tokens with this name, path, entity and policies."`
-	Accessor  string   `json:"accessor,omitempty" help:"Accessor of one of those tokens."`
+	Accessor  string   `json:"accessor,omitempty" help:"Accessor of one of the tokens that this entry counts."`
 }
 
 // Rule is one path block of a policy.
@@ -34,13 +34,13 @@ type Rule struct {
 // Grant is the access of one holder.
 type Grant struct {
 	Holder
-	Rules []Rule `json:"rules" help:"The deciding rule, from each policy that has it."`
+	Rules []Rule `json:"rules" help:"The rule that decides the request, listed once for each policy that has the rule."`
 	Conditions
 }
 
 // Conditions limit an access.
 type Conditions struct {
-	If           map[string]string `json:"if,omitempty" help:"Values that the caller's identity must have, for a templated rule."`
+	If           map[string]string `json:"if,omitempty" help:"For a templated rule, the values that a client's identity must have for the rule to apply."`
 	Restrictions []string          `json:"restrictions,omitempty" enum:"parameters,wrapping,list_filter" help:"Other restrictions that the rule imposes."`
 }
 
@@ -53,7 +53,7 @@ type Request struct {
 // Who is the response of sys/access/who.
 type Who struct {
 	Request
-	Open   bool    `json:"open" help:"The path needs no policy."`
+	Open   bool    `json:"open" help:"Whether the path is accessible without a policy."`
 	Grants []Grant `json:"grants"`
 	Total  int     `json:"total" help:"Number of grants, including those beyond the limit."`
 }
@@ -63,7 +63,7 @@ type Explanation struct {
 	Request
 	Allowed bool   `json:"allowed"`
 	Summary string `json:"summary"`
-	Rules   []Rule `json:"rules" help:"The deciding rule; empty if none matches."`
+	Rules   []Rule `json:"rules" help:"The rule that decides the request. Empty if no rule matches."`
 	Conditions
 	Hints      []Hint `json:"hints"`
 	Suggestion string `json:"suggestion,omitempty" help:"A rule that would allow the request, in HCL."`
@@ -79,11 +79,11 @@ type Hint struct {
 // DryRun is the response of sys/access/dry-run.
 type DryRun struct {
 	Policy     string       `json:"policy"`
-	Exists     bool         `json:"exists" help:"The policy would be replaced, not created."`
+	Exists     bool         `json:"exists" help:"Whether the policy already exists, so that a write would replace it."`
 	Rules      []RuleChange `json:"rules"`
 	Effects    []Effect     `json:"effects"`
 	Total      int          `json:"total" help:"Number of effects, including those beyond the limit."`
-	Incomplete bool         `json:"incomplete" help:"The server stopped before it had checked everyone who has the policy."`
+	Incomplete bool         `json:"incomplete" help:"Whether the server stopped before it had checked everyone who has the policy."`
 }
 
 // RuleChange is a rule that is added, removed or changed. With equal capabilities, its constraints have changed.
@@ -96,7 +96,7 @@ type RuleChange struct {
 // Effect is how the access of one holder to existing KV secrets changes.
 type Effect struct {
 	Holder
-	If      map[string]string `json:"if,omitempty" help:"The effect applies to a role's logins with these values."`
+	If      map[string]string `json:"if,omitempty" help:"For a role, the identity values that a login must have for the effect to apply."`
 	Changes []Change          `json:"changes"`
 }
 
@@ -104,7 +104,7 @@ type Effect struct {
 type Change struct {
 	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"Type of change. \"restricted\" means that access now requires certain parameters, response wrapping or a list filter. \"constraints\" means that the existing constraints change."`
 	Action  string   `json:"action" help:"The action, such as read, write, list or read metadata."`
-	Secrets []string `json:"secrets" help:"The first affected secrets or folders, as vault kv paths."`
+	Secrets []string `json:"secrets" help:"The affected secrets or folders, up to the limit. Paths are in the form that vault kv accepts."`
 	Total   int      `json:"total"`
 }
 

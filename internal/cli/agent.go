@@ -28,15 +28,16 @@ func generateConfigCommand() *command {
 		name: "generate-config", synopsis: "Generate an agent configuration",
 		usage: "-type=env-template [options] [FILE]", max: 1, output: plain,
 		help: `
-Generates an agent configuration that runs a program with secrets as environment variables. Each key of the secrets
-in -path becomes one variable. The configuration uses your current token, so use it only for testing.
+Generates an agent configuration that runs a program with secrets as environment variables. Each key of each secret
+in -path becomes one variable. The configuration logs in with your current token, so it is suitable only for
+testing.
 
     $ {cmd} -type=env-template -exec="./app --port=80" -path=secret/app -path="secret/team/*" agent.hcl`,
 		setup: func(f *flag.FlagSet) action {
 			var kind, program string
 			var paths values
 			f.StringVar(&kind, "type", "", "Type of configuration to generate: \"env-template\".")
-			f.StringVar(&program, "exec", "env", "The `command` to run with the variables.")
+			f.StringVar(&program, "exec", "env", "The `command` to run with the secrets as environment variables.")
 			f.Var(&paths, "path", "Path of a secret. A path that ends in /* selects all secrets below a folder. May be repeated.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if kind != "env-template" {

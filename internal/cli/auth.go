@@ -12,7 +12,7 @@ import (
 func authGroup() *command {
 	return &command{
 		name: "auth", synopsis: "Manage auth methods",
-		help: "An auth method checks credentials and issues a token. Each is mounted at its own path below auth/.",
+		help: "An auth method checks credentials and issues a token. Each auth method is mounted at its own path below auth/.",
 		sub: []*command{
 			authDisableCommand(), authEnableCommand(), authHelpCommand(), authListCommand(), authMoveCommand(), authTuneCommand(),
 		},
@@ -29,7 +29,7 @@ func authEnableCommand() *command {
 		name: "enable", synopsis: "Mount an auth method",
 		usage: "[options] TYPE", min: 1, max: 1, output: plain,
 		help: `
-Enables an auth method below auth/. Its path defaults to its type; use -path to change it.
+Enables an auth method below auth/. The default path is the name of the method's type; -path sets a different path.
 
     $ {cmd} kubernetes`,
 		setup: func(f *flag.FlagSet) action {
@@ -143,8 +143,8 @@ func authMoveCommand() *command {
 		name: "move", synopsis: "Change an auth method's path",
 		usage: "[options] SOURCE DESTINATION", min: 2, max: 2, output: plain,
 		help: `
-Moves an auth method with its roles and settings to a new path. Its service tokens are revoked, because they
-refer to the old path. Batch tokens stay valid until they expire.
+Moves an auth method to a new path, together with its roles and settings. The service tokens that it issued are
+revoked, because they refer to the old path. Batch tokens stay valid until they expire.
 
     $ {cmd} auth/approle auth/machines`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -158,7 +158,8 @@ func authHelpCommand() *command {
 		name: "help", synopsis: "Explain how to log in with an auth method",
 		usage: "[options] TYPE | PATH", min: 1, max: 1, output: plain,
 		help: `
-Explains how to log in with an auth method. The argument is a type, or the path of an enabled auth method.
+Explains how to log in with an auth method. The argument is an auth method type, or the path of an enabled auth
+method.
 
     $ {cmd} userpass
     $ {cmd} my-method/`,

@@ -174,7 +174,7 @@ func (c *command) run(ctx context.Context, sys IO, path string, args []string) i
 		return report(sys, usagef("%w", err))
 	}
 	if late := lateFlags(flags, flags.Args()); len(late) > 0 && !c.verbatim {
-		sys.complain(ansiYellow, fmt.Sprintf("WARNING! Flags go before the first argument. These are read as arguments: %s", strings.Join(late, " ")))
+		sys.complain(ansiYellow, fmt.Sprintf("WARNING! Flags go before the first argument. These flags are read as arguments: %s", strings.Join(late, " ")))
 	}
 	if err := checkRefused(flags); err != nil {
 		return report(sys, err)

@@ -27,9 +27,10 @@ func debugCommand() *command {
 		name: "debug", synopsis: "Collect diagnostics from a server",
 		usage: "[options]", output: plain,
 		help: `
-Collects status, host information, metrics, logs and profiles from the server at -address. It writes them to a
-bundle that contains no secrets, so you can share it. Data that the token cannot read is left out, and index.json
-records this. An interrupt stops the command early and keeps the data collected so far.
+Collects status, host information, metrics, logs and profiles from the server at -address. The command writes them
+to a bundle. The bundle contains no secrets, so you can share it. Data that the token cannot read is left out, and
+the bundle's index.json records the omission. An interrupt stops the command early and keeps the data collected so
+far.
 
     $ {cmd} -duration=1m -interval=10s -target=metrics -target=pprof`,
 		setup: func(f *flag.FlagSet) action {

@@ -26,20 +26,21 @@ func eventsSubscribeCommand() *command {
 		name: "subscribe", synopsis: "Print events as they happen",
 		usage: "[options] TYPE", min: 1, max: 1, output: plain,
 		help: `
-Prints every event of a type, one line of JSON each, until it is interrupted. In TYPE, "*" is a wildcard.
+Prints every event of a type as one line of JSON, until you interrupt the command. In TYPE, "*" is a wildcard.
 
   $ {cmd} 'kv-v2/data-*'
   $ {cmd} -filter='data_path == secret/data/app' 'kv*'
 
-The token needs read on sys/events/subscribe/TYPE, and subscribe on the paths of the events. The command exits
-with an error if it missed events, such as after a failover. In that case, read the data again and resubscribe.`,
+The token needs the read capability on sys/events/subscribe/TYPE, and the subscribe capability on the paths of the
+events. The command exits with an error if it missed events, such as after a failover. In that case, read the data
+again and resubscribe.`,
 		setup: func(f *flag.FlagSet) action {
 			var timeout ttl
 			var namespaces list
 			var filter string
 			f.Var(&timeout, "timeout", "Stop after this long. 0 means no timeout.")
 			f.Var(&namespaces, "namespaces", "Also print events from the child namespaces that match this `pattern`. May be repeated.")
-			f.StringVar(&filter, "filter", "", "Print only events that match this expression. It can use event_type, operation, source_plugin_mount, data_path and namespace.")
+			f.StringVar(&filter, "filter", "", "Print only events that match this expression. The expression can use event_type, operation, source_plugin_mount, data_path and namespace.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				query := url.Values{"json": {"true"}, "namespaces": namespaces}
 				if filter != "" {

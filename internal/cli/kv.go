@@ -16,8 +16,8 @@ func kvGroup() *command {
 	return &command{
 		name: "kv", synopsis: "Store and read key/value secrets",
 		help: `
-Stores secrets as keys and values. KV version 2 also keeps old versions. Identify a secret with -mount and its key,
-or with one path that contains both:
+Stores secrets as keys and values. KV version 2 also keeps old versions. To identify a secret, pass -mount and the
+secret's path within the mount, or one path that contains both:
 
     $ {program} kv put -mount=secret app password=s3cret
     $ {program} kv get secret/app`,
@@ -29,8 +29,8 @@ or with one path that contains both:
 }
 
 func mountFlag(f *flag.FlagSet, mount *string) {
-	f.StringVar(mount, "mount", "", "`Path` where the engine is mounted. The argument is then the key within that mount. "+
-		"Without this flag, the argument is the mount path followed by the key.")
+	f.StringVar(mount, "mount", "", "`Path` where the engine is mounted. The argument is then the secret's path within that mount. "+
+		"Without this flag, the argument is the mount path followed by the secret's path.")
 }
 
 // kvTarget is a secret, or a folder of them, in a KV engine.
@@ -234,7 +234,7 @@ Prints a secret. Use -field to print only one value, and -version to print an ol
 			var snapshot snapshotID
 			mountFlag(f, &mount)
 			snapshot.declare(f)
-			f.IntVar(&version, "version", 0, "Version to print. The default is the current one.")
+			f.IntVar(&version, "version", 0, "Version of the secret to print. The default is the current version.")
 			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 				path := target.path("data")
 				var query map[string][]string

@@ -16,8 +16,8 @@ func kvDeleteCommand() *command {
 		name: "delete", synopsis: "Delete a secret, or some of its versions",
 		usage: "[options] KEY", min: 1, max: 1, output: fielded,
 		help: `
-Deletes a secret. In KV version 2, it deletes the current version, or the versions in -versions.
-"{program} kv undelete" restores them.
+Deletes a secret. In KV version 2, the command deletes the current version, or the versions in -versions.
+"{program} kv undelete" restores deleted versions.
 
     $ {cmd} -mount=secret -versions=3,4 app`,
 		setup: func(f *flag.FlagSet) action {

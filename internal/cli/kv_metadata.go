@@ -93,12 +93,12 @@ type metadataFlags struct {
 }
 
 func (m *metadataFlags) declare(f *flag.FlagSet) {
-	f.IntVar(&m.maxVersions, "max-versions", 0, "Number of versions to keep. 0 uses the engine's setting.")
+	f.IntVar(&m.maxVersions, "max-versions", 0, "Maximum number of versions to keep. 0 uses the engine's setting.")
 	f.BoolVar(&m.casRequired, "cas-required", false, "Reject writes that do not pass -cas.")
 	f.Var(&m.deleteAfter, "delete-version-after", "Automatically delete each version this long after it is written.")
-	f.Var(&m.rotateAfter, "rotate-after", "Report the secret as due for rotation this long after its current version was written, such as 90d. 0 clears the setting.")
-	f.StringVar(&m.expiresAt, "expires-at", "", "Report the secret as expired from this `date` or RFC 3339 time. Reads still work. An empty value clears it.")
-	f.Var(&m.custom, "custom-metadata", "Custom metadata of the secret, as `key=value`. May be given more than once. It is not secret.")
+	f.Var(&m.rotateAfter, "rotate-after", "Report the secret as due for rotation once its current version is this old, such as 90d. 0 clears the setting.")
+	f.StringVar(&m.expiresAt, "expires-at", "", "Report the secret as expired from this `date` or RFC 3339 time. An expired secret can still be read. An empty value clears the setting.")
+	f.Var(&m.custom, "custom-metadata", "Custom metadata of the secret, as `key=value`. May be given more than once. Custom metadata is not treated as secret.")
 }
 
 // body holds the settings that were given, and nothing else.
@@ -150,7 +150,7 @@ func kvMetadataPatchCommand() *command {
 		name: "patch", synopsis: "Change some of a secret's settings",
 		usage: "[options] KEY", min: 1, max: 1, output: formatted,
 		help: `
-Changes the given settings and custom metadata of a secret, and keeps the rest.
+Changes the given settings and custom metadata of a secret. Anything that you leave out does not change.
 
     $ {cmd} -mount=secret -custom-metadata=owner=ada app`,
 		setup: metadataSetup(true),

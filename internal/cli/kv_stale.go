@@ -16,8 +16,9 @@ func kvStaleCommand() *command {
 		name: "stale", synopsis: "List secrets that are unused or due for rotation",
 		usage: "[options] [PATH]", max: 1, output: formatted,
 		help: `
-Lists secrets that are past their rotate_after or expires_at, have not been read for a long time, or contain a
-certificate that expires soon. PATH is a mount, folder or secret. The default is all KV mounts.
+Lists stale secrets. A secret is stale if it is past its rotate_after or expires_at, or has not been read for a
+long time. It is also stale if it contains a certificate that expires soon. PATH is a mount, folder or secret.
+Without PATH, the command checks all KV mounts.
 
     $ {cmd}
     $ {cmd} -unread-days=30 secret/apps`,

@@ -18,8 +18,8 @@ func kvPutCommand() *command {
 		usage: "[options] KEY [DATA]", min: 1, max: -1, output: fielded,
 		help: `
 Replaces a secret with the given values. KV version 2 keeps the previous values as an older version. Pass data as
-key=value, key=@file, key=- for stdin, @file.json, or "-" for JSON on stdin. A file is stored byte for byte.
-A file that is not UTF-8 is rejected, so encode it as base64 first.
+key=value, key=@file, key=- for stdin, @file.json, or "-" for JSON on stdin. A file is stored byte for byte. The
+command rejects files that are not UTF-8, so encode those files as base64 first.
 
     $ {cmd} -mount=secret app username=ada password=s3cret
     $ {cmd} -mount=secret app @app.json`,
@@ -90,7 +90,7 @@ func kvPatchCommand() *command {
 		name: "patch", synopsis: "Change some values of a secret",
 		usage: "[options] KEY [DATA]", min: 1, max: -1, output: fielded,
 		help: `
-Changes the given values of a secret and keeps the others. The result is a new version. KV version 2 only.
+Changes the given values of a secret and keeps its other values. The result is a new version. KV version 2 only.
 
     $ {cmd} -mount=secret app password=n3w`,
 		setup: func(f *flag.FlagSet) action {
@@ -99,8 +99,8 @@ Changes the given values of a secret and keeps the others. The result is a new v
 			mountFlag(f, &mount)
 			casFlag(f, &p.cas)
 			f.StringVar(&p.method, "method", "", "Update method: \"patch\" sends only the change, and \"rw\" reads the secret and writes all of it back. "+
-				"The default is patch, with a fallback to rw if patch is not allowed.")
-			f.Var(&p.remove, "remove-data", "`Key` to remove. May be given more than once.")
+				"By default, the command tries patch first, and uses rw if the server does not allow the patch.")
+			f.Var(&p.remove, "remove-data", "`Key` to remove from the secret. May be given more than once.")
 			return kvRequest(p.run).on(&mount)
 		},
 	}

@@ -91,13 +91,14 @@ func writeCommand() *command {
 		name: "write", synopsis: "Write data to an API path",
 		usage: "[options] PATH [DATA K=V...]", min: 1, max: -1, output: fielded,
 		help: `
-Writes to any path. Pass data as key=value. "key=@file" reads the value from a file, and "key=-" from stdin. "@file"
-and "-" read a whole JSON object. A repeated key becomes a list. "\@" starts a value with a literal @.
+Writes to any path. Pass data as key=value. "key=@file" reads the value from a file, and "key=-" reads it from
+stdin. "@file" and "-" read a whole JSON object. If you repeat a key, its values become a list. To start a value
+with a literal @, write "\@".
 
     $ {cmd} auth/kubernetes/role/my-role bound_service_account_names=app policies=app ttl=1h`,
 		setup: func(f *flag.FlagSet) action {
 			var force bool
-			f.BoolVar(&force, "force", false, "Send the request even with no data. Some paths need no data to perform an action. The short form is -f.")
+			f.BoolVar(&force, "force", false, "Send the request even with no data. Some paths perform an action without any data. The short form is -f.")
 			f.BoolVar(&force, "f", false, "")
 			return func(ctx context.Context, c *call) error {
 				return runWrite(ctx, c, force, (*api.Logical).WriteWithContext)
@@ -162,8 +163,8 @@ func patchCommand() *command {
 		name: "patch", synopsis: "Change some fields at an API path",
 		usage: "[options] PATH [DATA K=V...]", min: 1, max: -1, output: fielded,
 		help: `
-Changes the given keys at a path and keeps the rest (JSON merge patch). It accepts data in the same formats as
-"{program} write".
+Changes the given keys at a path and keeps the other keys (JSON merge patch). The command accepts data in the same
+formats as "{program} write".
 
     $ {cmd} pki/roles/example allow_localhost=false`,
 		setup: func(f *flag.FlagSet) action {
@@ -254,7 +255,8 @@ func scanCommand() *command {
 		name: "scan", synopsis: "List the keys below a path recursively",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
-Lists the keys below a path and in all its folders, if the engine supports it. It needs the scan capability.
+Lists the keys below a path and in all its folders, if the engine supports recursive listing. The token needs the
+scan capability.
 
     $ {cmd} secret/metadata/apps`,
 		setup: func(f *flag.FlagSet) action {

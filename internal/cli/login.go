@@ -21,9 +21,9 @@ the argument, from stdin ("-"), or at a prompt.
     $ {cmd}
     Token (will be hidden):
 
--method selects another auth method, which takes key=value arguments. userpass and ldap prompt for a missing
-password. github reads VAULT_AUTH_GITHUB_TOKEN, or prompts. oidc opens a browser and listens for its redirect
-on localhost:8250. "{program} auth help TYPE" lists a method's arguments.
+-method selects another auth method, whose arguments have the form key=value. userpass and ldap prompt for a
+missing password. github reads VAULT_AUTH_GITHUB_TOKEN, or prompts. oidc opens a browser and listens for its
+redirect on localhost:8250. "{program} auth help TYPE" lists a method's arguments.
 
     $ {cmd} -method=userpass username=ada
     $ {cmd} -method=cert -client-cert=cert.pem -client-key=key.pem name=web
@@ -57,7 +57,7 @@ func (l *login) run(ctx context.Context, c *call) error {
 		c.options.field = "token"
 	}
 	if l.noStore && l.noPrint {
-		return usagef("The token would be neither saved nor printed: leave out -no-print, or -no-store and -token-only")
+		return usagef("The token would be neither saved nor printed: leave out -no-print, or leave out -no-store and -token-only")
 	}
 	client, err := c.bareClient()
 	if err != nil {

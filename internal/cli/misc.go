@@ -76,7 +76,8 @@ func pathHelpCommand() *command {
 		name: "path-help", synopsis: "Print the help for an API path",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
-Prints the help that a secrets engine or auth method has for a path. The path must be valid, but needs no data:
+Prints the help that a secrets engine or auth method has for a path. The path must be valid, but no data has to be
+stored there:
 
     $ {cmd} secret/`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {

@@ -52,7 +52,7 @@ func namespacePatchCommand() *command {
 		name: "patch", synopsis: "Change a namespace's custom metadata",
 		usage: "[options] PATH", min: 1, max: 1, output: fielded,
 		help: `
-Changes the given custom metadata of a namespace, and keeps the rest.
+Changes the given custom metadata of a namespace, and keeps its other custom metadata.
 
     $ {cmd} -custom-metadata=owner=ada -remove-custom-metadata=phone team-a`,
 		setup: func(f *flag.FlagSet) action {
@@ -96,8 +96,8 @@ func namespaceDeleteCommand() *command {
 		name: "delete", synopsis: "Delete a namespace and its data",
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
 		help: `
-Deletes a namespace. It stops serving requests immediately, its tokens and leases are revoked, and its data is
-deleted in the background. Delete its child namespaces first.`,
+Deletes a namespace. The namespace stops serving requests immediately. Its tokens and leases are revoked, and its
+data is deleted in the background. Delete its child namespaces first.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().DeleteWithContext(ctx, childPath(c))
 			if err != nil {
@@ -122,7 +122,7 @@ func namespaceListCommand() *command {
 		help: "Lists the namespaces directly below the current one.",
 		setup: func(f *flag.FlagSet) action {
 			var detailed bool
-			f.BoolVar(&detailed, "detailed", false, "Also print their IDs and custom metadata.")
+			f.BoolVar(&detailed, "detailed", false, "Also print the ID and custom metadata of each namespace.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				secret, err := client.Logical().ListWithContext(ctx, "sys/namespaces")
 				if err != nil {
@@ -159,8 +159,8 @@ func namespaceLockCommand() *command {
 		name: "lock", synopsis: "Block all requests to a namespace",
 		usage: "[options] [PATH]", max: 1, output: fielded,
 		help: `
-Blocks all requests to the current namespace, or to the child PATH, and to every namespace below it. Save the
-key that the command prints: you need it to unlock the namespace.`,
+Blocks all requests to a namespace and to every namespace below it. The command locks the current namespace, or its
+child PATH if you pass one. Save the key that the command prints: you need it to unlock the namespace.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().WriteWithContext(ctx, lockPath(c, "lock"), nil)
 			if err != nil {
@@ -178,7 +178,7 @@ func namespaceUnlockCommand() *command {
 		help: "Unlocks the API of the current namespace, or of a namespace below it.",
 		setup: func(f *flag.FlagSet) action {
 			var key string
-			f.StringVar(&key, "unlock-key", "", "The key that \"namespace lock\" printed. It is not required with a root token.")
+			f.StringVar(&key, "unlock-key", "", "The key that \"namespace lock\" printed. A root token does not need the key.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if _, err := client.Logical().WriteWithContext(ctx, lockPath(c, "unlock"), map[string]any{"unlock_key": key}); err != nil {
 					return apiError("Error unlocking namespace", err)

@@ -30,8 +30,8 @@ func sealCommand() *command {
 		name: "seal", synopsis: "Seal the server",
 		usage: "[options]", output: plain,
 		help: `
-Seals the server: it discards the root key, and serves only its status until it is unsealed again. Use this if
-you suspect a break-in. It needs a root token, or sudo on sys/seal.`,
+Seals the server. The server discards the root key, and serves only its status until it is unsealed again. Use this
+command if you suspect a break-in. It needs a root token, or sudo on sys/seal.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			if err := client.Sys().SealWithContext(ctx); err != nil {
 				return apiError("Error sealing", err)
@@ -64,7 +64,7 @@ func keyStatusCommand() *command {
 		name: "key-status", synopsis: "Print the state of the encryption key",
 		usage: "[options]", output: formatted,
 		help: `
-Prints the term of the key that encrypts new data, when the key was created, and how many values it has encrypted.`,
+Describes the key that encrypts new data: its term, its creation time, and how many values it has encrypted.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			return printKeyStatus(ctx, c, client, "")
 		}),

@@ -28,7 +28,7 @@ sudo on sys/storage/export.`,
 			var recipients, keyFiles list
 			f.Var(&recipients, "age", "Encrypt the file for this age public `key` (age1…). May be repeated.")
 			f.Var(&keyFiles, "pgp-key", "`File` with a PGP public key to encrypt the export for. May be repeated.")
-			unencrypted := f.Bool("unencrypted", false, "Do not encrypt the file. Anyone who can read it then has every secret.")
+			unencrypted := f.Bool("unencrypted", false, "Do not encrypt the export. Anyone who can read the file can then read every secret.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if len(recipients)+len(keyFiles) == 0 && !*unencrypted {
 					return usagef("The file would contain every secret in plain text: encrypt it with -age or -pgp-key, or confirm with -unencrypted")

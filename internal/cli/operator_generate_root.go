@@ -22,9 +22,9 @@ func generateRootCommand() *command {
 		name: "generate-root", synopsis: "Create a root token from unseal keys",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
-Creates a root token. One person starts with -init, and keeps the one-time password that it prints. Key holders
-then enter their unseal or recovery keys until the threshold is reached. The last holder sees the token, encoded
-with that password. By default, each person needs a token with sudo on sys/generate-root/*.
+Creates a root token. One person runs the command with -init, and keeps the one-time password that it prints. Key
+holders then enter their unseal or recovery keys until the threshold is reached. The person who enters the last key
+sees the token, encoded with that password. By default, each person needs a token with sudo on sys/generate-root/*.
 
     $ {cmd} -init
     $ {cmd}
@@ -34,11 +34,11 @@ with that password. By default, each person needs a token with sudo on sys/gener
 			var g generateRoot
 			f.BoolVar(&g.start, "init", false, "Start a root token generation.")
 			f.BoolVar(&g.status, "status", false, "Only print how many keys have been entered.")
-			f.BoolVar(&g.cancel, "cancel", false, "Cancel the attempt and discard the keys entered so far.")
+			f.BoolVar(&g.cancel, "cancel", false, "Cancel the root token generation and discard the keys entered so far.")
 			f.BoolVar(&g.makeOTP, "generate-otp", false, "Generate and print a one-time password for -init.")
-			f.StringVar(&g.encoded, "decode", "", "Decode this encoded `token`, with -otp; \"-\" reads it from stdin.")
+			f.StringVar(&g.encoded, "decode", "", "Encoded root `token` to decode with the password in -otp. \"-\" reads the token from stdin.")
 			f.StringVar(&g.otp, "otp", "", "One-time `password` for -init or -decode.")
-			f.StringVar(&g.pgpKey, "pgp-key", "", "`File` with a PGP public key to encrypt the token with, instead of -otp.")
+			f.StringVar(&g.pgpKey, "pgp-key", "", "`File` with a PGP public key that encrypts the root token. Use it instead of -otp.")
 			f.StringVar(&g.nonce, "nonce", "", "Nonce that -init printed. By default, the command looks it up.")
 			refuseBool(f, "dr-token", "DR replication is not supported. Leave out the flag to generate a root token")
 			refuseBool(f, "recovery-token", "the server has no recovery mode. Leave the flag out to generate a root token")

@@ -37,23 +37,27 @@ server's data directory (storage "raft" or "file"), a tar archive of that direct
 
     $ {cmd} -namespace=team old.snap
 
--from copies a running server through its API, and keeps syncing changes until it is interrupted. It copies the data
-that the token in VAULT_FROM_TOKEN can read, and reports the data that the API does not expose.
+-from copies a running server through its API, and keeps syncing changes until you interrupt the command. The
+command copies the data that the token in VAULT_FROM_TOKEN can read, and reports the data that the API does not
+expose.
 
     $ {cmd} -from=https://old:8200
 
--in-place imports the data that Vault has left in the server's own storage directory, or a newer copy on another
-node. It needs no token, and prompts for Vault's unseal or recovery keys, which stay valid after the import.
+-in-place imports the data that Vault has left in the server's own storage directory. If another node has newer
+data, that data is imported instead. The command needs no token, and prompts for Vault's unseal or recovery keys.
+Those keys stay valid after the import.
 
     $ {cmd} -in-place
 
 For a snapshot or directory, the command prompts for the old cluster's unseal keys. You can also pipe them in, one
 per line or as the output of 'operator init -format=json'. If the old cluster used an auto seal, pass -seal-config.
-Without that flag, the command explains how to unwrap the key yourself, and prompts for the result.
+Without that flag, the command explains how to unwrap the old cluster's key yourself, and prompts for the unwrapped
+key.
 
     $ {cmd} -seal-config=vault.hcl old.snap
 
-The command needs a root token for this cluster, or sudo on sys/storage/raft/snapshot-import.`
+To import from PATH, the command needs a root token for the target cluster, or sudo on
+sys/storage/raft/snapshot-import.`
 
 func importCommand() *command {
 	return &command{
@@ -74,7 +78,7 @@ func importCommand() *command {
 				case inPlace.given():
 					return c.importInPlace(ctx, client, &inPlace, *dryRun, *failOnLoss)
 				case (len(c.args) == 0) == (old.address == ""):
-					return usagef("Pass either a snapshot, data directory or export, or the address of a running server with -from")
+					return usagef("Pass either a path (a snapshot, data directory or export), or -from with the address of a running server")
 				case old.address != "" && (*dryRun || *failOnLoss):
 					return usagef("-dry-run and -fail-on-loss apply only to files: to test -from, copy to a throwaway server")
 				case old.address != "" && *sealConfig != "":
@@ -119,13 +123,13 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 	return c.print(report, func() string { return describeImport(report) })
 }
 
-// importError describes a failed import request. If the server's response was lost, it adds howToCheck, which explains how to
-// find out whether the import succeeded.
+// importError describes a failed import request. If the server's response was lost, importError appends howToCheck. That text
+// explains how to find out whether the import succeeded.
 func importError(err error, howToCheck string) error {
 	_, outcomeUnknown := errors.AsType[*url.Error](err)
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 		outcomeUnknown = false
-	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok { // a proxy returns the statuses below
+	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok { // these statuses come from a proxy, so the server's own response is lost
 		outcomeUnknown = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout
 	}
 	if outcomeUnknown || errors.Is(err, context.Canceled) {
@@ -153,7 +157,7 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 		return nil, err
 	}
 	client.ClearNamespace()    // the endpoint is in the root namespace
-	client.SetClientTimeout(0) // the duration depends on the amount of data
+	client.SetClientTimeout(0) // a large import can take any amount of time
 	client.SetMaxRetries(0)
 	req := client.NewRequest("POST", "/v1/sys/storage/raft/snapshot-import")
 	req.Headers.Set("Content-Type", form.FormDataContentType())
@@ -171,7 +175,7 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 	return imported.Data, nil
 }
 
-// formBody concatenates its parts into a request body. It can be rewound, which the API client requires.
+// formBody concatenates its parts into a request body. The API client requires a body that can be rewound.
 type formBody struct {
 	parts []io.ReadSeeker
 	io.Reader

@@ -10,7 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// openDataDir opens name if it is Vault's data directory, its vault.db, or a tar archive of it. Otherwise it returns nil.
+// openDataDir opens name if it is Vault's data directory, a tar archive of that directory, or a vault.db file. Otherwise
+// openDataDir returns nil.
 func (c *call) openDataDir(name string) (*importFile, error) {
 	dir, err := readDataDir(name)
 	if dir == nil && err == nil {
@@ -21,7 +22,7 @@ func (c *call) openDataDir(name string) (*importFile, error) {
 	}
 	if dir.TakenOver {
 		dir.Close()
-		return nil, usagef("Strongroom has taken over %s, so Vault's files there do not contain any later writes. To copy the current data, "+
+		return nil, usagef("Strongroom has taken over %s, so Vault's files there lack all writes since the takeover. To copy the current data, "+
 			"use 'vault operator raft snapshot save' and 'restore'. To import Vault's files anyway, pass the path of vault.db (Raft) or core (file backend) in that directory", name)
 	}
 	records := &dirSnapshot{dir: dir}
@@ -49,7 +50,7 @@ func readDataDir(name string) (*foreign.Dir, error) {
 	}
 	defer file.Close()
 	head := make([]byte, 20)
-	_, _ = file.ReadAt(head, 0) // a shorter file is not a database
+	_, _ = file.ReadAt(head, 0) // a file that is too short to fill head is not a database
 	switch {
 	case filepath.Base(name) == "vault.db" || bytes.HasSuffix(head, []byte(boltMagic)):
 		return foreign.ReadDir(name)
@@ -69,7 +70,7 @@ func dirWarnings(info foreign.Info) (warnings []string) {
 	}
 	if len(info.Servers) > 1 {
 		warnings = append(warnings, fmt.Sprintf("This is the data of one of %d nodes, up to term %d, index %d. Another node may have later writes: "+
-			"run -dry-run with each node's directory, and import the one with the highest term. If the terms are equal, choose the highest index.", len(info.Servers), info.Last.Term, info.Last.Index))
+			"run -dry-run with each node's directory, and import the directory with the highest term. If the terms are equal, choose the highest index.", len(info.Servers), info.Last.Term, info.Last.Index))
 	}
 	return warnings
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli/mirror"
 )
 
-// oldServer holds the flags that describe the running server that `operator import -from` copies.
+// oldServer holds the flags of `operator import -from`. They describe the running server to copy.
 type oldServer struct {
 	address, namespace, caFile string
 	once                       bool
@@ -22,7 +22,7 @@ type oldServer struct {
 }
 
 func (o *oldServer) declare(f *flag.FlagSet) {
-	f.StringVar(&o.address, "from", "", "`Address` of a running server, such as https://old:8200. The command copies it through its API instead of reading a file.")
+	f.StringVar(&o.address, "from", "", "`Address` of a running server, such as https://old:8200. The command copies that server's data through the API instead of reading a file.")
 	f.StringVar(&o.namespace, "from-namespace", "", "With -from: copy only this namespace of the old server, and the namespaces below it.")
 	f.StringVar(&o.caFile, "from-ca-cert", "", "With -from: `file` with the CA certificate of the old server.")
 	f.BoolVar(&o.once, "once", false, "With -from: copy once and exit, without syncing later changes.")

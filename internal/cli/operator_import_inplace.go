@@ -51,7 +51,7 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	}
 	report, err := sendInPlace(ctx, client, map[string]any{"keys": keys, "lost_nodes": []string(o.lostNodes), "dry_run": dryRun, "fail_on_loss": failOnLoss})
 	if err != nil {
-		return importError(err, "When the server is running, check 'vault status'. If it still reports Vault's data, run this command again. Otherwise the import is done: unseal the node if it is sealed.")
+		return importError(err, "When the server is running, check 'vault status'. If the status still reports Vault's data, run this command again. Otherwise the import is done: unseal the node if it is sealed.")
 	}
 	return c.print(report, func() string { return describeImport(report) + inPlaceNextSteps(report, status) })
 }
@@ -66,7 +66,7 @@ func (c *call) readVaultKeys(ctx context.Context, status *sealStatus) ([]string,
 }
 
 func sendInPlace(ctx context.Context, client *api.Client, body map[string]any) (*takeover.Report, error) {
-	client.SetClientTimeout(0) // the duration depends on the amount of data
+	client.SetClientTimeout(0) // a large import can take any amount of time
 	client.SetMaxRetries(0)
 	req := client.NewRequest("POST", "/v1/sys/storage/import-in-place")
 	if err := req.SetJSONBody(body); err != nil {

@@ -17,7 +17,7 @@ import (
 // key that the auto seal has unwrapped.
 func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
 	if file.closer == nil {
-		return nil, usagef("The data on stdin is not an export. Pass a snapshot as a file, because stdin is reserved for its keys")
+		return nil, usagef("The data on stdin is not an export. Pass a snapshot as a file, because stdin is reserved for the snapshot's keys")
 	}
 	sealing, err := file.readSealing()
 	if err != nil {
@@ -38,7 +38,8 @@ func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfi
 	return url.Values{"unwrapped_key": {base64.StdEncoding.EncodeToString(key)}}, nil
 }
 
-// unwrapOldSealKey returns the plaintext of root.Sealed, from the configured seal or else from the user.
+// unwrapOldSealKey returns the plaintext of root.Sealed. It decrypts with the configured seal if there is one, and otherwise asks
+// the user for the plaintext.
 func (c *call) unwrapOldSealKey(ctx context.Context, sealConfig string, root foreign.Wrapped) ([]byte, error) {
 	if sealConfig == "" {
 		return c.readUnwrappedKey(ctx, root)
@@ -95,7 +96,8 @@ func parseKeys(text, location string) ([]string, error) {
 			}
 		}
 	}
-	// Labels, comments and tokens are skipped. A key that lost a few characters still matches, so that it is reported.
+	// Labels, comments and tokens are skipped. A key that lacks a few characters still matches, so that it is reported as invalid
+	// rather than skipped.
 	var keys []string
 	for _, match := range regexp.MustCompile(`(?:^|[^\w+/.-])([A-Za-z0-9+/]{36,}={0,2})`).FindAllStringSubmatch(text, -1) {
 		keys = append(keys, match[1])
@@ -109,7 +111,7 @@ func parseKeys(text, location string) ([]string, error) {
 	return strings.Fields(text), nil
 }
 
-// readUnwrappedKey reads the result of the command that unwrapHelp prints, and checks it.
+// readUnwrappedKey reads and checks the unwrapped key. The user gets that key by following the instructions from unwrapHelp.
 func (c *call) readUnwrappedKey(ctx context.Context, root foreign.Wrapped) ([]byte, error) {
 	help := unwrapHelp(root)
 	if root.SealType == "static" {

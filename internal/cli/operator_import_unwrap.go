@@ -18,12 +18,12 @@ var (
 	transitCipher = regexp.MustCompile(`^vault:v\d+:[\w+/=]+$`)
 )
 
-// unwrapHelp returns instructions for unwrapping the key of data that an auto seal protects.
+// unwrapHelp returns instructions for unwrapping a key that an auto seal has encrypted.
 func unwrapHelp(root foreign.Wrapped) string {
 	intro := fmt.Sprintf("This data is protected by an auto seal of type %q. ", root.SealType)
 	const (
 		withConfig = "Pass the old server's configuration file with -seal-config=FILE."
-		nextStep   = "\n\nEnter the result at the prompt, or pipe it into this command. It decrypts all of the old data: treat it like the unseal keys."
+		nextStep   = "\n\nEnter the result at the prompt, or pipe it into this command. The result decrypts all of the old data: treat it like the unseal keys."
 	)
 	command, placeholders := kmsCommand(root)
 	switch {
@@ -33,7 +33,7 @@ func unwrapHelp(root foreign.Wrapped) string {
 		if root.SealType == "pkcs11" {
 			intro += withConfig + "\nOr unwrap the key yourself. "
 		}
-		return fmt.Sprintf("%sUse the seal's key service to decrypt this value (shown in base64) with the key %q. Then encode the result in base64:\n\n    %s%s",
+		return fmt.Sprintf("%sIn the seal's key service, use the key %q to decrypt the value below (shown in base64). Then encode the result in base64:\n\n    %s%s",
 			intro, root.KeyID, base64.StdEncoding.EncodeToString(root.Sealed()), nextStep)
 	case root.SealType == "transit":
 		intro += withConfig + "\nOr unwrap the key on the transit server"
@@ -46,8 +46,8 @@ func unwrapHelp(root foreign.Wrapped) string {
 	return intro + ":\n\n    " + command + nextStep
 }
 
-// kmsCommand returns the shell command that prints the unwrapped key in base64, and the placeholders that the user must replace.
-// It returns "" if it cannot build a command for this seal.
+// kmsCommand returns a shell command that prints the unwrapped key in base64. It also returns the placeholders that the user must
+// replace in that command. It returns "" if it cannot build a command for this seal.
 func kmsCommand(root foreign.Wrapped) (command, placeholders string) {
 	sealed := root.Sealed()
 	decode := "echo " + base64.StdEncoding.EncodeToString(sealed) + " | base64 -d | "
@@ -63,7 +63,7 @@ func kmsCommand(root foreign.Wrapped) (command, placeholders string) {
 			m, placeholders = []string{"", "PROJECT", "REGION", "KEY_RING", "CRYPTO_KEY"}, "PROJECT, REGION, KEY_RING and CRYPTO_KEY"
 		}
 		command = decode + fmt.Sprintf("gcloud kms decrypt --project=%s --location=%s --keyring=%s --key=%s --ciphertext-file=- --plaintext-file=- | base64", m[1], m[2], m[3], m[4])
-	case "azurekeyvault": // az has no command for unwrapKey, which is the permission that Vault's identity has
+	case "azurekeyvault": // Vault's Azure identity has the unwrapKey permission, but az has no command for that operation
 		if azureVersion.MatchString(root.KeyID) && azureValue.Match(sealed) {
 			command = fmt.Sprintf(`az rest --method post --resource https://vault.azure.net --url 'https://VAULT_NAME.vault.azure.net/keys/KEY_NAME/%s/unwrapkey?api-version=7.4' `+
 				`--body '{"alg":"RSA-OAEP-256","value":"%s"}' --query value --output tsv`, root.KeyID, sealed)

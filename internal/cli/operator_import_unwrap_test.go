@@ -24,7 +24,8 @@ func TestUnwrapCommands(t *testing.T) {
 	}
 }
 
-// An altered snapshot must not inject shell code into the command that users paste, or send control characters to their terminal.
+// An altered snapshot must not inject shell code into the command that users paste. It also must not send control characters to
+// their terminal.
 func TestUnwrapCommandsTakeNoShellCode(t *testing.T) {
 	for seal, valid := range map[string][2]string{
 		"awskms":        {"arn:aws:kms:eu-west-1:1:key/2", "v"},

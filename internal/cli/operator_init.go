@@ -21,8 +21,9 @@ func operatorInitCommand() *command {
 		name: "init", synopsis: "Set up a new cluster and print its keys",
 		usage: "[options]", output: formatted,
 		help: `
-Initializes a new server, and prints its unseal keys and its first root token. They are shown only once. Give each
-key to a different person. -key-threshold sets how many of the keys are needed to unseal the server.
+Initializes a new server, and prints its unseal keys and its first root token. The keys and the token are shown
+only once. Give each key to a different person. -key-threshold sets how many of the keys are needed to unseal the
+server.
 
     $ {cmd} -key-shares=5 -key-threshold=3
 
@@ -35,11 +36,11 @@ key to a different person. -key-threshold sets how many of the keys are needed t
 			f.IntVar(&request.SecretShares, "n", 5, "")
 			f.IntVar(&request.SecretThreshold, "key-threshold", 3, "Number of keys needed to unseal. The short form is -t.")
 			f.IntVar(&request.SecretThreshold, "t", 3, "")
-			f.Var(&keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per share, to encrypt the unseal keys with.")
+			f.Var(&keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per unseal key. Each PGP key encrypts one unseal key.")
 			f.StringVar(&request.RootTokenPGPKey, "root-token-pgp-key", "", "`File` with a PGP public key to encrypt the root token with.")
-			f.IntVar(&request.RecoveryShares, "recovery-shares", 5, "Number of recovery keys to generate, with an auto seal.")
+			f.IntVar(&request.RecoveryShares, "recovery-shares", 5, "With an auto seal, the number of recovery keys to generate.")
 			f.IntVar(&request.RecoveryThreshold, "recovery-threshold", 3, "Number of recovery keys needed to approve an operation.")
-			f.Var(&recoveryKeys, "recovery-pgp-keys", "Like -pgp-keys, but for the recovery keys.")
+			f.Var(&recoveryKeys, "recovery-pgp-keys", "Comma-separated files with PGP public keys, one per recovery key. Each PGP key encrypts one recovery key.")
 			f.BoolVar(&status, "status", false, "Only print whether the server is initialized.")
 			f.Int("stored-shares", 0, "") // it has no effect in Vault either, and old scripts still pass it
 			const noConsul = "Consul discovery is not supported. Set the server's address with -address"
@@ -235,10 +236,10 @@ const bothKindsAdvice = `Success! Vault is initialized
 
 Save these now: they are shown only once. Give each share to a different person.
 
-The server unseals itself. If its other seals fail, %d of the %d shares unseal it
-with "vault operator unseal". The shares also decrypt its disks and snapshots, so
-protect them as you protect the data. You also need them to approve
-"vault operator generate-root", a rekey or a change of seals.
+The server unseals itself. If its auto seals fail, %d of the %d shares unseal it
+with "vault operator unseal". The shares also decrypt the server's disks and
+snapshots, so protect the shares as you protect the data. You also need them to
+approve "vault operator generate-root", a rekey or a change of seals.
 
 Next, run "vault login".`
 

@@ -10,10 +10,10 @@ Success! Vault is initialized
 
 Save these now: they are shown only once. Give each share to a different person.
 
-The server unseals itself. If its other seals fail, 2 of the 2 shares unseal it
-with "vault operator unseal". The shares also decrypt its disks and snapshots, so
-protect them as you protect the data. You also need them to approve
-"vault operator generate-root", a rekey or a change of seals.
+The server unseals itself. If its auto seals fail, 2 of the 2 shares unseal it
+with "vault operator unseal". The shares also decrypt the server's disks and
+snapshots, so protect the shares as you protect the data. You also need them to
+approve "vault operator generate-root", a rekey or a change of seals.
 
 Next, run "vault login".
 `

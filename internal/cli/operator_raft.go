@@ -36,10 +36,10 @@ cluster uses unseal keys, the node becomes a member once you unseal it with thos
 			f.StringVar(&request.LeaderCACert, "leader-ca-cert", "", "`PEM` certificate of the CA that signed the leader's certificate, or @FILE.")
 			f.StringVar(&request.LeaderClientCert, "leader-client-cert", "", "`PEM` client certificate to present to the leader, or @FILE.")
 			f.StringVar(&request.LeaderClientKey, "leader-client-key", "", "`PEM` private key of the client certificate, or @FILE.")
-			f.BoolVar(&request.Retry, "retry", false, "Keep retrying if the node cannot join now.")
+			f.BoolVar(&request.Retry, "retry", false, "Keep retrying if the node cannot join immediately.")
 			f.BoolVar(&request.NonVoter, "non-voter", false, "Join as a permanent non-voter, which replicates all data and serves reads.")
-			f.StringVar(&request.AutoJoinScheme, "auto-join-scheme", "", "Scheme of the addresses that AUTO_JOIN finds: https or http.")
-			f.UintVar(&request.AutoJoinPort, "auto-join-port", 0, "Port of the addresses that AUTO_JOIN finds. 0 uses 8200.")
+			f.StringVar(&request.AutoJoinScheme, "auto-join-scheme", "", "Scheme of the addresses that the AUTO_JOIN argument discovers: https or http.")
+			f.UintVar(&request.AutoJoinPort, "auto-join-port", 0, "Port of the addresses that the AUTO_JOIN argument discovers. 0 uses 8200.")
 			return joinAction(&request)
 		},
 	}
@@ -89,8 +89,9 @@ func removePeerCommand() *command {
 		name: "remove-peer", synopsis: "Remove a node from the cluster",
 		usage: "[options] SERVER_ID", min: 1, max: 1, output: formatted,
 		help: `
-Removes a running or dead node, and blocks it from the cluster. To join it again as a new node, first delete its
-data: the "strongroom" subdirectory of its storage directory if that exists, or else the whole directory.
+Removes a running or dead node, and blocks it from the cluster. Before the node can join again as a new node, you
+must delete its data. If its storage directory has a "strongroom" subdirectory, delete that subdirectory. Otherwise
+delete the whole storage directory.
 
     $ {cmd} vault-2`,
 		setup: func(f *flag.FlagSet) action {
@@ -138,7 +139,7 @@ nodes are up. Otherwise the rotation waits for the nodes that are down. -status 
 func autopilotGroup() *command {
 	return &command{
 		name: "autopilot", synopsis: "Inspect and configure autopilot",
-		help: "Autopilot checks the health of nodes, promotes new ones to voters, and can remove dead ones.",
+		help: "Autopilot checks the health of nodes, promotes new nodes to voters, and can remove dead nodes.",
 		sub:  []*command{autopilotGetCommand(), autopilotSetCommand(), autopilotStateCommand()},
 	}
 }
@@ -224,13 +225,13 @@ func autopilotSetCommand() *command {
 	return &command{
 		name: "set-config", synopsis: "Change the autopilot configuration", usage: "[options]", output: formatted,
 		help: `
-Changes the given autopilot settings, and keeps the rest.
+Changes the given autopilot settings. The other settings do not change.
 
     $ {cmd} -cleanup-dead-servers=true -min-quorum=3`,
 		setup: func(f *flag.FlagSet) action {
 			f.Bool("cleanup-dead-servers", false, "Remove nodes that have been unreachable for -dead-server-last-contact-threshold.")
-			f.String("last-contact-threshold", "", "Maximum `duration` without contact with the leader before a node is considered unhealthy.")
-			f.String("dead-server-last-contact-threshold", "", "Maximum `duration` without contact before a node is considered dead. It must be at least 1m.")
+			f.String("last-contact-threshold", "", "A node is considered unhealthy after this `duration` without contact with the leader.")
+			f.String("dead-server-last-contact-threshold", "", "A node is considered dead after this `duration` without contact with the leader. The minimum is 1m.")
 			f.Uint64("max-trailing-logs", 0, "Maximum number of log entries that a healthy node can lag behind the leader.")
 			f.Uint("min-quorum", 0, "Minimum number of voters to keep when removing dead nodes.")
 			f.String("server-stabilization-time", "", "Minimum `duration` that a new node must be healthy before it becomes a voter.")

@@ -24,8 +24,9 @@ func rekeyCommand() *command {
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
 Replaces the unseal keys while the server keeps serving. -target=recovery replaces the recovery keys instead. One
-person starts with -init. Key holders then enter their current keys, on any node, until the threshold is reached.
-The last holder sees the new keys. By default, each person needs a token with sudo on sys/rekey/*.
+person runs the command with -init. Key holders then enter their current keys, on any node, until the threshold is
+reached. The person who enters the last key sees the new keys. By default, each person needs a token with sudo on
+sys/rekey/*.
 
     $ {cmd} -init -key-shares=5 -key-threshold=3 -verify
     $ {cmd}
@@ -36,7 +37,7 @@ With -verify, the new keys take effect only after a threshold of them has been e
     $ {cmd} -verify -nonce=VERIFICATION_NONCE
 
 A cluster that initialized itself has no recovery keys. Use a token with sudo to create the first recovery keys.
-They always need verification:
+These keys always need verification:
 
     $ {cmd} -init -first -target=recovery`,
 		setup: func(f *flag.FlagSet) action {
@@ -55,7 +56,7 @@ They always need verification:
 			f.IntVar(&r.request.SecretShares, "n", 5, "")
 			f.IntVar(&r.request.SecretThreshold, "key-threshold", 3, "Number of new keys needed to unseal, or to approve an operation. The short form is -t.")
 			f.IntVar(&r.request.SecretThreshold, "t", 3, "")
-			f.Var(&r.keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per share, to encrypt the new keys with.")
+			f.Var(&r.keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per new key. Each PGP key encrypts one new key.")
 			return request(r.run).action()
 		},
 	}
@@ -279,7 +280,7 @@ func (r *rekey) newKeys(res *api.RekeyUpdateResponse) string {
 		}
 	}
 	if res.VerificationRequired {
-		fmt.Fprintf(&b, "\nThe new keys do not work yet. To activate them, enough holders must each run:\n\n"+
+		fmt.Fprintf(&b, "\nThe new keys do not work yet. To activate them, key holders must run this command until the threshold is reached:\n\n"+
 			"    vault operator rekey -target=%s -verify -nonce=%s", r.target, res.VerificationNonce)
 		if !r.first {
 			b.WriteString("\n\nUntil then the current keys stay valid.")

@@ -13,7 +13,8 @@ func rotateCommand() *command {
 		usage: "[options]", output: formatted,
 		help: `
 Generates a new key for encrypting future writes. Older keys still decrypt existing data, and the unseal keys do
-not change. It needs sudo on sys/rotate. The server also rotates on the schedule in sys/rotate/config.`,
+not change. The command needs sudo on sys/rotate. The server also rotates the key on the schedule in
+sys/rotate/config.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			alsoNeeds(c, "sys/key-status", "read")
 			if err := client.Sys().RotateWithContext(ctx); err != nil {

@@ -47,10 +47,10 @@ func sealsApplyCommand() *command {
 		name: "apply", synopsis: "Approve the configured seals with a key share",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
-Enrolls the seals in the active node's configuration, and removes all others, while the cluster keeps serving.
-First edit the configuration of every node, and reload it with SIGHUP. Key holders then run this command, on any
-node, until the threshold is reached. It prints the plan, and prompts for an unseal key or a recovery key.
-By default, each person needs a token with sudo on sys/seals/*.
+Enrolls the seals that the active node's configuration lists, and removes all other seals. The cluster keeps
+serving during the change. First edit the configuration of every node, and reload it with SIGHUP. Key holders then
+run this command, on any node, until the threshold is reached. The command prints the plan, and prompts for an
+unseal key or a recovery key. By default, each person needs a token with sudo on sys/seals/*.
 
     $ {cmd}
     Unseal Key (will be hidden):
@@ -190,8 +190,8 @@ func (st *sealChange) outcome() string {
 	lines := []string{"Success! The cluster's seals are now: " + strings.Join(names, ", ") + "."}
 	switch {
 	case len(st.Waiting) > 0:
-		lines = append(lines, "These nodes have not stored their copy of the new seals yet: "+strings.Join(st.Waiting, ", ")+". A node stores its copy while it is unsealed.\n"+
-			"Check \"vault operator seals status\" before you restart them.")
+		lines = append(lines, "These nodes have not stored their copy of the new seals yet: "+strings.Join(st.Waiting, ", ")+". A node can store its copy only while the node is unsealed.\n"+
+			"Check \"vault operator seals status\" before you restart these nodes.")
 	case perNode:
 		lines = append(lines, "Every node has stored its copy of the new seals.")
 	}

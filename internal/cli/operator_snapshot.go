@@ -34,8 +34,8 @@ func snapshotSaveCommand() *command {
 		usage: "[options] FILE", min: 1, max: 1, output: formatted,
 		help: `
 Saves all of the cluster's data to a file, encrypted as it is in storage. The file appears only after the whole
-snapshot has been downloaded and checked. An existing file with that name is replaced.
-If the file is a pipe, such as /dev/stdout, the snapshot is written to it after the same check.
+snapshot has been downloaded and checked. An existing file with that name is replaced. If the file is a pipe, such
+as /dev/stdout, the snapshot is also checked before it is written to the pipe.
 
     $ {cmd} backup.snap`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -150,8 +150,8 @@ func snapshotInspectCommand() *command {
 		name: "inspect", synopsis: "Summarize the contents of a snapshot",
 		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
 		help: `
-Checks a snapshot's checksums, and prints the number and size of its records by key prefix. It needs no server
-and no unseal key, and decrypts nothing. 'snapshot verify' decrypts every record.
+Checks a snapshot's checksums, and prints the number and size of its records by key prefix. The command needs no
+server and no unseal key, and decrypts nothing. 'snapshot verify' decrypts every record.
 
     $ {cmd} -depth=3 backup.snap
     $ {cmd} s3://backups/vault`,

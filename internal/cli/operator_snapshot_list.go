@@ -15,15 +15,15 @@ import (
 
 const snapshotListHelp = `
 Lists the snapshots in a bucket, newest first, and marks the one that 'snapshot restore' would use with the same
-flags. It needs no server.
+flags. The command needs no server.
 
     $ export AWS_ENDPOINT_URL=https://ACCOUNT_ID.r2.cloudflarestorage.com
     $ export AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=...
     $ {cmd} s3://backups/vault
     $ {cmd} -at="yesterday 14:30" s3://backups/vault
 
-Leave out AWS_ENDPOINT_URL for Amazon S3. AWS_REGION, AWS_SESSION_TOKEN, AWS_CA_BUNDLE, AWS_PROFILE and a pod's
-identity work too. The exit code is 2 if there is no snapshot.`
+Leave out AWS_ENDPOINT_URL for Amazon S3. The command also supports AWS_REGION, AWS_SESSION_TOKEN, AWS_CA_BUNDLE,
+AWS_PROFILE and a pod's AWS identity. The exit code is 2 if there is no snapshot.`
 
 func snapshotListCommand() *command {
 	return &command{
@@ -111,7 +111,7 @@ func printSnapshots(c *call, list *snapshotList) error {
 		return nil
 	}
 	if n := len(list.Unverified); n > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nNot listed: %s that the server has not verified. The check failed or is still in progress.\n"+
+		c.complain(ansiYellow, fmt.Sprintf("\nNot listed: %s that the server has not verified. The verification failed or is still in progress.\n"+
 			"To restore an unverified upload, pass its full URL. The newest is %s", countOf(n, "upload"), printable(list.Unverified[0].URL)))
 	}
 	if n := len(list.Missing); n > 0 {

@@ -13,15 +13,15 @@ import (
 const snapshotLoadPath = "sys/storage/raft/snapshot-load"
 
 const snapshotLoadHelp = `
-Loads a snapshot of this cluster alongside the live data, and prints its snapshot_id. Pass the ID as -snapshot-id
-to read, list, kv get, kv list and recover.
+Loads a snapshot of this cluster alongside the live data, and prints its snapshot_id. The commands read, list,
+kv get, kv list and recover accept that ID as -snapshot-id.
 
     $ {cmd} backup.snap
     $ {cmd} -at="2h ago" s3://backups/vault
     $ {cmd} -auto-snapshot-config=offsite -url=s3://backups/vault/NAME.snap
 
-Buckets work as in 'snapshot restore'. With -auto-snapshot-config, the server downloads the snapshot with that
-schedule's credentials. It loads the newest snapshot unless you pass -url.
+Buckets work as in 'snapshot restore'. -auto-snapshot-config names a snapshot schedule. The server then uses that
+schedule's credentials to download the snapshot. The server loads the newest snapshot unless you pass -url.
 
 Only one snapshot can be loaded at a time. It is unloaded after 72 hours, or when the active node changes
 or is sealed.`
@@ -32,7 +32,7 @@ func snapshotLoadCommand() *command {
 		usage: "[options] [FILE|s3://BUCKET/PREFIX]", max: 1, output: fielded,
 		help: snapshotLoadHelp,
 		setup: func(f *flag.FlagSet) action {
-			schedule := f.String("auto-snapshot-config", "", "Load a snapshot taken by the snapshot schedule with this `name`.")
+			schedule := f.String("auto-snapshot-config", "", "`Name` of a snapshot schedule. The server loads a snapshot that this schedule took.")
 			url := f.String("url", "", "With -auto-snapshot-config, the `URL` of the snapshot to load. sys/storage/raft/snapshot-auto/snapshots/NAME lists the URLs.")
 			selection := declareSelection(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
@@ -120,8 +120,8 @@ func snapshotUnloadCommand() *command {
 		name: "unload", synopsis: "Unload a loaded snapshot",
 		usage: "[options] ID", min: 1, max: 1, output: formatted,
 		help: `
-Removes a loaded snapshot from the server. It also succeeds if that snapshot is not loaded.
-"{program} list sys/storage/raft/snapshot-load" prints the ID.`,
+Removes a loaded snapshot from the server. The command succeeds even if that snapshot is not loaded.
+"{program} list sys/storage/raft/snapshot-load" prints the ID of the loaded snapshot.`,
 		setup: func(f *flag.FlagSet) action {
 			f.Bool("force", false, "Accepted for compatibility: an unload always succeeds.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {

@@ -22,14 +22,15 @@ it changes anything.
     $ {cmd} s3://backups/vault
     $ {cmd} -at="2h ago" s3://backups/vault
 
-From a bucket, it restores the newest snapshot below the prefix, or exactly s3://BUCKET/NAME.snap. It downloads the
-snapshot to TMPDIR, checks it, and sends it to the server. 'snapshot list -h' describes the AWS_* variables.
+With s3://BUCKET/PREFIX, the command restores the newest snapshot below the prefix. With s3://BUCKET/NAME.snap, it
+restores that snapshot. The command downloads the snapshot to TMPDIR, checks it, and sends it to the server.
+'snapshot list -h' describes the AWS_* variables.
 
-A server that was never initialized needs no token and no -force. Afterwards, unseal it with the unseal or
-recovery keys of the cluster that took the snapshot.
+To restore on a server that was never initialized, you need no token and no -force. Afterwards, unseal the server
+with the unseal or recovery keys of the cluster that took the snapshot.
 
-A running cluster accepts only its own snapshots. With -force, it also accepts a snapshot of another cluster.
-Every node is then sealed until you unseal it with that cluster's keys.`
+A running cluster accepts only its own snapshots. With -force, it also accepts a snapshot of another cluster. Every
+node is then sealed until you unseal it with the other cluster's keys.`
 
 func snapshotRestoreCommand() *command {
 	return &command{
@@ -96,7 +97,7 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 	case status.Sealed:
 		c.complain(ansiYellow, stepsAfterRestore(status))
 	case source.downloaded || len(warnings) > 0:
-		fmt.Fprintln(c.Stderr, "The cluster is unsealed. Its tokens were restored from the snapshot: log in again if your token is newer.")
+		fmt.Fprintln(c.Stderr, "The cluster is unsealed. Its tokens were restored from the snapshot: log in again if your token is newer than the snapshot.")
 	}
 	return nil
 }
@@ -111,10 +112,10 @@ func stepsAfterRestore(status *sealStatus) string {
 	switch {
 	case status.Type == multiSeal && status.Restore == nil:
 		return sealed + " It unseals itself if it has one of the seals of the\n" +
-			"cluster that took the snapshot. If that cluster had seal \"shamir\", its key shares unseal it too. Check with \"vault status\"."
+			"cluster that took the snapshot. If that cluster had seal \"shamir\", that cluster's key shares also unseal the server. Check with \"vault status\"."
 	case status.RecoverySeal && status.Restore == nil:
 		return fmt.Sprintf("%s It unseals itself if it has the %s seal of the\n"+
-			"cluster that took the snapshot. Check with \"vault status\". If it stays sealed, check its log.", sealed, status.Type)
+			"cluster that took the snapshot. Check with \"vault status\". If the server stays sealed, check its log.", sealed, status.Type)
 	case status.RecoverySeal:
 		kind, where = "recovery", "this node"
 	}
@@ -169,8 +170,8 @@ func uploadError(err error, complete bool) error {
 	case responded && resp.StatusCode == http.StatusRequestEntityTooLarge:
 		advice = "\n\nA proxy limits the size of requests. Connect to the server directly, such as with kubectl port-forward."
 	case responded && slices.Contains(resp.Errors, "Vault is sealed"):
-		advice = "\n\nThis server already has data: see \"vault status\". To replace that data, unseal it first and restore with a token.\n" +
-			"Or restore on a server with an empty data directory, which needs no unsealing and no token."
+		advice = "\n\nThis server already has data: see \"vault status\". To replace that data, unseal the server first and restore with a token.\n" +
+			"Or restore on a server with an empty data directory. That restore needs no unsealing and no token."
 	case responded && resp.StatusCode != http.StatusBadGateway && resp.StatusCode != http.StatusGatewayTimeout:
 	case complete:
 		advice = "\n\nThe whole snapshot was sent, so the server may still restore it. Check \"vault status\" and the server's log before you try again."

@@ -18,18 +18,18 @@ import (
 )
 
 const snapshotVerifyHelp = `
-Checks that a snapshot is intact and that your keys can decrypt it. It decrypts every record in memory, and
-reports what the snapshot contains. It needs no server and prints no secrets.
+Checks that a snapshot is intact and that your keys can decrypt it. The command decrypts every record in memory,
+and reports what the snapshot contains. It needs no server and prints no secrets.
 
-The command prompts for the unseal keys. You can also pass them with -key-file or on stdin, one per line or as
-the output of 'operator init'. It checks every key that you pass.
+The command prompts for the unseal keys. You can also pass them with -key-file or on stdin, one per line or as the
+output of 'operator init'. The command checks every key that you pass.
 
     $ {cmd} backup.snap
     $ {cmd} -key-file=init.json s3://backups/vault
 
-With an auto seal, pass the server's configuration instead. If the transit token is not in that file, set it in
-VAULT_FROM_SEAL_TOKEN. Add -key-file to check the recovery keys too. With several seals, any one of them except a
-TPM can decrypt the snapshot. If seal "shamir" is among them, the key shares are enough.
+With an auto seal, pass the server's configuration instead. If that file lacks the token of a transit seal, set the
+token in VAULT_FROM_SEAL_TOKEN. Add -key-file to check the recovery keys too. With several seals, any one of them
+except a TPM can decrypt the snapshot. If seal "shamir" is among them, the key shares are enough.
 
     $ {cmd} -config=vault.hcl backup.snap
 
@@ -134,7 +134,7 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys s
 		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Some of the given keys are not valid for this snapshot: %s. The other keys were enough.", keyPositions(rejected)))
 	}
 	if report.DamagedRecords > 0 {
-		return answerf("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. They were already damaged in the cluster that took it.\n"+
+		return answerf("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. They were already damaged in the cluster that took the snapshot.\n"+
 			"A restore would bring them back damaged. Verify an older snapshot, which may have them intact.", report.DamagedRecords, report.Records)
 	}
 	if c.isTable() {
@@ -184,11 +184,11 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 
 func unsealWithConfig(ctx context.Context, c *call, snap *verify.Snapshot, keys snapshotKeys) (rejected []int, err error) {
 	if keys.config == "" && snap.Seal.Type == multiSeal {
-		return nil, usagef("This snapshot's seals are %s. Recovery keys cannot open it: only a seal can.\n"+
+		return nil, usagef("This snapshot's seals are %s. Recovery keys cannot open the snapshot: only a seal can.\n"+
 			"Pass the server's configuration with -config=FILE. A file with one seal stanza is enough.", snap.Seal.Describe())
 	}
 	if keys.config == "" {
-		return nil, usagef("This snapshot is protected by a %s seal. Recovery keys cannot open it: only the seal can.\n"+
+		return nil, usagef("This snapshot is protected by a %s seal. Recovery keys cannot open the snapshot: only the seal can.\n"+
 			"Pass the server's configuration with -config=FILE. A file with only the seal stanza is enough.", snap.Seal.Type)
 	}
 	if err := unsealWithAnySeal(ctx, c, snap, keys.config); err != nil {
@@ -230,7 +230,7 @@ func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, conf
 	if len(failures) == 0 {
 		return usagef("This snapshot's seals are %s, and a TPM seal works only on its own node: %s", snap.Seal.Describe(), shares)
 	}
-	text := fmt.Sprintf("Error opening %s\n\nIt needs the seal and key that %s used at %s.", strings.Join(failures, "\nError opening "), printable(snap.Meta.ClusterName), formatTime(snap.Meta.Created))
+	text := fmt.Sprintf("Error opening %s\n\nThe snapshot needs the seal and key that %s used at %s.", strings.Join(failures, "\nError opening "), printable(snap.Meta.ClusterName), formatTime(snap.Meta.Created))
 	if snap.Seal.SharesUnseal() {
 		text += "\nOr " + shares + "."
 	}

@@ -14,7 +14,8 @@ func unsealCommand() *command {
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
 Submits one unseal key. The server unseals once it has enough different keys to reach the threshold. Without KEY,
-the command prompts for it, which keeps it out of the shell's history. With "-" or a pipe, it reads stdin.
+the command prompts for the key, so the key stays out of the shell's history. With "-" or a pipe, the command reads
+the key from stdin.
 
     $ {cmd}
     Unseal Key (will be hidden):`,

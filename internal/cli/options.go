@@ -68,12 +68,12 @@ func (o *options) declare(f *flag.FlagSet, kind output) {
 	}
 	f.StringVar(&o.address, "address", o.address, "Address of the server. The environment variable is VAULT_ADDR; the default is https://127.0.0.1:8200.")
 	f.StringVar(&o.agentAddress, "agent-address", o.agentAddress, "Address of an agent to send requests through. The environment variable is VAULT_AGENT_ADDR.")
-	f.StringVar(&o.tls.CACert, "ca-cert", o.tls.CACert, "PEM `file` with the CA that signed the server's certificate (VAULT_CACERT). It takes precedence over -ca-path.")
+	f.StringVar(&o.tls.CACert, "ca-cert", o.tls.CACert, "PEM `file` with the CA that signed the server's certificate (VAULT_CACERT). This flag takes precedence over -ca-path.")
 	f.StringVar(&o.tls.CAPath, "ca-path", o.tls.CAPath, "`Directory` of PEM files with CA certificates (VAULT_CAPATH).")
 	f.StringVar(&o.tls.ClientCert, "client-cert", o.tls.ClientCert, "PEM `file` with the client certificate to present to the server (VAULT_CLIENT_CERT).")
 	f.StringVar(&o.tls.ClientKey, "client-key", o.tls.ClientKey, "PEM `file` with the private key of -client-cert (VAULT_CLIENT_KEY).")
 	f.StringVar(&o.tls.TLSServerName, "tls-server-name", o.tls.TLSServerName, "Host name to send with SNI and to verify the server's certificate against (VAULT_TLS_SERVER_NAME).")
-	f.BoolVar(&o.tls.Insecure, "tls-skip-verify", o.tls.Insecure, "Accept any certificate. Anyone on the network path can then read your secrets (VAULT_SKIP_VERIFY).")
+	f.BoolVar(&o.tls.Insecure, "tls-skip-verify", o.tls.Insecure, "Accept any server certificate. Anyone on the network path can then read your secrets (VAULT_SKIP_VERIFY).")
 	f.StringVar(&o.namespace, "namespace", o.namespace, "Namespace to work in (VAULT_NAMESPACE). The short form is -ns.")
 	f.StringVar(&o.namespace, "ns", o.namespace, "")
 	f.Var(&o.headers, "header", "Header to add to the requests, as `key=value`. May be given more than once. Names that start with X-Vault- are refused.")
@@ -83,7 +83,7 @@ func (o *options) declare(f *flag.FlagSet, kind output) {
 	f.Var(&o.wrapTTL, "wrap-ttl", "Wrap the response, and print a single-use token that unwraps it. The token is valid for this long, such as \"5m\" (VAULT_WRAP_TTL).")
 	f.BoolVar(&o.curl, "output-curl-string", false, "Print the equivalent curl command instead of sending the request.")
 	f.BoolVar(&o.policy, "output-policy", false, "Print the policy that the request needs instead of sending the request.")
-	f.BoolVar(&o.nonInteractive, "non-interactive", false, "Never prompt on the terminal. A missing value is an error.")
+	f.BoolVar(&o.nonInteractive, "non-interactive", false, "Never prompt on the terminal. If a value is missing, the command fails instead.")
 	if kind >= formatted {
 		f.StringVar(&o.format, "format", o.format, "Output format: \"table\", \"json\", \"yaml\", \"pretty\" (same as table) or, only for read, \"raw\" (VAULT_FORMAT).")
 	}

@@ -26,8 +26,8 @@ Checks the issuers, CRLs, roles and settings of a PKI mount, and changes nothing
 
     $ {cmd} pki_int
 
-The exit code reflects the worst finding: 0 none, 2 informational, 3 warning, 4 critical,
-5 the server is too old for a check, 6 the token lacks a permission. Errors exit with 1.`,
+The exit code reflects the worst finding: 0 for no finding, 2 for informational, 3 for warning and 4 for critical.
+The code is 5 if the server is too old for a check, 6 if the token lacks a permission, and 1 on an error.`,
 		setup: func(f *flag.FlagSet) action {
 			var o healthOptions
 			f.StringVar(&o.file, "health-config", "", "JSON `file` that enables checks and sets their thresholds, in the format that -list prints.")

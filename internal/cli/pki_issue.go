@@ -113,7 +113,7 @@ func (i *intermediate) create(ctx context.Context, c *call, client *api.Client) 
 		return usagef("Error importing into %s: %w\n\nThe parent signed this certificate. Write it to %[1]s/intermediate/set-signed, or revoke it:\n%[3]s", i.mount, err, pemChain(signed)[0])
 	}
 	if err := i.rename(ctx, client, id, i.name); err != nil {
-		return usagef("Error naming the new issuer: %w\n\nIt is available at %s/issuer/%s. Patch its issuer_name, and import the parent's chain.", err, i.mount, id)
+		return usagef("Error naming the new issuer: %w\n\nThe issuer is available at %s/issuer/%s. Patch its issuer_name, and import the parent's chain.", err, i.mount, id)
 	}
 	if err := i.importChain(ctx, client, parent, pemChain(signed)[1:]); err != nil {
 		return usagef("Error importing the parent's chain: %w\n\nThe new issuer is available at %s/issuer/%s. Write the chain to %[2]s/issuers/import/cert.", err, i.mount, id)

@@ -17,7 +17,8 @@ func pkiVerifyCommand() *command {
 		name: "verify-sign", synopsis: "Show whether one CA signed a certificate",
 		usage: "[options] PARENT CHILD", min: 2, max: 2, output: formatted,
 		help: `
-Compares two issuers, or an issuer and a certificate at MOUNT/cert/SERIAL. It exits with 0 even if a check fails.
+Compares two issuers, or an issuer and a certificate at MOUNT/cert/SERIAL. The command exits with 0 even if a check
+fails.
 
     $ {cmd} pki/issuer/root pki_int/issuer/default
 
@@ -73,8 +74,8 @@ func pkiListCommand() *command {
 		name: "list-intermediates", synopsis: "List the issuers that a CA signed",
 		usage: "[options] PARENT [CHILD...]", min: 1, max: -1, output: formatted,
 		help: `
-Shows whether PARENT signed each issuer. A CHILD is an issuer or a whole mount. If you pass no CHILD, the command
-searches all PKI mounts, and the token must be able to read sys/mounts.
+Shows whether PARENT signed each CHILD issuer. A CHILD is an issuer or a whole mount. If you pass no CHILD, the
+command searches all PKI mounts, and the token must be able to read sys/mounts.
 
     $ {cmd} -use_names pki/issuer/root`,
 		setup: func(f *flag.FlagSet) action {
@@ -82,7 +83,7 @@ searches all PKI mounts, and the token must be able to read sys/mounts.
 				"subject_match":   f.Bool("subject_match", true, "Require that the child names PARENT's subject as its issuer. On by default."),
 				"key_id_match":    f.Bool("key_id_match", true, "Require that the child's authority key ID is PARENT's key ID. On by default."),
 				"signature_match": f.Bool("direct_sign", true, "Require that PARENT's key signed the child. On by default."),
-				"trust_match":     f.Bool("indirect_sign", true, "Require that a client that trusts PARENT accepts the child. On by default."),
+				"trust_match":     f.Bool("indirect_sign", true, "Require that the child's certificate is valid for a client that trusts PARENT. On by default."),
 				"path_match":      f.Bool("path_match", false, "Require that PARENT is in the child's ca_chain."),
 			}
 			useNames := f.Bool("use_names", false, "Show issuers by name instead of by ID, if they have a name.")

@@ -16,8 +16,8 @@ func pluginRegisterCommand() *command {
 		name: "register", synopsis: "Add a plugin to the catalog",
 		usage: "[options] TYPE NAME", min: 1, max: 2, output: plain,
 		help: `
-Registers a binary in the server's plugin_directory. TYPE is auth, secret or database.
-A plugin that is already running uses the new registration after "{program} plugin reload".
+Registers a plugin whose binary is in the server's plugin_directory. TYPE is auth, secret or database. A plugin
+that is already running uses the new registration after "{program} plugin reload".
 
     $ {cmd} -sha256=d3f0a8b... -version=v1.0.0 secret my-plugin`,
 		setup: func(f *flag.FlagSet) action {
@@ -68,12 +68,12 @@ func pluginDeregisterCommand() *command {
 		name: "deregister", synopsis: "Remove a plugin from the catalog",
 		usage: "[options] TYPE NAME", min: 2, max: 2, output: plain,
 		help: `
-Removes one version of a plugin from the catalog. It succeeds if that version is not registered.
+Removes one version of a plugin from the catalog. The command succeeds even if that version is not registered.
 
     $ {cmd} -version=v1.0.0 secret my-plugin`,
 		setup: func(f *flag.FlagSet) action {
 			var version string
-			f.StringVar(&version, "version", "", "Version to remove. The default is the registration without a version.")
+			f.StringVar(&version, "version", "", "Version of the plugin to remove. By default, the command removes the catalog entry that has no version.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				kind, err := pluginTypeArgument(c.args[0])
 				if err != nil {

@@ -14,8 +14,8 @@ func pluginReloadCommand() *command {
 		name: "reload", synopsis: "Restart a plugin with its current registration",
 		usage: "[options]", output: plain,
 		help: `
-Restarts a plugin wherever it is used, or restarts the plugins of the given mounts.
-Inside a namespace, it affects only that namespace.
+Restarts a plugin wherever it is used, or restarts the plugins of the given mounts. Inside a namespace, the command
+affects only that namespace.
 
     $ {cmd} -type=secret -plugin=my-plugin
     $ {cmd} -mounts=my-engine,auth/my-method`,
@@ -76,7 +76,7 @@ func pluginReloadStatusCommand() *command {
 	return &command{
 		name: "reload-status", synopsis: "Print the result of a global reload",
 		usage: "[options] RELOAD_ID", min: 1, max: 1, output: plain,
-		help: "Prints each node's result for an ID that \"{program} plugin reload -scope=global\" printed.",
+		help: "Prints each node's result of a global reload. Pass the ID that \"{program} plugin reload -scope=global\" printed.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			status, err := client.Sys().ReloadPluginStatusWithContext(ctx, &api.ReloadPluginStatusInput{ReloadID: c.args[0]})
 			if err != nil {

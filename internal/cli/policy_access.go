@@ -86,8 +86,8 @@ func policyWhoCommand() *command {
 		name: "who", synopsis: "List who has access to a path",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
-Lists the policies, roles, groups, entities and service tokens that have access to a path, each with its rule.
-PATH is the path of a secret, as you pass it to "{program} kv", or an API path.
+Lists the policies, roles, groups, entities and service tokens that have access to a path. Each entry shows the
+rule that grants the access. PATH is the path of a secret, as you pass it to "{program} kv", or an API path.
 
     $ {cmd} secret/app
     $ {cmd} -capability=update sys/policies/acl/admin`,
@@ -113,8 +113,8 @@ func policyExplainCommand() *command {
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
 Shows the rule that decides a request, or the rule that comes closest to matching, and points out common mistakes.
-It checks your own token, unless you name a role or another token.
-The exit code is 0 if the request is allowed, and 3 if it is denied.
+The command checks your own token, unless you name a role or another token. The exit code is 0 if the request is
+allowed, and 3 if it is denied.
 
     $ {cmd} secret/app
     $ {cmd} -role=my-role -capability=list secret/team`,
@@ -122,7 +122,7 @@ The exit code is 0 if the request is allowed, and 3 if it is denied.
 			var q accessQuery
 			q.declare(f)
 			subjects := map[string]*string{
-				"role":     f.String("role", "", "Check this role or user: its `name`, or a path such as auth/kubernetes/role/app."),
+				"role":     f.String("role", "", "Role or user to check. Pass its `name`, or a path such as auth/kubernetes/role/app."),
 				"accessor": f.String("accessor", "", "Check the token with this `accessor`."),
 				"token":    f.String("token", "", "Check this `token`. Prefer -accessor, which keeps the token out of your shell's history."),
 			}
@@ -149,7 +149,7 @@ func policyReviewCommand() *command {
 		usage: "[options]", output: formatted,
 		help: `
 Checks one namespace for valid root tokens, roles bound to "*", missing policies, rules that match no mount, and
-unused policies. It changes nothing.`,
+unused policies. The command changes nothing.`,
 		setup: func(f *flag.FlagSet) action {
 			limit := limitFlag(f, "Maximum number of findings of each type.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {

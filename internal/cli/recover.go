@@ -11,16 +11,17 @@ import (
 )
 
 const recoverHelp = `
-Recovers a KV secret, a policy or a role from a snapshot that "{program} operator raft snapshot load" has loaded.
-The rest of the live data does not change. The token needs the recover capability.
+Recovers a KV secret, a policy or a role from a snapshot. Load the snapshot first, with
+"{program} operator raft snapshot load". The rest of the live data does not change. The token needs the recover
+capability.
 
     $ {cmd} -snapshot-id=ID secret/app
     $ {cmd} -snapshot-id=ID -from=secret/app secret/app-old
     $ {cmd} -snapshot-id=ID sys/policies/acl/app
     $ {cmd} -snapshot-id=ID -recursive -dry-run secret/team
 
-In KV version 2, the value becomes a new version, and a secret that no longer exists is restored with its history.
-The path may include data/ after the mount. Outside KV version 2, the live value is replaced.
+In KV version 2, the snapshot's value becomes a new version. A secret that no longer exists is restored with its
+history. The path may include data/ after the mount. Outside KV version 2, the live value is replaced.
 
 -recursive recovers the paths that are missing from a folder. It keeps live values, unless you add -overwrite.`
 
@@ -39,10 +40,10 @@ func recoverCommand() *command {
 		setup: func(f *flag.FlagSet) action {
 			var o recoverOptions
 			f.StringVar(&o.snapshotID, "snapshot-id", "", "`ID` of the loaded snapshot.")
-			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot, to recover a copy under a different name. It must be on the same mount.")
+			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot, to recover a copy under a different name. The source and the destination must be on the same mount.")
 			mountFlag(f, &o.mount)
-			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. A version that has since been destroyed is restored in place.")
-			f.IntVar(&o.cas, "cas", -1, "KV version 2: write only if the live secret has this version.")
+			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. If the version was destroyed after the snapshot was taken, its data is restored under the same version number.")
+			f.IntVar(&o.cas, "cas", -1, "KV version 2: write only if the live secret's current version is this number.")
 			f.BoolVar(&o.recursive, "recursive", false, "Recover a folder, with its subfolders.")
 			f.BoolVar(&o.overwrite, "overwrite", false, "With -recursive, also recover paths that have a live value.")
 			f.BoolVar(&o.dryRun, "dry-run", false, "Print what would be recovered, without writing anything.")
@@ -195,7 +196,7 @@ func (o *recoverOptions) policy(source, target kvTarget) string {
 type snapshotID string
 
 func (id *snapshotID) declare(f *flag.FlagSet) {
-	f.StringVar((*string)(id), "snapshot-id", "", "Read from the loaded snapshot with this `ID`. This also needs the recover capability.")
+	f.StringVar((*string)(id), "snapshot-id", "", "Read from the loaded snapshot with this `ID`. The token then also needs the recover capability.")
 }
 
 // addTo returns query, which may be nil, with the parameter that names the snapshot.

@@ -32,7 +32,8 @@ receives all signals, and this command exits with the program's exit code.
 
     $ {cmd} -env=DB_PASSWORD=secret/app#password -- ./app --port=80
 
-Without NAME, every field becomes a variable of the same name. Without FIELD, the secret must have only one field.
+-env takes NAME=PATH#FIELD. Without NAME, each field becomes a variable that is named after the field. Without
+FIELD, the secret must have only one field.
 
     $ {cmd} -env=secret/app -env=API_KEY=secret/partner -- ./app
 

@@ -46,7 +46,7 @@ func TestCommandLine(t *testing.T) {
 		{[]string{"status", "-format=raw", "-address=" + server.url}, 1, "", ""},
 		{[]string{"token", "create", "-ttl=soon"}, 1, "", "invalid value \"soon\" for flag -ttl: \"soon\" is not a duration"},
 		{[]string{"read", "-header=x-vault-token=t", "a"}, 1, "", "Header \"x-vault-token\" is reserved"},
-		{[]string{"read", "secret/x", "-field=a"}, 0, "", "WARNING! Flags go before the first argument. These are read as arguments: -field\n"},
+		{[]string{"read", "secret/x", "-field=a"}, 0, "", "WARNING! Flags go before the first argument. These flags are read as arguments: -field\n"},
 		{[]string{"server"}, 1, "", "This build does not include the server command.\n"},
 		{[]string{"tls", "ensure"}, 1, "", "This build does not include the tls command.\n"},
 		{[]string{"transform"}, 1, "", "\"vault transform\" is a Vault command that this release does not have yet.\n"},

@@ -13,7 +13,7 @@ import (
 func secretsGroup() *command {
 	return &command{
 		name: "secrets", synopsis: "Manage secrets engines",
-		help: "A secrets engine stores or generates secrets. Each is mounted at its own path.",
+		help: "A secrets engine stores or generates secrets. Each engine is mounted at its own path.",
 		sub: []*command{
 			secretsDisableCommand(), secretsEnableCommand(), secretsListCommand(), secretsMoveCommand(), secretsTuneCommand(),
 		},
@@ -25,7 +25,7 @@ func secretsEnableCommand() *command {
 		name: "enable", synopsis: "Mount a secrets engine",
 		usage: "[options] TYPE", min: 1, max: 1, output: plain,
 		help: `
-Enables a secrets engine. Its path defaults to its type; use -path to change it.
+Enables a secrets engine. The default path is the name of the engine's type; -path sets a different path.
 
     $ {cmd} -path=secret kv-v2`,
 		setup: func(f *flag.FlagSet) action {

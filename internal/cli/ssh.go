@@ -37,13 +37,13 @@ Log in with a one-time password. If sshpass is installed, it enters the password
 			f.StringVar(&s.role, "role", "", "Name of the role in the SSH engine.")
 			f.StringVar(&s.mount, "mount-point", "ssh/", "Path of the SSH engine.")
 			f.BoolVar(&s.noExec, "no-exec", false, "Print the credentials, and do not log in.")
-			f.StringVar(&s.hostKeyChecking, "strict-host-key-checking", "", "Value of ssh's StrictHostKeyChecking option: \"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). Without it, ssh's own configuration applies.")
-			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "Value of ssh's UserKnownHostsFile option (VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without it, ssh's own configuration applies.")
-			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs host keys (VAULT_SSH_HOST_KEY_MOUNT_POINT). Only host keys that it signed are then accepted. For -mode=ca.")
+			f.StringVar(&s.hostKeyChecking, "strict-host-key-checking", "", "Value of ssh's StrictHostKeyChecking option: \"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). Without this flag, ssh's own configuration applies.")
+			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "Value of ssh's UserKnownHostsFile option (VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without this flag, ssh's own configuration applies.")
+			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs host keys (VAULT_SSH_HOST_KEY_MOUNT_POINT). ssh then accepts only the host keys that this engine signed. Applies only to -mode=ca.")
 			f.StringVar(&s.hostNames, "host-key-hostnames", "", "Comma-separated hosts for which the CA of -host-key-mount-point is trusted (VAULT_SSH_HOST_KEY_HOSTNAMES). The default is \"*\".")
-			f.StringVar(&s.privateKeyPath, "private-key-path", "", "`File` with your private key. The default is the first of id_rsa, id_ed25519 and id_ecdsa found in ~/.ssh. For -mode=ca.")
-			f.StringVar(&s.publicKeyPath, "public-key-path", "", "`File` with your public key. The default is the private key's path plus .pub. For -mode=ca.")
-			f.StringVar(&s.principals, "valid-principals", "", "Comma-separated principals for the certificate. The default is the user who logs in. For -mode=ca.")
+			f.StringVar(&s.privateKeyPath, "private-key-path", "", "`File` with your private key. The default is the first of id_rsa, id_ed25519 and id_ecdsa found in ~/.ssh. Applies only to -mode=ca.")
+			f.StringVar(&s.publicKeyPath, "public-key-path", "", "`File` with your public key. The default is the private key's path plus .pub. Applies only to -mode=ca.")
+			f.StringVar(&s.principals, "valid-principals", "", "Comma-separated principals for the certificate. The default is the user name on the host. Applies only to -mode=ca.")
 			f.StringVar(&s.executable, "ssh-executable", "", "`Path` of the ssh binary to run (VAULT_SSH_EXECUTABLE). The default is ssh.")
 			return s.run
 		},
@@ -164,7 +164,7 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 	options = append(options, c.args...)
 	sshpass, err := exec.LookPath("sshpass")
 	if err != nil {
-		c.println("One-time password: " + password + "\nEnter it when ssh asks. If you install sshpass, it is entered for you.")
+		c.println("One-time password: " + password + "\nEnter it when ssh asks. If you install sshpass, the password is entered for you.")
 		return runSSH(ctx, c, nil, s.executable, options)
 	}
 	err = runSSH(ctx, c, []string{"SSHPASS=" + password}, sshpass, append([]string{"-e", s.executable}, options...))

@@ -15,11 +15,12 @@ func statusCommand() *command {
 		name: "status", synopsis: "Show whether a server is sealed or active",
 		usage: "[options]", output: formatted,
 		help: `
-Prints whether the server is sealed, and its role in the cluster. It needs no token. The exit code is 0 if the
-server is unsealed, 2 if it is sealed, and 1 on an error.
+Prints whether the server is sealed, and its role in the cluster. The command needs no token. The exit code is 0 if
+the server is unsealed, 2 if it is sealed, and 1 on an error.
 
-If there are several seals, or the only seal fails, it also prints each seal's health on this server, and any
-changes that still need "vault operator seals apply". An unhealthy seal does not change the exit code.`,
+If there are several seals, or the only seal fails, the command also prints each seal's health on this server. It
+then also lists any changes that still need "vault operator seals apply". An unhealthy seal does not change the
+exit code.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			status, err := fetchStatus(ctx, client)
 			if err != nil {

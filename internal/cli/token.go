@@ -24,8 +24,8 @@ func tokenCreateCommand() *command {
 		name: "create", synopsis: "Create a token",
 		usage: "[options]", output: fielded,
 		help: `
-Creates a child of the token in use, with some or all of its policies. Revoking the parent revokes the child too,
-unless you pass -orphan.
+Creates a child of the token in use, with some or all of the parent's policies. Revoking the parent revokes the
+child too, unless you pass -orphan.
 
     $ {cmd} -policy=app -ttl=1h`,
 		setup: func(f *flag.FlagSet) action {
@@ -46,11 +46,11 @@ type tokenCreate struct {
 }
 
 func (t *tokenCreate) declare(f *flag.FlagSet) {
-	f.StringVar(&t.id, "id", "", "Value to use as the token. The default is a random value, which is safer.")
+	f.StringVar(&t.id, "id", "", "Value to use as the token's ID. The default is a random value, which is safer.")
 	f.StringVar(&t.displayName, "display-name", "", "Name that identifies the token in the audit log.")
 	f.Var(&t.lifetime, "ttl", "Initial lifetime of the token.")
 	f.Var(&t.explicitMax, "explicit-max-ttl", "Hard limit on the token's lifetime, including renewals.")
-	f.Var(&t.period, "period", "Create a periodic token. Each renewal resets its TTL to this duration. Only an explicit maximum TTL limits its lifetime.")
+	f.Var(&t.period, "period", "Create a periodic token. Each renewal resets the token's TTL to this duration. Only an explicit maximum TTL limits the token's lifetime.")
 	f.BoolVar(&t.renewable, "renewable", true, "Allow the token to be renewed.")
 	f.BoolVar(&t.orphan, "orphan", false, "Create the token without a parent, so that it can outlive the token in use.")
 	f.BoolVar(&t.noDefaultPolicy, "no-default-policy", false, "Do not attach the \"default\" policy.")
@@ -101,7 +101,7 @@ func tokenLookupCommand() *command {
 		help: "Prints the details of the given token, or of the token in use.",
 		setup: func(f *flag.FlagSet) action {
 			var accessor bool
-			f.BoolVar(&accessor, "accessor", false, "Treat the argument as an accessor.")
+			f.BoolVar(&accessor, "accessor", false, "Treat the argument as a token accessor.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				token, err := c.tokenArg(ctx, accessor)
 				if err != nil {
@@ -145,7 +145,7 @@ func tokenRenewCommand() *command {
 		setup: func(f *flag.FlagSet) action {
 			var accessor bool
 			var increment ttl
-			f.BoolVar(&accessor, "accessor", false, "Treat the argument as an accessor.")
+			f.BoolVar(&accessor, "accessor", false, "Treat the argument as a token accessor.")
 			f.Var(&increment, "increment", "TTL to request, counted from now. The server may grant less. The short form is -i.")
 			f.Var(&increment, "i", "")
 			mustFulfil := f.Bool("fail-if-not-fulfilled", false, "Exit with 1 if the server grants less than -increment. The token is renewed anyway.")
@@ -187,9 +187,9 @@ the tokens that were issued at a path, such as auth/userpass/login/ada.`,
 		setup: func(f *flag.FlagSet) action {
 			var accessor, self bool
 			var mode string
-			f.BoolVar(&accessor, "accessor", false, "Treat the argument as an accessor.")
+			f.BoolVar(&accessor, "accessor", false, "Treat the argument as a token accessor.")
 			f.BoolVar(&self, "self", false, "Revoke the token in use.")
-			f.StringVar(&mode, "mode", "", "\"orphan\" or \"path\", as explained above.")
+			f.StringVar(&mode, "mode", "", "\"orphan\" revokes the token but keeps its children. \"path\" treats the argument as a path, and revokes the tokens that were issued there.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				return runTokenRevoke(ctx, c, client, accessor, self, mode)
 			}).action()
@@ -246,7 +246,7 @@ Prints the capabilities that the given token, or the token in use, has on a path
     $ {cmd} secret/data/app`,
 		setup: func(f *flag.FlagSet) action {
 			var accessor bool
-			f.BoolVar(&accessor, "accessor", false, "Treat the first argument as an accessor.")
+			f.BoolVar(&accessor, "accessor", false, "Treat the first argument as a token accessor.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				path := cleanPath(c.args[len(c.args)-1])
 				var capabilities []string

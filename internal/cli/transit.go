@@ -18,16 +18,17 @@ import (
 func transitGroup() *command {
 	return &command{
 		name: "transit", synopsis: "Import keys into a transit engine",
-		help: "Imports your own keys into a transit engine. They are encrypted before they leave this machine.",
+		help: "Imports your own keys into a transit engine. The keys are encrypted before they leave this machine.",
 		sub: []*command{
 			transitImportCommand("import", "import", "Import a key into transit", `
 Imports a new key at PATH, which is MOUNT/keys/NAME. KEY is a raw symmetric key or a PKCS #8 (DER) private key, in
-base64. @file reads it from a file, and - from stdin. The key is wrapped locally, so only the engine can read it.
+base64. @file reads the key from a file, and "-" reads it from stdin. The key is wrapped locally, so only the
+engine can read it.
 
     $ {cmd} transit/keys/app @key.b64 type=rsa-2048`),
 			transitImportCommand("import-version", "import_version", "Import a new version of an imported key", `
 Imports a new version of a previously imported key. PATH is MOUNT/keys/NAME. KEY is a raw symmetric key or a
-PKCS #8 (DER) private key, in base64. @file reads it from a file, and - from stdin.
+PKCS #8 (DER) private key, in base64. @file reads the key from a file, and "-" reads it from stdin.
 
     $ {cmd} transit/keys/app @key.b64`),
 		},

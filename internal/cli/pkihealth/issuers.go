@@ -54,9 +54,9 @@ func (r *run) checkCRL(ctx context.Context, path, setting string, off bool) {
 	case time.Since(from) < until.Sub(from)/100*time.Duration(limit):
 		r.report(OK, path, "The CRL is valid until %s.", expiry)
 	case off:
-		r.report(Informational, path, "The CRL is only valid until %s, but config/crl turns it off.", expiry)
+		r.report(Informational, path, "The CRL is only valid until %s, but CRLs are disabled at config/crl.", expiry)
 	default:
-		r.report(Critical, path, "The CRL is only valid until %s. Read %s to renew it, and set auto_rebuild=true at config/crl.", expiry, r.at("crl/rotate"))
+		r.report(Critical, path, "The CRL is only valid until %s. Read %s to renew the CRL, and set auto_rebuild=true at config/crl.", expiry, r.at("crl/rotate"))
 	}
 }
 
@@ -70,7 +70,7 @@ func checkRootKeys(ctx context.Context, r *run) {
 		case key.text("managed_key_id") != "":
 			r.report(OK, i.path, "The key of the root %s is in an HSM or KMS.", i.name)
 		default:
-			r.report(Informational, i.path, "The server stores the key of the root %s. A root in an HSM or offline is safer: import only its intermediates.", i.name)
+			r.report(Informational, i.path, "The server stores the key of the root %s. It is safer to keep the root in an HSM or offline, and to import only its intermediates.", i.name)
 		}
 	}
 }
@@ -94,7 +94,7 @@ func checkRootLeaves(ctx context.Context, r *run) {
 		for _, i := range r.issuers {
 			if i.root && !reported[i.path] && i.signed(certs[0]) {
 				reported[i.path] = true
-				r.report(Warning, i.path, "The root %s signed the leaf certificate %s. Issue from an intermediate, which is easier to replace.", i.name, serial)
+				r.report(Warning, i.path, "The root %s signed the leaf certificate %s. Issue leaf certificates from an intermediate, which is easier to replace than a root.", i.name, serial)
 			}
 		}
 	}

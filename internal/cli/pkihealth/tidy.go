@@ -20,7 +20,7 @@ func checkAutoTidy(ctx context.Context, r *run) {
 	for _, name := range []string{"interval_duration", "pause_duration"} {
 		value := duration(fmt.Sprint(config[name])).value()
 		if status := grade(r.settings, name, func(d duration) bool { return value >= d.value() }); status != OK {
-			r.report(status, path, "With %s=%s, auto-tidy may fall behind. Lower it.", name, value)
+			r.report(status, path, "With %s=%s, auto-tidy may fall behind. Lower this setting.", name, value)
 		}
 	}
 	if len(r.findings) == 0 {

@@ -74,14 +74,14 @@ func checkACME(ctx context.Context, r *run) {
 	switch config, ok := r.read(ctx, path); {
 	case !ok:
 	case !slices.ContainsFunc(r.issuers, func(i issuer) bool { return !i.root }):
-		r.report(NotApplicable, path, "The mount has only roots, which should not issue to ACME clients.")
+		r.report(NotApplicable, path, "The mount has only root CAs, which should not issue certificates to ACME clients.")
 	case config["enabled"] != true:
 		r.report(Informational, path, "ACME is off. If you enable it, clients can renew their own certificates.")
 	default:
 		if cluster, ok := r.read(ctx, r.at("config/cluster")); ok && strings.HasPrefix(cluster.text("path"), "https://") {
 			r.report(OK, path, "ACME is on, at %s/acme/directory.", cluster.text("path"))
 		} else if ok {
-			r.report(Warning, r.at("config/cluster"), "ACME is on, but its clients need HTTPS. Set path to the https:// URL of this mount.")
+			r.report(Warning, r.at("config/cluster"), "ACME is on, but its clients need HTTPS. Set the path parameter to the https:// URL of this mount.")
 		}
 	}
 }
