@@ -22,7 +22,7 @@ type Scratch interface {
 	io.Closer
 }
 
-// importer holds what imports need, and ensures that only one runs at a time.
+// importer holds what imports need, and ensures that only one import runs at a time.
 type importer struct {
 	busy        atomic.Bool
 	openScratch func() (Scratch, error)
@@ -43,7 +43,7 @@ func (s *Session) Import(ctx context.Context, snapshot *foreign.Snapshot, o migr
 // loadLockouts applies the user lockouts that were imported from the old server.
 func (i *importer) loadLockouts(ctx context.Context, store storage.Store) {
 	if err := i.lockouts.LoadImported(ctx, store); err != nil {
-		i.logger.Warn("cannot load the imported lockouts; the next active node loads them", "error", err)
+		i.logger.Warn("cannot load the imported lockouts; the next active node will load them", "error", err)
 	}
 }
 
@@ -64,7 +64,7 @@ func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) 
 	}
 	defer func() {
 		if err := scratch.Close(); err != nil {
-			s.importer.logger.Warn("cannot delete the temporary files of an import; the next start deletes them", "error", err)
+			s.importer.logger.Warn("cannot delete the temporary files of an import; the server will delete them when it next starts", "error", err)
 		}
 	}()
 	return run(migrate.Config{Store: s.store, Scratch: scratch, Mounts: s.mounts, Plugins: s.plugins.Catalog, Audit: s.importer.audit, Logger: s.importer.logger})

@@ -68,7 +68,7 @@ func (c *leaseCounter) count(version uint64) {
 	if err == nil {
 		c.last = &history.Leases{Total: total, Tokens: tokens}
 	} else if c.ctx.Err() == nil {
-		c.logger.Debug("cannot count the leases for the history", "error", err)
+		c.logger.Debug("cannot count the leases for the metrics history", "error", err)
 	}
 	close(c.running)
 	c.running = nil

@@ -24,7 +24,7 @@ func lacksHolders(ctx context.Context, m *member.Member) (bool, error) {
 func requireHolders(ctx context.Context, m *member.Member) error {
 	none, err := lacksHolders(ctx, m)
 	if none {
-		return engine.Invalidf("this cluster initialized itself and has no recovery keys, so nobody can approve this: create them first, with \"vault operator rekey -init -first -target=recovery\"")
+		return engine.Invalidf("this cluster initialized itself and has no recovery keys, so nobody can approve this operation: create recovery keys first, with \"vault operator rekey -init -first -target=recovery\"")
 	}
 	return err
 }

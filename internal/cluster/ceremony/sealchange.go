@@ -160,7 +160,7 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 	c.warnings = slices.Concat(c.plan.warnings(stored.config), c.plan.hostWarnings(configured), warnings)
 	if !c.plan.has(sys.SealKeep) && !stored.opensWith(ctx, configured) {
 		c.warnings = append(c.warnings, "None of the configured seals can unseal the cluster until this plan is approved. Do not restart a node before then. "+
-			"If the old seal still works, put its block back, with disabled = \"true\".")
+			"If the old seal still works, put its block back in the configuration, with disabled = \"true\".")
 	}
 	s.now = c
 	s.logger.Info("seal change started", "nonce", c.nonce, "plan", c.plan.String())

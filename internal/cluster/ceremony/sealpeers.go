@@ -200,7 +200,7 @@ func (r peerResponse) judge(p probe, plan sealPlan) (warnings []string, refusal 
 	case errors.Is(r.err, errOldRelease):
 		return nil, fmt.Sprintf("Node %q runs an older release (%s), which does not support multiple seals: upgrade it first.", r.NodeID, r.Version)
 	case r.err != nil:
-		return nil, fmt.Sprintf("Node %[1]q cannot be checked (%[2]v): start it, or remove it with \"vault operator raft remove-peer %[1]s\". It may stay sealed.", r.NodeID, r.err)
+		return nil, fmt.Sprintf("Node %[1]q cannot be checked (%[2]v): start it, or remove it with \"vault operator raft remove-peer %[1]s\". If you start the node, you do not need to unseal it.", r.NodeID, r.err)
 	}
 	opens := false
 	var failures []string
@@ -214,7 +214,7 @@ func (r peerResponse) judge(p probe, plan sealPlan) (warnings []string, refusal 
 		opens = opens || !c.PerNode || plan.keeps(c.Name) && hasCopy(r.NodeSeals, c.Name)
 	}
 	if !opens {
-		return nil, fmt.Sprintf("Node %q would be unable to unseal after the change (%s): give it the same seal blocks and keys as the active node, and reload it.", r.NodeID, strings.Join(failures, "; "))
+		return nil, fmt.Sprintf("Node %q would be unable to unseal after the change (%s): give it the same seal blocks and keys as the active node, and reload its configuration.", r.NodeID, strings.Join(failures, "; "))
 	}
 	return warnings, ""
 }

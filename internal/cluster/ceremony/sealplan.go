@@ -181,14 +181,14 @@ func unusableSeal(err error) error {
 	if errors.Is(err, seal.ErrOnlyPerNode) {
 		return engine.Invalidf("%v", err)
 	}
-	return engine.Invalidf("nothing was changed, because a seal fails on the active node: %v. Repair it, or remove its block from the configuration and reload", err)
+	return engine.Invalidf("nothing was changed, because a seal fails on the active node: %v. Repair that seal, or remove its block from the configuration and reload", err)
 }
 
 // hostWarnings names the service of each seal that gets a new copy. Its key's name is the same on anybody's server.
 func (p sealPlan) hostWarnings(configured []seal.Named) (out []string) {
 	for _, n := range seal.Enabled(configured) {
 		if n.Host != "" && !p.keeps(n.Name) {
-			out = append(out, fmt.Sprintf("Seal %q uses the service at %q. Check that this is the right one.", n.Name, n.Host))
+			out = append(out, fmt.Sprintf("Seal %q uses the service at %q. Check that this is the right service.", n.Name, n.Host))
 		}
 	}
 	return out

@@ -25,7 +25,7 @@ type vaultData struct {
 	peerKey     ed25519.PrivateKey
 }
 
-// checkpoint identifies a state of Vault's data. It changes whenever Vault writes.
+// checkpoint identifies a state of Vault's data. The checkpoint changes whenever Vault writes.
 type checkpoint struct {
 	Source string `json:"source"`
 	position
@@ -93,7 +93,7 @@ func readVaultData(root string) (*vaultData, error) {
 	return d, nil
 }
 
-// hasOnlyLog reports whether root has Vault's Raft log without its state, as when the operator has deleted only vault.db.
+// hasOnlyLog reports whether root has Vault's Raft log but no vault.db, as when the operator has deleted only that file.
 func hasOnlyLog(root string) bool {
 	return !exists(filepath.Join(root, "vault.db")) && foreign.Detect(root) == foreign.Raft
 }
@@ -115,7 +115,7 @@ func readCheckpoint(dir *foreign.Dir) (checkpoint, error) {
 	return m, err
 }
 
-// keyType returns the name that Vault's users know their key shares by: "unseal" or "recovery".
+// keyType returns Vault's name for this cluster's key shares: "unseal" or "recovery".
 func (d *vaultData) keyType() string {
 	if d.seal.Auto() {
 		return "recovery"

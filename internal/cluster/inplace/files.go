@@ -30,8 +30,8 @@ func readNodeID(dir string) (string, error) {
 	return strings.TrimSpace(string(content)), nil
 }
 
-// Resume writes any files that a member still lacks at startup. The previous process may have crashed right after saving its
-// identity.
+// Resume writes any files that a member still lacks at startup. The previous process may have crashed right after saving the
+// node's identity.
 func (v *Volume) Resume() error {
 	if v.InRoot() || v.stale || !exists(v.files().Identity()) {
 		return nil
@@ -82,7 +82,8 @@ func (v *Volume) FinishImport() error {
 	if !exists(v.path(importingFile)) {
 		return nil
 	}
-	// The first sync makes the removal of raft/, or the new identity, durable before the marker is removed.
+	// The first sync ensures that the preceding change is durable before the marker is removed. That change either removed raft/ or
+	// saved the new identity.
 	if err := errors.Join(cluster.SyncDir(v.Dir()), os.Remove(v.path(importingFile)), cluster.SyncDir(v.Dir())); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// Until a node is a member, it serves this protocol on its cluster port, at its address in Vault's Raft configuration. Both sides
-// use TLS to prove that they have data from the same Vault cluster. No unseal key is ever sent.
+// Until a node is a member, it serves this protocol on its cluster port. It uses the address that Vault's Raft configuration
+// lists for it. Both sides use TLS to prove that they have data from the same Vault cluster. No unseal key is ever sent.
 const (
 	statusPath = "/in-place/v1/status"
 	dataPath   = "/in-place/v1/data"
@@ -30,13 +30,13 @@ const (
 
 	certName = "strongroom-in-place"
 
-	peerTimeout = 10 * time.Second // to connect and receive the response headers
+	peerTimeout = 10 * time.Second // limit for connecting and receiving the response headers
 	maxMessage  = 1 << 20
 )
 
 // These errors describe a peer that responds on its cluster port, but is not a node with the same data.
 var (
-	errDifferentData = errors.New("it responds, but its data does not match; one of the two nodes missed a rekey or has another cluster's data")
+	errDifferentData = errors.New("it responds, but its data does not match this node's; one of the two nodes missed a rekey or has another cluster's data")
 	errAlreadyMember = errors.New("it belongs to a Strongroom cluster")
 	errOtherProcess  = errors.New("it still runs Vault or another process")
 )

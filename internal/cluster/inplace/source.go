@@ -19,7 +19,7 @@ import (
 
 // Keys unseal Vault's data and authorize its import.
 type Keys struct {
-	Shares [][]byte  // of the unseal key, or of the recovery key
+	Shares [][]byte  // shares of the unseal key or of the recovery key
 	Auto   seal.Auto // the configured seal; nil for Shamir
 }
 
@@ -31,7 +31,7 @@ type Source struct {
 	Name     member.Name // zero if Vault was never unsealed
 	Origin   member.Origin
 	NodeID   string // the node that this copy came from
-	Warning  string // about lost nodes; may be empty
+	Warning  string // describes the effect of leaving out the lost nodes; may be empty
 
 	MayLoseWrites bool // the lost nodes may have acknowledged writes that this copy lacks
 
@@ -61,7 +61,7 @@ func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	return err
 }
 
-// checkSeal requires this server to be configured with Vault's seal, because the new cluster keeps it.
+// checkSeal requires this server to be configured with Vault's seal, because the new cluster keeps that seal.
 func checkSeal(vault seal.Config, auto seal.Auto) error {
 	switch {
 	case !vault.Auto() && auto != nil:

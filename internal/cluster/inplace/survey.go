@@ -87,7 +87,7 @@ func (s *survey) check(lost []string) error {
 	}
 	if len(missing) > 0 {
 		risk, _ := s.assessDataLoss()
-		advice := "Start Strongroom on those nodes with their existing cluster addresses, and run the command again.\nIf they are permanently lost and the import has not run on them"
+		advice := "Start Strongroom on those nodes with their existing cluster addresses, and run the command again.\nIf they are permanently lost and the import has not run on any of them"
 		if dataDiffers {
 			advice = "First run the command with Vault's latest keys on a node that responds. If that node accepts the keys, continue there.\n" +
 				"If only this node accepts the keys, and the nodes that do not respond are permanently lost"
@@ -105,7 +105,7 @@ func (p peer) blockingReason() string {
 	case errors.Is(p.err, errOtherProcess):
 		return "it still runs Vault or another process. Replace it with Strongroom, and run the command again."
 	case errors.Is(p.err, errAlreadyMember):
-		return "it belongs to a Strongroom cluster, or is creating one. Unseal that node, then unseal this node to join the cluster. Without retry_join, run \"vault operator raft join\" here first."
+		return "it belongs to a Strongroom cluster, or is creating one. Unseal that node, then unseal this node to join the cluster. If this node has no retry_join, run \"vault operator raft join\" here first."
 	case p.status.Importing:
 		return "an import is running on it. If that import also fails, run the command again on one node only."
 	case p.status.Stale:
@@ -131,7 +131,7 @@ func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
 	switch {
 	case present <= voters/2:
 		return fmt.Sprintf("Only %d of %d voters responded. Everything that Vault wrote after Raft index %d is lost, including revocations.", present, voters, last), true
-	case unreadable && present < voters: // otherwise the leader, which applies a write before it acknowledges it, has responded
+	case unreadable && present < voters: // if all voters responded, so did the leader, whose vault.db has every acknowledged write
 		return fmt.Sprintf("Vault's Raft log cannot be read. Writes after Raft index %d may be lost, including revocations.", last), true
 	}
 	return fmt.Sprintf("%d of %d voters responded, so no write that Vault acknowledged is lost.", present, voters), false
@@ -146,8 +146,8 @@ func (s *survey) sortedPeers() []peer {
 	return peers
 }
 
-// Announce sends the new cluster's address to the peers, so that they need no retry_join. A peer that misses it can join in the
-// usual way.
+// Announce sends the new cluster's address to the peers, so that they need no retry_join. A peer that misses the message can
+// join in the usual way.
 func (s *Source) Announce(ctx context.Context, apiAddr string) {
 	message, _ := json.Marshal(joinRequest{APIAddr: apiAddr}) // a string always encodes
 	var wg sync.WaitGroup

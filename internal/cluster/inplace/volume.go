@@ -26,11 +26,11 @@ const (
 	// Files in the subdirectory.
 	nodeIDFile    = "node-id"         // also marks the subdirectory as this server's
 	positionFile  = "vault-data.json" // the checkpoint of Vault's data when this node became a member
-	importingFile = "importing"       // raft/ belongs to an import that has not finished
+	importingFile = "importing"       // exists while raft/ belongs to an import that has not finished
 )
 
-// Volume is a storage directory that contains Vault's data, once contained it, or has no member's data yet. A nil Volume
-// represents any other directory. It is safe for concurrent use.
+// Volume is a storage directory that contains Vault's data or once contained it. A directory with no Strongroom member's data
+// yet is also a Volume. A nil Volume represents any other directory. A Volume is safe for concurrent use.
 type Volume struct {
 	root    string
 	data    *vaultData // nil if Vault was never initialized here, or its files are deleted or unreadable
@@ -67,7 +67,7 @@ func Open(root string) (*Volume, error) {
 		return v, nil
 	}
 	content, err := os.ReadFile(v.path(positionFile))
-	if errors.Is(err, fs.ErrNotExist) { // the operator chose this server's data
+	if errors.Is(err, fs.ErrNotExist) { // the operator deleted the file to keep this server's data instead of Vault's
 		return v, nil
 	}
 	if err != nil {
@@ -102,7 +102,7 @@ func (v *Volume) Dir() string {
 // InRoot reports whether this server keeps its data in the storage directory itself.
 func (v *Volume) InRoot() bool { return v == nil || v.inRoot.Load() }
 
-// UseSubdirectory makes a node that is not a member yet keep its data in the subdirectory. Prepare makes that durable.
+// UseSubdirectory selects the subdirectory for the data of a node that is not a member yet. Prepare makes that choice durable.
 func (v *Volume) UseSubdirectory() {
 	if v != nil {
 		v.inRoot.Store(false)
@@ -142,7 +142,7 @@ const (
 	Conflict = "conflict" // the operator must choose between Vault's data and this server's
 )
 
-// Err returns the notice as the error of a request.
+// Err returns the notice as an error for an API response.
 func (n *Notice) Err() error { return engine.Invalidf("%s", n.Text) }
 
 // refusalTTL is how long a notice shows a refused invitation. The node requests a new invitation every two seconds.
@@ -156,21 +156,21 @@ func (v *Volume) Notice() *Notice {
 	switch r := v.lastRefusal.Load(); {
 	case v.stale && v.data == nil:
 		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s cannot be read. See the server log for the reason. Strongroom's copy may be out of date and is not served. "+
-			"Stop any Vault that uses the directory and restart this server. If you no longer need Vault's files, delete all of them first.", v.root)}
+			"Stop any Vault that uses the directory and restart this server. If you no longer need Vault's files, delete all of them before the restart.", v.root)}
 	case v.stale:
 		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s has changed since it was imported, so Strongroom's copy is out of date and is not served. "+
-			"Nodes that were added or replaced since the import may not notice this, and can serve outdated data: stop them now. "+
-			"To keep Vault's data, move %s away on every node, restart them, and run \"vault operator import -in-place\" again. "+
-			"To keep Strongroom's data and lose what Vault has written since, delete %s on every node and restart them.", v.root, v.Dir(), v.path(positionFile))}
+			"Nodes that were added or replaced since the import may not notice the change, and can serve outdated data: stop those nodes now. "+
+			"To keep Vault's data, move %s away on every node, restart the nodes, and run \"vault operator import -in-place\" again. "+
+			"To keep Strongroom's data and lose what Vault has written since the import, delete %s on every node and restart the nodes.", v.root, v.Dir(), v.path(positionFile))}
 	case v.data == nil:
 		return &Notice{Found, fmt.Sprintf("Found Vault's data in %s, but cannot read it. See the server log for the reason. Nothing was changed. "+
 			"Stop any Vault that uses the directory, and check the directory's permissions. Then restart this server and run \"vault operator import -in-place\". "+
-			"If another node has imported the data, move Vault's files away to join its cluster.", v.root)}
+			"If another node has imported the data, move Vault's files away so that this node can join that node's cluster.", v.root)}
 	case r != nil && time.Since(r.at) < refusalTTL:
 		return &Notice{Conflict, r.text}
 	}
 	return &Notice{Found, fmt.Sprintf("Found Vault's data in %s (storage %q). Nothing was changed. "+
-		"When every node runs Strongroom, run \"vault operator import -in-place\" on one of them, with Vault's %s keys.", v.root, v.data.storage, v.data.keyType())}
+		"When every node runs Strongroom, run \"vault operator import -in-place\" on one node, with Vault's %s keys.", v.root, v.data.storage, v.data.keyType())}
 }
 
 // CheckJoin returns an error unless a cluster with this origin has all the Vault data that this node has. Otherwise, joining would
@@ -187,7 +187,7 @@ func (v *Volume) CheckJoin(origin *member.Origin) error {
 			"To keep this node's data, run \"vault operator import -in-place\". To join that cluster, move Vault's files away and restart this node."
 	case origin.Index < v.data.checkpoint.Index:
 		text = "This node will not join the cluster that invited it, because Vault's data in %s is newer than the data that the cluster imported. " +
-			"To keep Vault's data, move the directory \"strongroom\" away on every node, restart them, and run \"vault operator import -in-place\" again. " +
+			"To keep Vault's data, move the directory \"strongroom\" away on every node, restart the nodes, and run \"vault operator import -in-place\" again. " +
 			"To join that cluster and lose the newer writes, move Vault's files away and restart this node."
 	default:
 		v.lastRefusal.Store(nil)

@@ -184,7 +184,7 @@ func (d *Departure) leave(ctx context.Context) {
 	if d.files.Dir != "" {
 		text, _ := json.Marshal(map[string]any{"node_id": d.files.NodeID, "noticed": time.Now().UTC()})
 		if err := os.WriteFile(d.files.markerFile(), append(text, '\n'), 0o600); err != nil {
-			d.logger.Warn("cannot record that this node was removed; it will check with the cluster again after a restart", "error", err)
+			d.logger.Warn("cannot record that this node was removed; the node will ask the cluster again after a restart", "error", err)
 		}
 	}
 	d.seal(ctx)

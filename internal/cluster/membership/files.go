@@ -63,7 +63,7 @@ func (f leavingFiles) loadIntention() (*intention, error) {
 	}
 	in, err := parseIntention(text)
 	if err != nil || in.NodeID != f.NodeID {
-		return nil, fmt.Errorf("node: %s is damaged or belongs to another node: delete it, and this node will check its membership with the cluster", f.Path(leavingFile))
+		return nil, fmt.Errorf("node: %s is damaged or belongs to another node: delete the file, and this node will ask the cluster whether it is still a member", f.Path(leavingFile))
 	}
 	return in, nil
 }

@@ -129,7 +129,7 @@ type founding struct {
 func (f *founder) bootstrap(ctx context.Context) (*founding, error) {
 	if f.files.Dir != "" {
 		if _, err := os.Stat(f.files.Raft()); err == nil {
-			return nil, engine.Errorf(engine.Internal, "the directory %s contains data from an incomplete initialization: move it elsewhere and try again", f.files.Raft())
+			return nil, engine.Errorf(engine.Internal, "the directory %s contains data from an incomplete initialization: move the directory elsewhere and try again", f.files.Raft())
 		}
 	}
 	ca, err := cluster.NewCA()
@@ -282,7 +282,7 @@ func (f *founder) enroll(ctx context.Context, keys seal.EnrollRequest) (seal.Sea
 	} else if errors.Is(err, seal.ErrOnlyPerNode) {
 		return sealing, engine.Invalidf("%v", err)
 	}
-	return sealing, &engine.Error{Kind: engine.Unavailable, Text: text + ", so nothing was created. The server's log explains how to fix it", Err: err}
+	return sealing, &engine.Error{Kind: engine.Unavailable, Text: text + ", so nothing was created. The server's log explains how to fix the seal", Err: err}
 }
 
 // name is the new cluster's.

@@ -38,7 +38,7 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 }
 
 // checkMembersCanMerge returns an error if a member runs an earlier release, which would halt at the Raft entry that commits the
-// import. Members that are down cannot be checked. If such a member runs an earlier release, it halts at that entry until it is
+// import. Members that are down cannot be checked. If one of them runs an earlier release, it halts at that entry until it is
 // upgraded.
 func (s *Snapshots) checkMembersCanMerge(ctx context.Context) error {
 	m := s.node.Member()

@@ -220,7 +220,7 @@ func (s *Snapshots) spool(ctx context.Context, r io.Reader) (*os.File, error) {
 	}
 	if err != nil {
 		file.Close()
-		return nil, &engine.Error{Kind: engine.Unavailable, Text: "the snapshot was not received completely; nothing was changed. Check that the server's data directory has room for it, and send it again", Err: err}
+		return nil, &engine.Error{Kind: engine.Unavailable, Text: "the snapshot was not received completely; nothing was changed. Check that the server's data directory has room for the snapshot, and send it again", Err: err}
 	}
 	return file, nil
 }
@@ -255,7 +255,7 @@ func checkSeal(m *member.Member, c *snapshot.Checked) error {
 	case errors.Is(err, barrier.ErrCorrupt):
 		// Restore scripts look for the words before the colon.
 		return engine.Invalidf("could not verify hash file: this cluster's keys did not sign the snapshot, so nothing was changed. " +
-			"To restore it anyway, add -force; you then need the seal and key shares of the cluster that took it")
+			"To restore it anyway, add -force; you then need the seal and key shares of the cluster that took the snapshot")
 	case err != nil:
 		return err
 	case !bytes.Equal(sums, c.Sums):

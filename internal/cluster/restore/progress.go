@@ -26,7 +26,7 @@ const (
 const (
 	reasonChecking   = "it is checking the bucket"
 	reasonRestoring  = "it is restoring a snapshot from the bucket"
-	reasonNotFounder = "the bucket has a snapshot, which the first node restores. That is the first node in retry_join or, with auto_join, the pod whose name ends in -0. Check that node's status, and unseal it first"
+	reasonNotFounder = "the bucket has a snapshot, which the first node restores. The first node is the one listed first in retry_join or, with auto_join, the pod whose name ends in -0. Check that node's status, and unseal it first"
 )
 
 // progress is what a node with a restore block last found. It is safe for concurrent use.
@@ -100,7 +100,7 @@ func (p *progress) get() (empty bool, reason string, age time.Duration) {
 func describeFailure(err error) string {
 	switch {
 	case errors.Is(err, offsite.ErrAmbiguous):
-		return "the bucket has snapshots of several clusters or copies, and the restore block must choose one"
+		return "the bucket has snapshots of several clusters or of several copies of one cluster, and the restore block must choose one"
 	case errors.Is(err, offsite.ErrNoMatch):
 		return "no snapshot in the bucket matches the restore block"
 	case isDamaged(err):

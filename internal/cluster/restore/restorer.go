@@ -88,13 +88,13 @@ func (r *Restorer) checkEmpty() error {
 		return engine.Invalidf("this server is already initialized; nothing was changed. To replace its data, unseal it and restore with a token")
 	}
 	if _, invited := c.Joiner.Invitation(); invited {
-		return engine.Invalidf("this server has found a cluster to join; nothing was changed. Unseal it, or restore on that cluster with a token. If that cluster is gone, restart this server")
+		return engine.Invalidf("this server has found a cluster to join; nothing was changed. Unseal this server, or restore on that cluster with a token. If that cluster is gone, restart this server")
 	}
 	if notice := c.Volume.Notice(); notice != nil {
 		return engine.Invalidf("a snapshot cannot be restored over Vault's data. %s", notice.Text)
 	}
 	if c.Files.Dir != "" && exists(c.Files.Raft()) {
-		return engine.Invalidf("this server's data directory has Raft data but no node identity, or is being initialized; nothing was changed. If no initialization is running, move its subdirectory \"raft\" elsewhere")
+		return engine.Invalidf("this server's data directory has Raft data but no node identity, or is being initialized; nothing was changed. If no initialization is running, move the subdirectory \"raft\" elsewhere")
 	}
 	return nil
 }
@@ -217,9 +217,9 @@ func (r *Restorer) checkSeal(ctx context.Context, m *member.Member, rec *record)
 	case !several:
 		return engine.Invalidf("this server's %s seal does not open the snapshot; nothing was changed. Check that the seal is reachable, and has the key that the snapshot was taken with", enabled[0].Type)
 	case c.SharesUnseal():
-		return engine.Invalidf("none of this server's seals opens the snapshot, whose seals are %s; nothing was changed. To open it with key shares, add seal \"shamir\" to the configuration", c.Describe())
+		return engine.Invalidf("none of this server's seals opens the snapshot, whose seals are %s; nothing was changed. To open the snapshot with key shares, add seal \"shamir\" to the configuration", c.Describe())
 	default:
-		return engine.Invalidf("none of this server's seals opens the snapshot, whose seals are %s; nothing was changed. Configure one of them, and check that it is reachable and has the same key. A TPM seal cannot open a snapshot on a different server", c.Describe())
+		return engine.Invalidf("none of this server's seals opens the snapshot, whose seals are %s; nothing was changed. Configure one of the snapshot's seals, and check that it is reachable and has the key that the snapshot was taken with. A TPM seal cannot open a snapshot on a different server", c.Describe())
 	}
 	root, err := key.Unwrap(ctx, c.Wrapped)
 	defer clear(root)

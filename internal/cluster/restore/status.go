@@ -31,11 +31,11 @@ func (r *Restorer) Status() *Status {
 	case c.SharesUnseal() && r.config.Pending.NeedsKeys():
 		next = "run \"vault operator unseal\" here with that cluster's key shares"
 	case c.SharesUnseal():
-		next = "wait for an auto seal to open it, or run \"vault operator unseal\" here with that cluster's key shares"
+		next = "wait for an auto seal to unseal this server, or run \"vault operator unseal\" here with that cluster's key shares"
 	case r.config.Pending.NeedsKeys():
-		next = "run \"vault operator unseal\" here with that cluster's recovery keys. The auto seal does not open an uploaded snapshot without them"
+		next = "run \"vault operator unseal\" here with that cluster's recovery keys. The auto seal does not open an uploaded snapshot without those keys"
 	default:
-		next = "wait for the auto seal to open it"
+		next = "wait for the auto seal to unseal this server"
 	}
 	return &Status{Restored, &rec.Snapshot, fmt.Sprintf("This server was restored from %s. If you expect that snapshot, %s. Other nodes can join afterwards. If it is the wrong snapshot, or you lack its keys, %s.",
 		rec.Snapshot, next, startOver)}

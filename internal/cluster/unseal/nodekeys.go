@@ -24,7 +24,7 @@ const NodeKeysFile = "node-keys.json"
 
 const maxNodeKeysFile = 1 << 20
 
-var errNoNodeKey = errors.New("this node has not stored its key for this seal yet. Unseal it once with key shares or another seal, and it will store the key")
+var errNoNodeKey = errors.New("this node has not stored its key for this seal yet. Unseal the node once with key shares or another seal, and the node will store the key")
 
 // nodeKeysRecord is the content of NodeKeysFile. Sealed is the wrapped node key.
 type nodeKeysRecord struct {
@@ -172,7 +172,7 @@ func (k *nodeKeys) write(ctx context.Context, n seal.Named, enrollment seal.Enro
 		return err
 	}
 	if err := k.store(append(entries, seal.Copy{Name: enrolled.Name, Type: n.Type, Key: n.Key, Sealed: wrapped})); err != nil {
-		return fmt.Errorf("cannot store this node's key; check that its data directory is writable and has room: %w", err)
+		return fmt.Errorf("cannot store this node's key; check that the node's data directory is writable and has room: %w", err)
 	}
 	k.logger.Info("stored this node's key for a seal", "seal", n.Name, "type", n.Type)
 	return nil

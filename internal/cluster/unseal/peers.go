@@ -109,7 +109,7 @@ func (p *Peers) wanted(ctx context.Context) (pod, error) {
 	}
 	set, ok := statefulSet(own.Name)
 	if !ok && want.Name == "" {
-		return pod{}, refuseUnseal("this node's pod %q does not belong to a StatefulSet: set statefulset", own.Name)
+		return pod{}, refuseUnseal("this node's pod %q does not belong to a StatefulSet: set statefulset in the seal \"peer\" stanza", own.Name)
 	}
 	return pod{Namespace: orOwn(want.Namespace, own.Namespace), ServiceAccount: orOwn(want.ServiceAccount, own.ServiceAccount), Name: orOwn(want.Name, set)}, nil
 }

@@ -12,7 +12,7 @@ import (
 
 // sharesReplaced is a warning because an auto seal keeps opening the cluster: nobody would try the shares until they are the last seal left.
 const sharesReplaced = " From now on, only the key shares that were valid when the snapshot was taken can unseal the cluster and open new snapshots. If you have rekeyed since then, rekey again with those older shares. " +
-	"If they are lost, move the data to a new cluster with \"vault operator export\" while this one is unsealed."
+	"If the older shares are lost, move the data to a new cluster with \"vault operator export\" while this cluster is unsealed."
 
 // CheckRestore compares the seals of a snapshot with those of the running cluster, which a restore replaces too.
 // Running nodes keep their keys, so a seal that is gone would otherwise show only at the next restart.
@@ -38,14 +38,14 @@ func (s *sealManager) CheckRestore(ctx context.Context, snapshot seal.Config, fo
 	case same && (opens || sameShares(current, snapshot)):
 		return "", nil
 	case opens:
-		return differ + " One of this node's seals opens them. To enroll the configured seals again, run \"vault operator seals apply\" with the snapshot's key shares." + shares, nil
+		return differ + " One of this node's seals can unseal the restored data. To enroll the configured seals again, run \"vault operator seals apply\" with the snapshot's key shares." + shares, nil
 	case !several:
 		return fmt.Sprintf("%s After a restart, the cluster needs %s. You can then migrate the seal again.", differ, describeNeeds(snapshot)), nil
 	case force:
 		return fmt.Sprintf("%s After a restart, the cluster needs %s. To keep the configured seals, run \"vault operator seals apply\" with the snapshot's key shares before any node restarts.", differ, describeNeeds(snapshot)), nil
 	}
 	return "", engine.Invalidf("none of this node's auto seals opens the snapshot, so nothing was changed. After a restart, the cluster would need %s. "+
-		"To restore it anyway, add -force. Then run \"vault operator seals apply\" with the snapshot's key shares before any node restarts", describeNeeds(snapshot))
+		"To restore the snapshot anyway, add -force. Then run \"vault operator seals apply\" with the snapshot's key shares before any node restarts", describeNeeds(snapshot))
 }
 
 // sameSeals reports whether a and b have the same seals with the same keys, as far as their stored forms say.
@@ -64,7 +64,7 @@ func sameShares(a, b seal.Config) bool {
 }
 
 func describeNeeds(c seal.Config) string {
-	shares := fmt.Sprintf("%d of the %d key shares from the snapshot's time", c.Threshold, c.Shares)
+	shares := fmt.Sprintf("%d of the %d key shares that were valid when the snapshot was taken", c.Threshold, c.Shares)
 	switch {
 	case c.Type == seal.Shamir:
 		return shares
@@ -73,5 +73,5 @@ func describeNeeds(c seal.Config) string {
 	case c.Type == seal.Multi:
 		return "one of the seals " + c.Describe()
 	}
-	return "the seal " + c.Describe() + " with its key from the snapshot's time"
+	return "the seal " + c.Describe() + " with the key that it had when the snapshot was taken"
 }

@@ -152,7 +152,7 @@ func (u *Unsealer) Unseal(ctx context.Context, share []byte, source string, migr
 func (u *Unsealer) takeShare(ctx context.Context, share []byte, source string, migrate bool) (*member.Member, error) {
 	m := u.node.Member()
 	if m == nil && !u.joiner.Invited(ctx) {
-		return nil, engine.Invalidf("Vault is not initialized: run \"vault operator init\" on one node. If that is another node, add it to this node's retry_join")
+		return nil, engine.Invalidf("Vault is not initialized: run \"vault operator init\" on one node. If you run it on another node, add that node to this node's retry_join")
 	}
 	if m != nil && !m.Barrier.Sealed() {
 		return nil, nil
@@ -271,7 +271,7 @@ func checkRecovery(ctx context.Context, m *member.Member, root secret.Bytes, c s
 	return member.CheckHeld(ctx, b, c, held)
 }
 
-var errDataAway = engine.Errorf(engine.Unavailable, "this node has not received the cluster's data yet: check that a majority of the nodes are running and can reach its cluster port, then unseal again")
+var errDataAway = engine.Errorf(engine.Unavailable, "this node has not received the cluster's data yet: check that a majority of the nodes are running and can reach this node's cluster port, then unseal again")
 
 // config is the seal of the cluster. A node that has just come up waits for its copy
 // while it catches up. One without a cluster has it from the invitation.

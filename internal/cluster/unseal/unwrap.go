@@ -23,7 +23,7 @@ const (
 	sealTimeout = 30 * time.Second
 )
 
-var errWrongKey = fmt.Errorf("the seal returned a key that does not open this cluster. Check that its address leads to the right service: %w", seal.ErrBadResponse)
+var errWrongKey = fmt.Errorf("the seal returned a key that does not open this cluster. Check that the seal's address leads to the right service: %w", seal.ErrBadResponse)
 
 // unwrapper gets the unseal key out of stored copies.
 type unwrapper struct {
@@ -147,7 +147,7 @@ func (s unwrapper) firstKey(ctx context.Context, seals []seal.Named, c seal.Conf
 		}
 	}
 	// A seal's own error can name its server and its key, and this one reaches clients without a token.
-	return attempt{}, engine.Errorf(kind, "unseal failed: no seal returned the unseal key (%s). The server's log explains how to fix it", strings.Join(problems, ", "))
+	return attempt{}, engine.Errorf(kind, "unseal failed: no seal returned the unseal key (%s). The server's log explains how to fix the problem", strings.Join(problems, ", "))
 }
 
 // clusterKey is firstKey for the cluster's own seal c. m is nil for a node that is invited.
