@@ -135,7 +135,7 @@ func (c *credentialChain) sharedFiles(ctx context.Context) (credentials.Value, e
 		}
 	}
 	if env("AWS_PROFILE") != "" {
-		return credentials.Value{}, fmt.Errorf("AWS_PROFILE names %q, but no such profile has an access key", profile)
+		return credentials.Value{}, fmt.Errorf("AWS_PROFILE names %q, but no profile of that name has an access key", profile)
 	}
 	return credentials.Value{}, errNotConfigured
 }

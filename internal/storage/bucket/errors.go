@@ -101,11 +101,11 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 	case is("ObjectLockedByBucketPolicy", "ObjectLocked"):
 		return fail(ErrPermission, "a lock on the bucket protects the object")
 	case r.StatusCode == http.StatusForbidden && !mentions("quota"):
-		return fail(ErrPermission, "the access key has no permission to %s objects here; check its permissions and the bucket's name", strings.Fields(verb)[0])
+		return fail(ErrPermission, "the access key has no permission to %s objects here; check the key's permissions and the bucket's name", strings.Fields(verb)[0])
 	case r.StatusCode == http.StatusInsufficientStorage, mentions("quota"):
-		return fail(ErrRefused, "the bucket is full; free space, or keep fewer snapshots")
+		return fail(ErrRefused, "the bucket is full; free up space, or keep fewer snapshots")
 	case b.encryption != nil && verb == "write" && (is("NotImplemented") || mentions("encryption", "kms")):
-		return fail(ErrRefused, "the server refused server-side encryption; check the KMS key, or turn the setting off")
+		return fail(ErrRefused, "the server refused server-side encryption; check the KMS key, or turn off server-side encryption")
 	}
 	return fail(ErrRefused, "the server refused the request")
 }
@@ -116,7 +116,7 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 	}
 	host, detail := b.endpoint.Host, b.credentials.sanitize(err.Error())
 	if failure, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		remedy := "set the CA certificate that signed it"
+		remedy := "configure the CA certificate that signed it"
 		if _, ok := errors.AsType[x509.HostnameError](failure.Err); ok {
 			remedy = "use a host name that it is valid for"
 		} else if invalid, ok := errors.AsType[x509.CertificateInvalidError](failure.Err); ok && invalid.Reason == x509.Expired {
@@ -128,7 +128,7 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 		return &causeError{ErrEndpoint, fmt.Sprintf("%s does not use TLS; check the port, or use http:// in the endpoint", host)}
 	}
 	if strings.HasSuffix(detail, "tls: handshake failure") {
-		return &causeError{ErrEndpoint, fmt.Sprintf("%s refused the TLS handshake; check the host name, and for R2 the account ID in it", host)}
+		return &causeError{ErrEndpoint, fmt.Sprintf("%s refused the TLS handshake; check the host name, and for R2 the account ID in the host name", host)}
 	}
 	if strings.Contains(detail, "malformed HTTP") {
 		return &causeError{ErrEndpoint, fmt.Sprintf("%s does not speak HTTP; check the endpoint's scheme and port", host)}

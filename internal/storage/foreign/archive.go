@@ -45,7 +45,7 @@ func archiveError(err error) error {
 
 var errNativeSnapshot = damagedSnapshot("it is a Strongroom snapshot; use 'vault operator raft snapshot restore'")
 
-// errorTrackingReader records read errors, so that they are not mistaken for a damaged snapshot.
+// errorTrackingReader remembers the errors of its reader, so that they are not mistaken for a damaged snapshot.
 type errorTrackingReader struct {
 	reader io.Reader
 	err    error
@@ -214,7 +214,7 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 	return nil
 }
 
-// indexRecord counts a record, and starts a new block with it if the current block is full.
+// indexRecord counts a record. If the current block is full, the record starts a new block.
 func (s *recordFile) indexRecord(key string) {
 	if n := len(s.blocks); n == 0 || s.count-s.blocks[n-1].first >= blockRecords || s.size-s.blocks[n-1].offset >= blockBytes {
 		s.blocks = append(s.blocks, block{key, s.size, s.count})

@@ -19,7 +19,7 @@ type Wrapped struct {
 	IV         []byte
 	DataKey    []byte // a cloud KMS encrypts only this key, which in turn encrypts Ciphertext
 	Mechanism  uint64 // the cipher, as a number that depends on the seal
-	Encoded    []byte // the whole message
+	Encoded    []byte // the whole Protocol Buffers message that the other fields come from
 }
 
 // Sealed returns the part that the seal's key service must decrypt.
@@ -100,7 +100,7 @@ func WithSeal(auto seal.Auto) Unwrapper {
 	}
 }
 
-// DecryptSealed returns the plaintext of Sealed, which WithKey takes. The caller zeroes it.
+// DecryptSealed returns the plaintext of Sealed. That plaintext is the argument for WithKey, and the caller zeroes it.
 func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secret.Bytes, err error) {
 	if auto.Type() != w.SealType {
 		return nil, fmt.Errorf("%w: it has type %q, but the configured seal has type %q", ErrSeal, w.SealType, auto.Type())
@@ -130,7 +130,7 @@ func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secre
 }
 
 // WithKey returns an Unwrapper that uses a value that was decrypted outside this server. That value is the plaintext of the data
-// key if there is one, and otherwise of the ciphertext.
+// key. If there is no data key, it is the plaintext of Wrapped.Ciphertext.
 func WithKey(unwrapped secret.Bytes) Unwrapper {
 	return func(_ context.Context, w Wrapped) (secret.Bytes, error) {
 		if len(w.DataKey) == 0 {
@@ -146,7 +146,7 @@ func WithKey(unwrapped secret.Bytes) Unwrapper {
 
 var errWrongUnwrappedKey = fmt.Errorf("%w: the unwrapped key does not match this data. Unwrap the key that 'vault operator import' prints for this data", ErrSeal)
 
-// readWrapped reads the record at path, which the seal has encrypted.
+// readWrapped reads the seal-encrypted record at path.
 func (s *Snapshot) readWrapped(path string) (Wrapped, error) {
 	c, err := s.Seal()
 	if err != nil {
@@ -188,7 +188,7 @@ func (s *Snapshot) UnsealAuto(ctx context.Context, unwrap Unwrapper) error {
 	return err
 }
 
-// Recovery returns the number and threshold of an auto seal's recovery shares. It is zero if the cluster has none.
+// Recovery returns the number and threshold of an auto seal's recovery shares. The result is zero if the cluster has none.
 func (s *Snapshot) Recovery() (Seal, error) {
 	r, found, err := s.getRaw(recoveryConfigPath)
 	if err != nil || !found {

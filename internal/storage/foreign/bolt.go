@@ -15,7 +15,7 @@ import (
 const (
 	boltMagic     = 0xED0CDAED
 	boltVersion   = 2
-	boltHeader    = 16 // bytes of a page's header, of each element, and of a bucket's header
+	boltHeader    = 16 // size in bytes of a page header; an element and a bucket header have the same size
 	boltMetaSize  = 64
 	boltBranch    = 0x01
 	boltLeaf      = 0x02
@@ -40,7 +40,7 @@ type boltFile struct {
 // pairFunc is called with a key and its value, and returns false to stop.
 type pairFunc func(key, value []byte) (bool, error)
 
-// openBolt opens a database. Like bbolt, it uses the newest valid meta page of the two.
+// openBolt opens a database. Like bbolt, it uses the newest valid one of the two meta pages.
 func openBolt(name string, reader io.ReaderAt, size int64) (*boltFile, error) {
 	db := readBoltMeta(reader, 0)
 	for offset := uint64(boltMinPage); offset <= boltLargePage; offset *= 2 {

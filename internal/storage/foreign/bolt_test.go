@@ -50,7 +50,7 @@ func TestReadsWhatBboltWrites(t *testing.T) {
 	key := func() string { return fmt.Sprintf("key/%d", random.IntN(5000)) }
 	for _, pageSize := range []int{1024, 4096, 16384, 65536} {
 		name, want := filepath.Join(t.TempDir(), "db"), map[string][]byte{}
-		for _, writes := range []int{0, 2, 30, 6000, 3000, 1} { // empty, inline, and then several levels
+		for _, writes := range []int{0, 2, 30, 6000, 3000, 1} { // the bucket is empty, then inline, then a tree of several levels
 			change := map[string][]byte{}
 			for n := range writes {
 				change[key()] = bytes.Repeat([]byte{byte(n)}, random.IntN(1<<random.IntN(15)))
@@ -84,11 +84,11 @@ func smallBolt(t testing.TB) []byte {
 	return file[:db.pages*db.pageSize]
 }
 
-// The corruptions include every page that points to itself or to a sibling.
+// The corruptions include making each page point to itself or to a sibling.
 func TestDamagedPagesNeverCrash(t *testing.T) {
 	file, refused := smallBolt(t), 0
 	for at := range file {
-		if at%512 >= 64 { // a page's header and first elements
+		if at%512 >= 64 { // corrupt only a page's header and first elements
 			continue
 		}
 		for _, value := range []byte{0, 4, 5, 6, 7, 8, 9, 10, 11, 12, 0xff} {

@@ -79,8 +79,8 @@ type Info struct {
 	Recovery    Seal      // the recovery shares of an auto seal; zero if there are none
 	ClusterName string    // only newer versions store it unencrypted
 	Fingerprint string    // a hash of the encrypted cluster ID, the same on all nodes; "" before the first unseal
-	Modified    time.Time // of vault.db; zero for File
-	TakenOver   bool      // the directory also has a Strongroom member's data; false if the path selects the backend
+	Modified    time.Time // modification time of vault.db; zero for the file backend
+	TakenOver   bool      // the directory also has a Strongroom member's data; false if the path names vault.db or core
 
 	// The remaining fields are set only for Raft.
 	NodeID  string   // "" if Vault's configuration set node_id, which Vault then does not store
@@ -90,7 +90,7 @@ type Info struct {
 	Last    Position
 	HasLog  bool     // false if raft/raft.db is missing: writes after Applied are then unknown
 	Pending int      // writes after Applied, which are replayed from the log
-	Servers []Server // as of Last
+	Servers []Server // the cluster's members as of Last
 }
 
 // backend reads the stored records of one type of data directory.
@@ -116,9 +116,9 @@ func Inspect(dir string) (Info, error) {
 	return d.Info, d.Close()
 }
 
-// ReadDir opens a data directory. The path may also point to its vault.db or its core directory, which selects the backend.
-// ReadDir returns ErrInUse while Vault runs on Raft data; the file backend has no lock to detect. Damaged data returns an
-// ErrDamaged.
+// ReadDir opens a data directory. The path may also name the directory's vault.db or core, to select the Raft or file backend.
+// ReadDir returns ErrInUse while Vault runs on Raft data. It cannot detect a running Vault with the file backend, which has
+// no lock. Damaged data returns an ErrDamaged.
 func ReadDir(path string) (*Dir, error) {
 	path = filepath.Clean(path)
 	stat, err := os.Stat(path)

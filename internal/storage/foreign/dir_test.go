@@ -37,7 +37,7 @@ func fileBytes(t testing.TB, name string) []byte {
 // recording is an entry of testdata/keys.json, which testdata/record.sh wrote.
 type recording struct {
 	Keys   [][]byte
-	Backup []byte // of a transit key
+	Backup []byte // backup of a transit key
 }
 
 func loadRecording(t testing.TB, name string) recording {
@@ -98,7 +98,7 @@ func listFiles(t testing.TB, dir string) (lines []string) {
 	t.Helper()
 	check(t, filepath.Walk(dir, func(path string, stat fs.FileInfo, err error) error {
 		check(t, err)
-		content, _ := os.ReadFile(path) // a directory has none
+		content, _ := os.ReadFile(path) // a directory has no content
 		lines = append(lines, fmt.Sprint(path, stat.Mode(), stat.ModTime(), sha256.Sum256(content)))
 		return nil
 	}))

@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// The errors of this package wrap these errors.
+// The errors that this package returns wrap these sentinel errors.
 var (
 	// ErrDamaged means that the file is not a complete Vault or OpenBao snapshot.
 	ErrDamaged = errors.New("this is not a complete Vault or OpenBao snapshot")
@@ -63,7 +63,7 @@ type recordFile struct {
 	// takes a few megabytes.
 	blocks   []block
 	readBits []uint64     // one bit per record, set once it is read or skipped
-	hidden   map[int]bool // numbers of the records that are temporary files
+	hidden   map[int]bool // indexes of the records that are leftover temporary files
 	empty    []string     // keys without a value, which are not records
 	cached   cachedBlock
 }
@@ -72,16 +72,16 @@ type recordFile struct {
 type block struct {
 	key    string // key of the first record
 	offset int64
-	first  int // number of the first record
+	first  int // index of the first record among all records
 }
 
 // cachedBlock is the most recently read block.
 type cachedBlock struct {
-	number int // starts at 1; 0 if no block is cached
+	number int // block numbers start at 1; 0 means that no block is cached
 	bytes  []byte
 }
 
-// Close zeroes the keys and closes the temporary file, which deletes it.
+// Close zeroes the keys and closes the temporary file. Closing the file deletes it.
 func (s *Snapshot) Close() error {
 	for _, k := range s.keys {
 		k.Zero()
@@ -205,7 +205,7 @@ func (s *Snapshot) MarkUnread(key string) error {
 	return err
 }
 
-// Skip marks the records that begin with prefix as known and not needed.
+// Skip marks the records whose keys begin with prefix as known and not needed.
 func (s *Snapshot) Skip(prefix string) error {
 	for r, err := range s.recordsFrom(prefix) {
 		if err != nil {

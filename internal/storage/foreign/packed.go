@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 )
 
-// untar reads a tar archive that may be compressed with gzip. Draining the second result checks gzip's checksum.
+// untar reads a tar archive that may be compressed with gzip. Reading the returned io.Reader to its end checks gzip's checksum.
 func untar(r io.Reader) (*tar.Reader, io.Reader) {
 	buffered := bufio.NewReaderSize(r, 64<<10)
 	r = buffered

@@ -7,9 +7,9 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A follower learns that an entry is committed only from the leader's next message. So its log can hold acknowledged writes that
-// its vault.db lacks. Replaying the whole log gives the state that this node would have after winning an election. That state may
-// include a write whose client got no response.
+// A follower learns that an entry is committed only from the leader's next message. So a follower's log can hold acknowledged
+// writes that its vault.db lacks. Replaying the whole log gives the state that this node would have after winning an
+// election. That state may include a write whose client got no response.
 
 // These are the operation types in a log entry.
 const (
@@ -19,8 +19,8 @@ const (
 )
 
 const (
-	maxPending  = 64 << 20 // bytes of the entries that are replayed
-	chunkWindow = 128      // applied entries that are searched for the first chunks of a large write
+	maxPending  = 64 << 20 // limit on the total bytes of the entries that are replayed
+	chunkWindow = 128      // how many applied entries are searched for the first chunks of a large write
 	chunkPrefix = "raftchunking/"
 )
 
@@ -31,7 +31,7 @@ type logEntry struct {
 	Data, Extensions []byte
 }
 
-// replayer collects the writes of a log that vault.db lacks.
+// replayer collects the writes that are in the log but not in vault.db.
 type replayer struct {
 	name   string
 	info   *Info
@@ -40,7 +40,7 @@ type replayer struct {
 	size   int
 }
 
-// chunkedWrite identifies a write that spans several entries. It cannot span a change of leader.
+// chunkedWrite identifies a write that spans several entries. The write cannot span a change of leader.
 type chunkedWrite struct{ term, id uint64 }
 
 func newReplayer(name string, info *Info) *replayer {

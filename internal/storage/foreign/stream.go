@@ -15,10 +15,10 @@ import (
 
 var errChanged = fmt.Errorf("%w: its files changed while they were read. Stop that server first", ErrInUse)
 
-// Stream returns the records in the format of a Raft snapshot. Close it before the Dir.
+// Stream returns the records in the format of a Raft snapshot. Close the stream before you close the Dir.
 //
-// The records are read twice, because tar needs their size first. This finds damage before anything is sent. It also detects a
-// server that is still writing to the file backend, in which case the stream fails before it sends the checksums.
+// The records are read twice, because tar needs their size first. The first pass finds damage before anything is sent. Reading
+// twice also detects a server that is still writing to the file backend. The stream then fails before it sends the checksums.
 func (d *Dir) Stream() (io.ReadCloser, error) {
 	if !d.Initialized {
 		return nil, damagedDir("it was never initialized, or its node never joined the cluster")

@@ -3,8 +3,8 @@ package foreign
 import "strings"
 
 // The file backend writes a record to a temporary file and then renames it. The temporary name has a random number or ".temp"
-// appended. A crash leaves that file behind, and 'operator migrate' copies it to other backends. The name alone could belong to a
-// real record, but the value only decrypts with the path that lacks the suffix.
+// appended. A crash leaves that file behind, and 'operator migrate' copies it to other backends. A real record could have the same
+// kind of name. But a temporary file's value decrypts only with the path that lacks the suffix.
 
 // maxTempDigits is the maximum length of the random suffix.
 const maxTempDigits = 10

@@ -42,7 +42,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	}
 	candidates := filter(all, q.matches)
 	if len(candidates) == 0 {
-		return Snapshot{}, refuse(ErrNoMatch, "no snapshot in %s matches the time or cluster ID; it has %s", c.URL(), describeClusters(all))
+		return Snapshot{}, refuse(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; that prefix has %s", c.URL(), describeClusters(all))
 	}
 	if slices.ContainsFunc(candidates, func(s Snapshot) bool { return s.ClusterID != candidates[0].ClusterID }) {
 		return Snapshot{}, refuse(ErrAmbiguous, "%s has snapshots of several clusters: %s; choose one with -cluster-id (cluster_id in a restore block), or name a snapshot",
@@ -68,7 +68,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 func (c *Catalog) selectExact(ctx context.Context, key string, q Query) (Snapshot, error) {
 	s, err := c.find(ctx, key)
 	if err == nil && (!q.matches(s) || !q.At.IsZero() && s.Created.IsZero()) {
-		return Snapshot{}, refuse(ErrNoMatch, "the name %s does not match the time or cluster ID; omit them when you name a snapshot", s.URL)
+		return Snapshot{}, refuse(ErrNoMatch, "the name %s does not match the requested time or cluster ID; omit both when you name a snapshot", s.URL)
 	}
 	return s, err
 }
@@ -88,7 +88,7 @@ func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
 		l.foreign = l.Unverified[0].Key
 	}
 	if l.foreign != "" {
-		return refuse(ErrNoMatch, "%s has only snapshots without a receipt, which may be incomplete; to use one anyway, specify it by name, such as %q", c.URL(), c.bucket.URL(l.foreign))
+		return refuse(ErrNoMatch, "%s has only snapshots without a receipt, so they may be incomplete; to use one anyway, specify it by name, such as %q", c.URL(), c.bucket.URL(l.foreign))
 	}
 	if l.directories {
 		below, err := c.Below(ctx)
@@ -96,7 +96,7 @@ func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
 			return err
 		}
 		if len(below) > 0 {
-			return refuse(ErrNoMatch, "%s does not directly contain snapshots; use the prefix that has them: %s", c.URL(), strings.Trim(fmt.Sprintf("%q", below), "[]"))
+			return refuse(ErrNoMatch, "%s does not directly contain snapshots; use a prefix that does: %s", c.URL(), strings.Trim(fmt.Sprintf("%q", below), "[]"))
 		}
 	}
 	return refuse(ErrEmpty, "%s has no snapshots; check the bucket and the prefix", c.URL())

@@ -43,7 +43,7 @@ type Record struct {
 // footer is the last line of an export. A file without it is truncated.
 type footer struct {
 	Records *int64 `json:"records"`
-	Sum     string `json:"sha256,omitempty"` // of all earlier lines; a user who edits the file removes it
+	Sum     string `json:"sha256,omitempty"` // checksum of all earlier lines; a user who edits the file must remove this field
 }
 
 // ErrDamaged means that the file is not an export, is truncated, or was modified.

@@ -48,8 +48,8 @@ func (w *Writer) writeLine() error {
 	return nil
 }
 
-// Put writes one record. mountPath is the path of the mount that owns it, or "" if it belongs to no mount. If record is not nil,
-// it is the value in a readable format that the mount's engine can convert back.
+// Put writes one record. mountPath is the path of the mount that owns the record, or "" if no mount does. The argument record,
+// if not nil, is the value in a readable format that the mount's engine can convert back.
 func (w *Writer) Put(key string, value []byte, mountPath, mountType string, record json.RawMessage) error {
 	w.appendField(`{"key":`, key)
 	if mountPath != "" {

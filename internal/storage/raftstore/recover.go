@@ -41,11 +41,11 @@ func recoverPeers(h *home, f *fsm, log raft.LogStore, self raft.ServerID) error 
 		err = replaceMembers(h, f, log, members)
 	}
 	if err != nil {
-		return fmt.Errorf("raftstore: recover by %s: %w", h.path(peersName), err)
+		return fmt.Errorf("raftstore: recover using %s: %w", h.path(peersName), err)
 	}
 	h.logger.Warn("replaced the Raft configuration with the contents of peers.json", "servers", members.Servers)
 	if err := h.fs.Rename(h.path(peersName), h.path(peersDone)); err != nil {
-		return fmt.Errorf("raftstore: rename peers.json to %s, or it will be used again: %w", peersDone, err)
+		return fmt.Errorf("raftstore: rename peers.json to %s, or the file will be applied again: %w", peersDone, err)
 	}
 	return h.sync()
 }

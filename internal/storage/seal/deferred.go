@@ -35,7 +35,7 @@ func (d *Deferred) Get() (Auto, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.closed { // a call that a reload overtook must not start a process that nobody would stop
-		return nil, fmt.Errorf("%w: a reload has replaced it; try again", ErrUnreachable)
+		return nil, fmt.Errorf("%w: a configuration reload has replaced the seal; try again", ErrUnreachable)
 	}
 	if d.auto == nil {
 		auto, err := d.open()

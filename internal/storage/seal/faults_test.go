@@ -47,11 +47,11 @@ func TestTransitNamesEachFault(t *testing.T) {
 		{"key replaced", 400, `{"errors":["cipher: message authentication failed"]}`, "wrong key", "restore the key", true},
 		{"version retired", 400, `{"errors":["ciphertext version is disallowed by policy (too old)"]}`, "wrong key", "min_decryption_version", true},
 		{"HTTP to a TLS port", 400, "Client sent an HTTP request to an HTTPS server.", "bad response", "scheme", false},
-		{"another web server", 404, "<html>", "bad response", "check that address", false},
-		{"a login page", 200, "<html>", "bad response", "check that address", false},
+		{"another web server", 404, "<html>", "bad response", "check that the address setting", false},
+		{"a login page", 200, "<html>", "bad response", "check that the address setting", false},
 		{"no plaintext", 200, `{"data":{}}`, "bad response", "mount_path", false},
-		{"not base64", 200, `{"data":{"plaintext":"!"}}`, "bad response", "check that address", false},
-		{"too large", 200, `{"data":{"plaintext":"` + strings.Repeat("A", 2<<20) + `"}}`, "bad response", "check that address", false},
+		{"not base64", 200, `{"data":{"plaintext":"!"}}`, "bad response", "check that the address setting", false},
+		{"too large", 200, `{"data":{"plaintext":"` + strings.Repeat("A", 2<<20) + `"}}`, "bad response", "check that the address setting", false},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(c.status)
@@ -123,7 +123,7 @@ func TestStaticNamesEachFault(t *testing.T) {
 	_, err = newStatic(t, "a", secret.NewKey(), nil).Unwrap(t.Context(), wrapped)
 	wantFault(t, "replaced", err, "wrong key", "put the original key back")
 	_, err = newStatic(t, "b", secret.NewKey(), nil).Unwrap(t.Context(), wrapped)
-	wantFault(t, "rotated", err, "wrong key", "add it as previous_key")
+	wantFault(t, "rotated", err, "wrong key", "add that key as previous_key")
 	_, err = s.Unwrap(t.Context(), []byte("garbage"))
 	wantFault(t, "damaged", err, "wrong key", "restore a snapshot")
 }

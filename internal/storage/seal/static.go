@@ -95,11 +95,11 @@ func (s *Static) Unwrap(_ context.Context, wrapped []byte) ([]byte, error) {
 		}
 		key, err := secret.Open(k.Key, b.Box, staticAAD(k.ID))
 		if err != nil {
-			return nil, fmt.Errorf("seal: static: the key %q is not the one that sealed this data; put the original key back, and give a new key a new ID: %w", k.ID, err)
+			return nil, fmt.Errorf("seal: static: the key %q is not the one that sealed this data; put the original key back, and use a different ID for any new key: %w", k.ID, err)
 		}
 		return key, nil
 	}
-	return nil, fmt.Errorf("seal: static: the data was sealed with the key %q, which is neither current_key_id nor previous_key_id; add it as previous_key: %w", b.KeyID, secret.ErrOpen)
+	return nil, fmt.Errorf("seal: static: the data was sealed with the key %q, which is neither current_key_id nor previous_key_id; add that key as previous_key: %w", b.KeyID, secret.ErrOpen)
 }
 
 // OpenForeign decrypts what OpenBao's static seal has encrypted with the key called id: AES-GCM without associated data.

@@ -48,7 +48,7 @@ func (e *transitError) explain() error {
 	kind, remedy := ErrRefused, "check key_name, and that the key's type can encrypt"
 	switch {
 	case e.status == http.StatusForbidden, e.status == http.StatusUnauthorized:
-		remedy = "the server rejected the token; check that it is valid, that its policy has update on the key's encrypt and decrypt paths, and that the key exists"
+		remedy = "the server rejected the token; check that the token is valid, that its policy grants update on the key's encrypt and decrypt paths, and that the key exists"
 	case e.status == http.StatusServiceUnavailable:
 		kind, remedy = ErrUnreachable, "the server is sealed or not ready; unseal it"
 	case e.status == http.StatusTooManyRequests, e.status == http.StatusPreconditionFailed, e.status >= 470:
@@ -63,7 +63,7 @@ func (e *transitError) explain() error {
 	return fmt.Errorf("%w: %s (%w)", kind, remedy, e)
 }
 
-const checkAddress = "check that address, with its scheme and port, leads to a server with Vault's API"
+const checkAddress = "check that the address setting, with its scheme and port, leads to a server with Vault's API"
 
 // decryptError makes the API's 400 a secret.ErrOpen. That includes a missing key: a migration to a key that the first
 // encryption creates relies on it. %.0w leaves out the text of ErrOpen, which would mislead here.
@@ -84,7 +84,7 @@ func decryptError(err error) error {
 func transportError(err error) error {
 	network, _ := errors.AsType[net.Error](err)
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
-	kind, remedy := ErrUnreachable, "check address, and that the server is running"
+	kind, remedy := ErrUnreachable, "check the address setting, and that the server is running"
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), network != nil && network.Timeout():
 		kind, remedy = ErrTimeout, "check the server's load, and the network path to it"

@@ -22,7 +22,7 @@ import (
 const (
 	scratchPattern = ".import-*" // also matches the temporary files of an uploaded import
 	memtableSize   = 8 << 20
-	cacheSize      = 4<<20 + 2*memtableSize // Pebble takes its memtables out of the cache
+	cacheSize      = 4<<20 + 2*memtableSize // Pebble counts its memtables against the cache size
 	// diskReserve is the disk space that staging leaves free for the running server, in addition to the space for the commit.
 	diskReserve = 96 << 20
 )

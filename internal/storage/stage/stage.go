@@ -1,5 +1,6 @@
-// Package stage handles changes that are too large for one batch. A Store collects them outside the real store, where they are
-// neither served nor swept. Commit makes all of them visible atomically. Discarding a Store without committing it changes nothing.
+// Package stage handles changes that are too large for one batch. A Store collects them outside the real store, so that
+// neither requests nor background jobs see them. Commit makes all of them visible atomically. Discarding a Store without
+// committing it changes nothing.
 package stage
 
 import (
@@ -29,7 +30,7 @@ func New(base, staged storage.Store) *Store {
 	return &Store{base: base, staged: staged, readVersions: map[string]uint64{}, deleted: map[string]bool{}}
 }
 
-// ExistsError means that a staged change affects a key that exists in the base store and that the writer never read.
+// ExistsError means that a staged change affects an existing key of the base store, and the caller never read that key.
 type ExistsError struct{ Key string }
 
 func (e *ExistsError) Error() string { return fmt.Sprintf("stage: %s already exists", e.Key) }
@@ -100,8 +101,8 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 	}
 }
 
-// Apply implements storage.Store. It only stages the batch, so it never calls Applied. It can ignore the batch's checks, because
-// there is only one writer and Commit checks everything that was read from the base.
+// Apply implements storage.Store. It only stages the batch, so it never calls the batch's Applied callback. It can ignore
+// the batch's checks, because there is only one writer and Commit checks everything that was read from the base.
 func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 	for _, w := range b.Writes {
 		if !w.Delete {
@@ -124,7 +125,7 @@ func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 // RequireEmpty makes Commit fail if the base has a key that begins with prefix at commit time.
 func (s *Store) RequireEmpty(prefix string) { s.emptyPrefixes = append(s.emptyPrefixes, prefix) }
 
-// Check returns an *ExistsError if Commit would overwrite a key of the base that was never read.
+// Check returns an *ExistsError if Commit would overwrite a key in the base, and the caller never read that key.
 func (s *Store) Check(ctx context.Context) error {
 	for key, err := range s.base.Keys(ctx, "", "") {
 		if err != nil {

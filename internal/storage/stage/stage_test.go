@@ -52,8 +52,8 @@ func listPairs(t *testing.T, s storage.Store, prefix, after string) (all []strin
 	return all
 }
 
-// A Store returns the same data as a store that was written directly. Its base is unchanged until Commit, and equals that store
-// afterwards.
+// A Store returns the same data as a store that was written directly. The base is unchanged until Commit. After Commit, the
+// base equals the directly written store.
 func TestModel(t *testing.T) {
 	for seed := range uint64(30) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -136,7 +136,7 @@ func TestScratchFilesAreEncryptedAndRemoved(t *testing.T) {
 	}
 }
 
-// nearlyFull is a disk with 1 MiB beyond the reserve.
+// nearlyFull is a disk whose free space is diskReserve plus 1 MiB.
 type nearlyFull struct{ vfs.FS }
 
 func (nearlyFull) GetDiskUsage(string) (vfs.DiskUsage, error) {

@@ -80,9 +80,9 @@ func (c *client) kmsError(operation string, err error) error {
 	case seal.ErrRefused:
 		remedy = fmt.Sprintf("Check that the credentials (%s) are valid and allow kms:%s on the key, and that this machine's clock is right", c.source, operation)
 	case seal.ErrNoKey:
-		remedy = "Check kms_key_id and the region. Enable the key, or cancel its deletion. It must be a symmetric encryption key"
+		remedy = "Check kms_key_id and the region. Enable the key, or cancel its deletion. The key must be a symmetric encryption key"
 	case secret.ErrOpen:
-		remedy = "Check that the region and the account have the key that wrapped it"
+		remedy = "Check that the region and the account have the KMS key that encrypted this data"
 	}
 	return fmt.Errorf("kms:%s in %s failed (%s). %s: %w", operation, c.region, c.redact(cause), remedy, class)
 }

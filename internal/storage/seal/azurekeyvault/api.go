@@ -82,7 +82,7 @@ func (s *Seal) sign(ctx context.Context, version string, message []byte) ([]byte
 
 func (s *Seal) verify(ctx context.Context, version string, message, signature []byte) error {
 	if len(signature) == 0 {
-		return s.failed("verify", fmt.Errorf("%w: the stored copy has no signature, but signed is true. "+
+		return s.failed("verify", fmt.Errorf("%w: the stored copy of the unseal key has no signature, but signed = true is set. "+
 			"If the copy is older than that setting, remove the setting. Otherwise the data may be forged", secret.ErrOpen))
 	}
 	var out struct {
@@ -95,7 +95,7 @@ func (s *Seal) verify(ctx context.Context, version string, message, signature []
 	case out.Valid == nil:
 		return s.failed("verify", restkms.BadResponse(s.vault, "no result"))
 	case !*out.Valid:
-		return s.failed("verify", fmt.Errorf("%w: the stored copy has an invalid signature, so the data may be forged. Restore a snapshot that you trust", secret.ErrOpen))
+		return s.failed("verify", fmt.Errorf("%w: the stored copy of the unseal key has an invalid signature, so the data may be forged. Restore a snapshot that you trust", secret.ErrOpen))
 	}
 	return nil
 }
@@ -118,7 +118,7 @@ func explain(e *restkms.StatusError, operation string) error {
 	case e.Status == http.StatusNotFound && e.Code != "":
 		return e.Explain(errNotFound, "Check vault_name and key_name. If the key was deleted, recover it with 'az keyvault key recover'")
 	case e.Status == http.StatusUnauthorized:
-		return e.Explain(seal.ErrRefused, "Check that tenant_id is the vault's tenant, and that resource matches the type of vault")
+		return e.Explain(seal.ErrRefused, "Check that tenant_id is the vault's tenant, and that the resource setting matches the type of vault")
 	case e.Status == http.StatusForbidden:
 		return e.Explain(seal.ErrRefused, "Check that the server's identity and the key both allow "+operation+", and check the vault's firewall")
 	case e.Status == http.StatusBadRequest && e.Code == "BadParameter" && (operation == "unwrapkey" || operation == "verify"):

@@ -88,7 +88,7 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	}
 	key, err := s.open(ctx, e)
 	if errors.Is(err, errNotFound) && !strings.EqualFold(e.Key, s.keyURL()) {
-		return nil, s.failed("unwrapkey", fmt.Errorf("%w: the stored copy is from the key %.300q. Configure that key", secret.ErrOpen, e.Key))
+		return nil, s.failed("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key was wrapped with the key %.300q. Configure that key", secret.ErrOpen, e.Key))
 	}
 	return key, err
 }
@@ -100,7 +100,7 @@ func (s *Seal) open(ctx context.Context, e *restkms.Envelope) ([]byte, error) {
 		}
 	} else if len(e.Signature) > 0 {
 		// Otherwise the next rotation would drop the signature without anybody's consent.
-		return nil, s.failed("unwrapkey", fmt.Errorf("%w: the stored copy is signed. Set signed = true", secret.ErrOpen))
+		return nil, s.failed("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key is signed. Set signed = true", secret.ErrOpen))
 	}
 	dataKey, err := s.unwrapKey(ctx, e.Version, e.DataKey)
 	if err != nil {

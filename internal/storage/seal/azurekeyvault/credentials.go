@@ -111,10 +111,10 @@ func (c Credentials) identity(resource, authority string) (restkms.Identity, err
 	case workloadIdentity:
 		id = restkms.Identity{Name: "workload identity", Remedy: "Check AZURE_FEDERATED_TOKEN_FILE, and the issuer, subject and audience of the federated credential"}
 		if c.TokenFile == "" {
-			missing = "AZURE_FEDERATED_TOKEN_FILE, which the pod label azure.workload.identity/use adds"
+			missing = "AZURE_FEDERATED_TOKEN_FILE, which is set in pods that have the label azure.workload.identity/use"
 		}
 	case managedIdentity:
-		id = restkms.Identity{Name: "a managed identity, because no other credentials are set", Remedy: "Assign the identity to the machine. Set client_id if it is user-assigned"}
+		id = restkms.Identity{Name: "a managed identity, because no other credentials are set", Remedy: "Assign the identity to the machine. If the identity is user-assigned, set client_id"}
 	default:
 		return id, errors.New("auth_method must be client_secret, certificate, workload_identity, managed_identity, environment or default")
 	}

@@ -121,7 +121,7 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	}
 	dataKey, err := s.decrypt(ctx, e.DataKey, restkms.Purpose(Type))
 	if err != nil && e.Key != s.name {
-		return nil, fmt.Errorf("%w. The stored copy names the key %.300q", err, e.Key)
+		return nil, fmt.Errorf("%w. The stored copy of the unseal key names the KMS key %.300q", err, e.Key)
 	} else if err != nil {
 		return nil, err
 	}

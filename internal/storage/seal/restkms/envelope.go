@@ -38,7 +38,7 @@ func Purpose(sealType string) []byte { return []byte("strongroom unseal key v1 "
 func ParseEnvelope(sealType string, stored []byte) (*Envelope, error) {
 	e := new(Envelope)
 	if len(stored) > maxEnvelope || json.Unmarshal(stored, e) != nil || e.Checksum != e.checksum(sealType) || !ValidVersion(e.Version) {
-		return nil, fmt.Errorf("the stored copy is damaged, or from a seal of another type: %w", secret.ErrOpen)
+		return nil, fmt.Errorf("the stored copy of the unseal key is damaged, or comes from a seal of another type: %w", secret.ErrOpen)
 	}
 	return e, nil
 }
@@ -59,7 +59,7 @@ func (e *Envelope) Seal(sealType string, dataKey secret.Bytes, key []byte) (err 
 func (e *Envelope) Open(sealType, host string, dataKey secret.Bytes) ([]byte, error) {
 	key, err := secret.Open(dataKey, e.Box, e.header(sealType))
 	if err != nil {
-		return nil, BadResponse(host, "a data key that does not open the stored copy")
+		return nil, BadResponse(host, "a data key that does not decrypt the stored copy of the unseal key")
 	}
 	return key, nil
 }

@@ -116,7 +116,7 @@ func (c *conn) exchange(command []byte) ([]byte, error) {
 	tag, size := tpm2.TPMST(binary.BigEndian.Uint16(response)), int64(binary.BigEndian.Uint32(response[2:]))
 	switch {
 	case tag == tagTPM12:
-		return nil, failure(seal.ErrBadResponse, "it is a TPM 1.2, and this seal needs a TPM 2.0: switch it in the firmware's settings, or use another seal")
+		return nil, failure(seal.ErrBadResponse, "it is a TPM 1.2, and this seal needs a TPM 2.0: switch the TPM to 2.0 in the firmware's settings, or use another seal")
 	case tag != tpm2.TPMSTNoSessions && tag != tpm2.TPMSTSessions, size < int64(n), size > maxResponse:
 		return nil, failure(seal.ErrBadResponse, "its response is not a TPM 2.0 response: check the device setting")
 	}

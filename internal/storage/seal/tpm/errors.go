@@ -36,7 +36,7 @@ func (s *Seal) explain(err error) error {
 	case errors.Is(err, context.Canceled):
 		err = failure(errors.Join(seal.ErrTimeout, err), "the call was cancelled")
 	case errors.Is(err, context.DeadlineExceeded):
-		err = failure(errors.Join(seal.ErrTimeout, err), "it did not respond in time: check the kernel's log or swtpm, and whether another process keeps it busy")
+		err = failure(errors.Join(seal.ErrTimeout, err), "it did not respond in time: check the kernel's log or swtpm, and whether another process keeps the TPM busy")
 	case errors.As(err, &code):
 		err = explainCode(code, err)
 	default:
@@ -51,7 +51,7 @@ func explainCode(code tpm2.TPMRC, err error) error {
 	case code == tpm2.TPMRCInitialize, code == tpm2.TPMRCFailure, code == tpm2.TPMRCReboot, code == tpm2.TPMRCUpgrade:
 		return failure(seal.ErrUnreachable, "it is not started, or has failed (%v): restart the machine, or run swtpm with --flags not-need-init,startup-clear", err)
 	case errors.Is(code, tpm2.TPMRCHierarchy), code == tpm2.TPMRCDisabled:
-		return failure(seal.ErrRefused, "its storage hierarchy is disabled (%v): enable it in the firmware's settings", err)
+		return failure(seal.ErrRefused, "its storage hierarchy is disabled (%v): enable that hierarchy in the firmware's settings", err)
 	case code.IsWarning():
 		return failure(seal.ErrUnreachable, "it cannot run the command now (%v): if this persists, restart the machine", err)
 	}
@@ -75,7 +75,7 @@ func (d device) openError(err error) error {
 	case errors.Is(err, syscall.EPERM):
 		return failure(seal.ErrRefused, "the device cgroup forbids it: a pod needs a device plugin or privileged mode, and a systemd unit needs DeviceAllow=%s", d.path)
 	case errors.Is(err, fs.ErrPermission):
-		return failure(seal.ErrRefused, "user %d may not open it: add the user to the device's group (usually tss), or that group's ID to the pod's supplementalGroups", os.Getuid())
+		return failure(seal.ErrRefused, "user %d may not open it: add the user to the device's group (usually tss), or add that group's ID to the pod's supplementalGroups", os.Getuid())
 	case d.socket && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)):
 		return failure(seal.ErrUnreachable, "nothing listens there: start swtpm, or set device to %s", DefaultDevice)
 	case errors.Is(err, fs.ErrNotExist):

@@ -147,7 +147,7 @@ func TestBusyTPMIsAskedAgain(t *testing.T) {
 
 	b.set(func([]byte, func([]byte) []byte) []byte { return errorResponse(tpm2.TPMRCRetry) })
 	s.timeout = 50 * time.Millisecond
-	wantUnwrapError(t, s, wrapped, seal.ErrTimeout, "keeps it busy")
+	wantUnwrapError(t, s, wrapped, seal.ErrTimeout, "keeps the TPM busy")
 }
 
 // TestInterruptedCallsLeaveNoHandles interrupts a call after each of its commands.

@@ -14,7 +14,7 @@ const (
 	nonceSize = 16
 	aesBits   = 128 // the size that every TPM has
 
-	resealRemedy = "unseal this node with key shares or another seal, and it will seal the key again"
+	resealRemedy = "unseal this node with key shares or another seal, and the node will seal the key to the TPM again"
 )
 
 // seal creates a sealed data object that holds key.

@@ -109,7 +109,7 @@ func (c *conn) readMeasuredPCRs(list []uint8) (pcrs []pcr, err error) {
 			return nil, err
 		}
 		if p == (pcr{index: index}) || bytes.Equal(p.value[:], bytes.Repeat([]byte{0xff}, sha256.Size)) {
-			return nil, failure(seal.ErrRefused, "nothing was measured into PCR %d, so it protects nothing: enable measured boot, or remove it from pcrs", index)
+			return nil, failure(seal.ErrRefused, "nothing was measured into PCR %d, so it protects nothing: enable measured boot, or remove the PCR from pcrs", index)
 		}
 		pcrs = append(pcrs, p)
 	}
@@ -121,7 +121,7 @@ func (c *conn) readMeasuredPCRs(list []uint8) (pcrs []pcr, err error) {
 func checkStable(earlier, now []pcr) error {
 	for _, p := range now {
 		if slices.ContainsFunc(earlier, func(e pcr) bool { return e.index == p.index && e.value != p.value }) {
-			return failure(seal.ErrRefused, "PCR %d changed while the server was running, so the key is not sealed to its new value: find out what extends it, and remove it from pcrs if that is routine", p.index)
+			return failure(seal.ErrRefused, "PCR %d changed while the server was running, so the key is not sealed to its new value: find out what extends the PCR. If that happens routinely, remove the PCR from pcrs", p.index)
 		}
 	}
 	return nil
@@ -140,7 +140,7 @@ func (c *conn) changedPCRsError(sealed []pcr) error {
 		}
 	}
 	if len(changed) == 0 {
-		return fmt.Errorf("it rejects the values of PCR %s, although it reports them", formatPCRs(indexes(sealed)))
+		return fmt.Errorf("it rejects the sealed values of PCR %s, although it reports the same values now", formatPCRs(indexes(sealed)))
 	}
 	return failure(seal.ErrRefused, "PCR %s changed since the key was sealed: if you updated the firmware or changed how this machine boots, %s", formatPCRs(changed), resealRemedy)
 }
