@@ -202,7 +202,7 @@ func (c *Config) checkUnseal() error {
 	if slices.ContainsFunc(c.Seals, func(s SealStanza) bool { return s.Type != seal.Shamir }) || slices.ContainsFunc(c.Listeners, func(l Listener) bool { return !l.DisableUnseal }) {
 		return nil
 	}
-	return fmt.Errorf("%s: every listener has disable_unseal_endpoints, so nobody can unseal this server: add a listener without it, for example at 127.0.0.1:8210", c.Listeners[0].at)
+	return fmt.Errorf("%s: every listener has disable_unseal_endpoints, so nobody can unseal this server: add a listener without that setting, for example at 127.0.0.1:8210", c.Listeners[0].at)
 }
 
 // finish overrides c from the environment, checks it and fills in what depends on several fields.
@@ -370,7 +370,7 @@ func guessHost(c *Config, l Listener) (string, error) {
 		return u.Hostname(), nil
 	}
 	if c.Storage.Type == "raft" {
-		return "", fmt.Errorf("%s: listener: it listens on all interfaces, so the address at which other nodes reach this node is unknown: "+
+		return "", fmt.Errorf("%s: listener: the listener binds to all interfaces, so the address at which other nodes reach this node is unknown: "+
 			"set api_addr = \"https://THIS-HOST:8200\" or VAULT_API_ADDR. Also set cluster_addr if the cluster port is not the API port plus one", l.at)
 	}
 	return "127.0.0.1", nil

@@ -72,7 +72,7 @@ func TestConfigErrors(t *testing.T) {
 		{"statsd", store + plain + "telemetry {\n statsd_address = \"h\"\n}", `v.hcl:4:2: statsd_address: "h" is not host:port`},
 		{"stackdriver", store + plain + "telemetry {\n stackdriver_project_id = \"p\"\n}", "v.hcl:4:2: stackdriver_project_id: this service is not supported"},
 		{"circonus", store + plain + "telemetry {\n circonus_api_token = \"" + secret + "\"\n}", "v.hcl:4:2: circonus_api_token: this service is not supported"},
-		{"every interface", tcp("address = \"0.0.0.0:8200\"\ntls_disable = 1"), "v.hcl:2:1: listener: it listens on all interfaces, so the address at which other nodes reach this node is unknown: set api_addr"},
+		{"every interface", tcp("address = \"0.0.0.0:8200\"\ntls_disable = 1"), "v.hcl:2:1: listener: the listener binds to all interfaces, so the address at which other nodes reach this node is unknown: set api_addr"},
 		{"top port", tcp("address = \"127.0.0.1:65535\"\ntls_disable = 1"), `cannot use the next port after "127.0.0.1:65535" as the cluster port: set cluster_address and cluster_addr`},
 		{"syntax", "ui = true\nstorage \"raft\" {\n", "v.hcl:3:2: not valid HCL: object expected closing RBRACE got: EOF"},
 		{"JSON syntax", "{\n \"ui\": tru }", "v.hcl:2:"},

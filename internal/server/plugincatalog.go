@@ -54,7 +54,7 @@ func (p *pluginSettings) declared(d *settings.Decoder, id catalog.ID, body *sett
 	case err != nil:
 		return plugin, err
 	case c.Path == "" || c.SHA256 == nil:
-		return plugin, errors.New("it needs command and sha256sum")
+		return plugin, errors.New("its block must set command and sha256sum")
 	case id.Type == catalog.Database && slices.Contains(database.Builtin(), id.Name), id.Type != catalog.Database && mount.Reserved(builtin(), id.Name):
 		return plugin, errors.New("that name is built in: choose another one")
 	}

@@ -94,7 +94,7 @@ func (p *pluginSettings) command(d *settings.Decoder, body *settings.Block) (plu
 		"args":      stringList(&c.Args),
 		"env":       stringList(&c.Env),
 		"version":   settings.Text(&c.Version),
-		"image":     settings.Refused("plugins are not downloaded from images: put the binary into plugin_directory, and name it with command"),
+		"image":     settings.Refused("plugins are not downloaded from images: put the binary into plugin_directory, and set command to the binary's name"),
 	}
 	d.Ignore(known, "it applies only to plugin images", "binary_name")
 	for _, f := range body.Fields {

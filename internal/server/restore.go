@@ -73,7 +73,7 @@ func (d *decoder) warnOfRestore(c *Config) {
 	switch {
 	case c.Restore == nil:
 	case discovers && c.Restore.Nodes == 0:
-		d.Warnf("the restore block cannot restore: with auto_join, the number of nodes in the cluster is unknown. Set nodes in the block")
+		d.Warnf("the restore block cannot restore: with auto_join, the number of nodes in the cluster is unknown. Set the nodes parameter in the block")
 	case !discovers && c.Restore.Nodes > max(len(joins), 1):
 		d.Warnf("the restore block cannot restore: it must ask %d nodes whether they have data, but retry_join lists %d. Add a retry_join block for each node", c.Restore.Nodes, len(joins))
 	}

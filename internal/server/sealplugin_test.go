@@ -61,7 +61,7 @@ func TestPluginMistakes(t *testing.T) {
 		return "plugin_directory = \".\"\n" + strings.Replace(pkcs11Stanza, from, to, 1)
 	}
 	for text, want := range map[string]string{
-		`seal "x" {}`:                                      `need a block plugin "kms" "x"`,
+		`seal "x" {}`:                                      `needs a plugin block: plugin "kms" "x"`,
 		`plugin "kms" { command = "x" }`:                   "name is missing",
 		`plugin "kms" "x" { command = "x" } seal "x" {}`:   "plugin_directory is missing",
 		`plugin "kms" "static" {} seal "static" {}`:        "is built in",

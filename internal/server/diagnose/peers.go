@@ -44,7 +44,7 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 	const name = "cluster_addr"
 	l, _ := c.FirstTCP()
 	if err := checkLocal(ctx, l.ClusterAddress); err != nil {
-		return []result{failure("cluster_address", "cannot listen on %s: %v", l.ClusterAddress, err).advise("Set it to an address of this machine, or to 0.0.0.0.")}
+		return []result{failure("cluster_address", "cannot listen on %s: %v", l.ClusterAddress, err).advise("Set cluster_address to an address of this machine, or to 0.0.0.0.")}
 	}
 	local := localAddress(l.ClusterAddress)
 	if slices.ContainsFunc(c.Listeners, func(o server.Listener) bool { return o.Socket == nil && localAddress(o.Address) == local }) {
@@ -65,9 +65,9 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 	case err != nil:
 		return []result{warning(name, "%v", err).advise("The other nodes must be able to resolve this name.")}
 	case ips[0].IsUnspecified(), remote && (isLoopback(u.Hostname()) || isLoopback(boundHost)):
-		return []result{failure(name, "other machines cannot reach %s, bound at %s", u.Host, l.ClusterAddress).advise("Set cluster_addr and cluster_address to an address that the other nodes can reach.")}
+		return []result{failure(name, "other machines cannot reach %s, whose listener is bound to %s", u.Host, l.ClusterAddress).advise("Set cluster_addr and cluster_address to an address that the other nodes can reach.")}
 	case u.Port() != boundPort:
-		return []result{warning(name, "other nodes connect to %s, but this node listens on port %s", u.Host, boundPort).advise("Use the same port in both, unless it is forwarded.")}
+		return []result{warning(name, "other nodes connect to %s, but this node listens on port %s", u.Host, boundPort).advise("Use the same port in cluster_addr and cluster_address, unless the port is forwarded.")}
 	}
 	return []result{success(name, "other nodes connect to %s", u.Host)}
 }

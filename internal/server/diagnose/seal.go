@@ -58,11 +58,11 @@ func checkSeal(ctx context.Context, s server.SealStanza) result {
 	case s.Disabled && s.Multi:
 		return warning(name, "%v", err).advise("This seal is disabled. Remove its block once \"vault status\" no longer lists it.")
 	case errors.Is(err, seal.ErrNoKey) && s.Type == "transit":
-		return failure(name, "%v", err).advise("For a new cluster, create the key there: vault write -f MOUNT/keys/NAME")
+		return failure(name, "%v", err).advise("For a new cluster, create the key on the transit server: vault write -f MOUNT/keys/NAME")
 	case s.Multi:
-		return failure(name, "%v", err).advise("Until this works, the server depends on its other seals.")
+		return failure(name, "%v", err).advise("Until this seal works, the server depends on its other seals.")
 	default:
-		return failure(name, "%v", err).advise("The server stays sealed until this works.")
+		return failure(name, "%v", err).advise("The server stays sealed until this seal works.")
 	}
 }
 

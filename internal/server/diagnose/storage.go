@@ -57,7 +57,7 @@ func checkOwners(dir string) (out []result) {
 		}
 		switch err := unix.Access(path, unix.R_OK|unix.W_OK); {
 		case errors.Is(err, fs.ErrPermission):
-			out = append(out, failure("Owner", "this user cannot read and write %s", path).advise("Run diagnose as the server's user. If you did, run: chown -R USER %s", dir))
+			out = append(out, failure("Owner", "this user cannot read and write %s", path).advise("Run diagnose as the server's user. If you already are that user, run: chown -R USER %s", dir))
 		case os.Geteuid() == 0 && owner != 0 && uid != owner:
 			out = append(out, warning("Owner", "%s has a different owner than its directory", path).advise("Run: chown -R %d %s", owner, dir))
 		default:
@@ -107,7 +107,7 @@ func checkMember(s server.Storage, files member.Files) (out []result) {
 	case errors.Is(err, fs.ErrNotExist):
 		out = append(out, success(name, "none yet: this node will be initialized or join a cluster"))
 	case err != nil:
-		out = append(out, failure(name, "%v", err).advise("Restore %s or its permissions. To join the cluster as a new node, %s.", files.Identity(), member.RejoinSteps))
+		out = append(out, failure(name, "%v", err).advise("Restore %s, or fix its permissions. To join the cluster as a new node, %s.", files.Identity(), member.RejoinSteps))
 	case cmp.Or(s.NodeID, id.NodeID) != id.NodeID:
 		out = append(out, failure(name, "it belongs to node %q, but node_id is %q", id.NodeID, s.NodeID).advise("Restore the previous node_id, or use another path."))
 	default:

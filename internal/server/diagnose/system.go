@@ -15,7 +15,7 @@ const minOpenFiles = 4096
 
 func checkSystem(_ context.Context, c *server.Config) (out []result) {
 	if err := c.Registration.Check(); err != nil {
-		out = append(out, failure("Service registration", "%v", err).advise("Run diagnose in the server's pod, or remove the block."))
+		out = append(out, failure("Service registration", "%v", err).advise("Run diagnose in the server's pod, or remove the service_registration block."))
 	}
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err == nil { // Go has raised the soft limit, as it does for the server

@@ -74,7 +74,7 @@ func (s *snapshots) importSnapshot(x *exchange, session node.Session) error {
 func (f *importForm) readFields(r *http.Request) (io.Reader, error) {
 	parts, err := r.MultipartReader()
 	if err != nil {
-		return nil, engine.Invalidf("the body must be multipart/form-data, with one key field for each unseal key and snapshot as the last field")
+		return nil, engine.Invalidf("the body must be multipart/form-data, with one \"key\" field for each unseal key, and \"snapshot\" as the last field")
 	}
 	for {
 		part, err := parts.NextPart()

@@ -92,7 +92,7 @@ func TestRestoreBlockWithSeveralSeals(t *testing.T) {
 
 	// A server with only auto seals must refuse a planted snapshot that has its own key shares.
 	n = emptyNode(t, severalSeals(newTPM, newKeyService("kms").as("a", "1")), restoreBlock(s3))
-	n.awaitLog("To open it with key shares, add seal")
+	n.awaitLog("To open the snapshot with key shares, add seal")
 	n.want(200, `"initialized":false`, "GET", "sys/seal-status", "", "")
 }
 
@@ -107,7 +107,7 @@ func TestRestoreOfOlderSeals(t *testing.T) {
 	n.consent(all)
 	n.awaitHealth("tpm, a, shamir")
 
-	n.restore(200, "One of this node's seals opens them", "snapshot", n.root, withTPM)
+	n.restore(200, "One of this node's seals can unseal the restored data", "snapshot", n.root, withTPM)
 	n.awaitHealth("tpm, a pending, shamir")
 	n.reboot(all)
 	n.opensBy("tpm")

@@ -260,7 +260,7 @@ func TestRestoreBlockCountsEachNodeOnce(t *testing.T) {
 		p.config.Founding.Restore.Nodes = n
 		p.start()
 	}
-	p.wantWaiting("must set nodes")
+	p.wantWaiting("must set the nodes parameter")
 	restartWithNodes(3)
 	stranger := cluster(t, 1)[0] // an address from a request does not count
 	p.want(200, "", "POST", "sys/storage/raft/join", "", `{"retry":true,"leader_api_addr":"`+stranger.api.URL+`"}`)

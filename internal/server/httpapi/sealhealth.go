@@ -72,22 +72,22 @@ func addSealHealth(out *sys.SealStatus, report unseal.Report) {
 func sealRemedy(sealType, problem string) string {
 	const seeLog = "The node's log has the error."
 	if sealType == "tpm" && problem == "wrong key" {
-		return "Its TPM was cleared or replaced, or its data was moved. The node stores a new key automatically, once key shares or another seal have unsealed it. " + seeLog
+		return "The node's TPM was cleared or replaced, or the node's data was moved. Once key shares or another seal have unsealed the node, the node stores a new key automatically. " + seeLog
 	}
 	switch problem {
 	case unseal.ProblemNotConfigured:
-		return "Add its stanza to this node's configuration."
+		return "Add the seal's stanza to this node's configuration."
 	case unseal.ProblemNoNodeKey:
-		return "The node stores a key automatically, once another seal has unsealed it."
+		return "Once another seal has unsealed the node, the node stores a key for this seal automatically."
 	}
 	return strings.TrimSpace(map[string]string{
-		"unreachable":  "Check its address or device, and that its service is running.",
-		"timeout":      "Check the load of its service, and the network path to it.",
-		"refused":      "Check its credentials and permissions, or its PIN or PCRs.",
-		"key missing":  "Restore or enable its key, or replace the seal.",
+		"unreachable":  "Check the seal's address or device, and that its service is running.",
+		"timeout":      "Check the load of the seal's service, and the network path to that service.",
+		"refused":      "Check the seal's credentials and permissions, or its PIN or PCRs.",
+		"key missing":  "Restore or enable the seal's key, or replace the seal.",
 		"wrong key":    "Put back the key that sealed the data, or replace the seal.",
-		"bad response": "Check that its address or device is the right one.",
-		"bad settings": "Correct its stanza, or the files that the stanza names.",
+		"bad response": "Check that the seal's address or device is the right one.",
+		"bad settings": "Correct the seal's stanza, or the files that the stanza names.",
 	}[problem] + " " + seeLog)
 }
 
@@ -110,7 +110,7 @@ func sealedAdvice(report unseal.Report, threshold, shares int) string {
 	})
 	switch {
 	case mayUnseal:
-		return "This node unseals automatically, unless it was sealed on purpose. In that case, restart it, or " + enter + "."
+		return "This node unseals automatically, unless it was sealed on purpose. If it was, restart it, or " + enter + "."
 	case report.SharesUnseal:
 		return "This node is waiting for a working seal, or for key shares. To unseal it now, " + enter + "."
 	}

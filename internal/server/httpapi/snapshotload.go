@@ -58,9 +58,9 @@ func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 	case len(reads) > 1 || len(recovers) > 1 || len(sources) > 1:
 		return ref, engine.Invalidf("the request specifies several snapshots or source paths, and the live data was not touched: specify only one")
 	case len(reads) > 0 && !isRead(r.Method), len(recovers) > 0 && !isWrite(r.Method):
-		return ref, engine.Invalidf("a snapshot is not supported with this method, and the live data was not touched: read and list with read_snapshot_id, and write with recover_snapshot_id")
+		return ref, engine.Invalidf("a snapshot is not supported with this method, and the live data was not touched: use read_snapshot_id only to read or list, and recover_snapshot_id only to write")
 	case len(recovers) == 0 && (missing || len(sources) > 0):
-		return ref, engine.Invalidf("recover_snapshot_id is missing, and the live data was not touched: set it to the ID of a loaded snapshot")
+		return ref, engine.Invalidf("recover_snapshot_id is missing, and the live data was not touched: set recover_snapshot_id to the ID of a loaded snapshot")
 	}
 	ref = gateway.SnapshotRef{ID: strings.Join(append(reads, recovers...), ""), SourcePath: strings.TrimPrefix(strings.Join(sources, ""), "/")}
 	if len(ref.ID) > 64 {
