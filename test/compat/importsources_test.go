@@ -20,10 +20,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// recordings has data directories and sealed snapshots of real Vault servers.
+// recordings is the directory that contains data directories and sealed snapshots from real Vault servers.
 const recordings = "../../internal/storage/foreign/testdata/"
 
-// recording has the keys of one of them, and what its clients had.
+// recording holds the keys of one recorded Vault server, and the credentials and data that its clients had.
 type recording struct {
 	Keys                            []string
 	Root, Token, Ciphertext, Backup string
@@ -55,7 +55,7 @@ func writeTemp(t *testing.T, path, text string) string {
 	return path
 }
 
-// importTarget is a new cluster.
+// importTarget is a new cluster to import into.
 type importTarget struct {
 	*server
 	root *api.Client
@@ -158,7 +158,7 @@ func TestImportUnderTransitSeal(t *testing.T) {
 	s.run(t, 1, "Recovery keys and unseal keys cannot open an auto seal", strings.Join(old.Keys, "\n"), snapshot)
 	s.run(t, 1, `has no seal "transit" stanza`, "", config(`seal "shamir" {}`), snapshot)
 	s.run(t, 1, "does not have the key", "", config(stanza("second", `token = "root"`)), snapshot)
-	s.run(t, 1, "set VAULT_FROM_SEAL_TOKEN", "", config(stanza("first", "")), snapshot) // VAULT_TOKEN is the new cluster's, and is not sent
+	s.run(t, 1, "set VAULT_FROM_SEAL_TOKEN", "", config(stanza("first", "")), snapshot) // VAULT_TOKEN belongs to the new cluster, and is not sent to the seal
 
 	migrating := config(stanza("second", `token = "root"`) + stanza("first", "token = \"root\"\ndisabled = \"true\""))
 	for _, name := range []string{"transit.snap", "transit-again.snap", "1.1.3-transit.tgz"} {
@@ -175,7 +175,8 @@ func TestImportUnderTransitSeal(t *testing.T) {
 	s.hasSecret(t, old, "2")
 }
 
-// sealDirectory puts Vault 1.1.3's data, whose root key is the unseal key, under an auto seal that encrypts with key. keyInfo is its field 3 or 5.
+// sealDirectory returns Vault 1.1.3's data directory, converted to an auto seal that encrypts with key. In that version, the root
+// key is the unseal key. keyInfo is stored in the given field (3 or 5) of the sealed value's protobuf key information.
 func sealDirectory(t *testing.T, sealType string, key []byte, field protowire.Number, keyInfo string) string {
 	dir, keys := unpackRecording(t, "1.1.3"), readRecording(t, "1.1.3").Keys
 	binary := must[[]byte](t)

@@ -16,7 +16,8 @@ import (
 	"golang.org/x/crypto/ocsp"
 )
 
-// withResponder makes an authority at pki, and a certificate for a.example.com that names its OCSP responder.
+// withResponder creates a CA at pki, and issues a certificate for a.example.com. The certificate has the URL of the
+// CA's OCSP responder.
 func withResponder(t *testing.T, s *server) (root, leaf map[string]any) {
 	t.Helper()
 	client := s.client(t, "root")
@@ -34,7 +35,7 @@ func withResponder(t *testing.T, s *server) (root, leaf map[string]any) {
 	return root, leaf
 }
 
-// OpenSSL asks whether certificates have been revoked, by POST, and a client asks by GET as nginx and browsers do.
+// OpenSSL sends its OCSP requests with POST. A second client sends them with GET, as nginx and browsers do.
 func TestOCSP(t *testing.T) {
 	s := startDev(t)
 	root, leaf := withResponder(t, s)
@@ -63,7 +64,7 @@ func TestOCSP(t *testing.T) {
 	}
 	ask("revoked")
 
-	// In base64, questions may hold slashes side by side and end in one.
+	// A base64-encoded OCSP request may contain consecutive slashes, and may end in a slash.
 	asked := must[*ocsp.Request](t)(ocsp.ParseRequest(must[[]byte](t)(ocsp.CreateRequest(cert, ca, nil))))
 	for _, ending := range []string{"\x0f\xff\xf1", "\x01\x02\xff", "\x01\x02\x03"} {
 		asked.SerialNumber.SetBytes(append(bytes.Repeat([]byte{0x7f, 0xff, 0xff}, 5), ending...))

@@ -38,7 +38,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 	if !dry.DryRun || !strings.Contains(fmt.Sprint(dry.Mounts), "kv/") {
 		t.Errorf("the dry run reported %+v", dry)
 	}
-	s.succeeds(s.Nodes[0], importInPlace+"-dry-run") // the first one serves its peers again
+	s.succeeds(s.Nodes[0], importInPlace+"-dry-run") // the node of the first dry run serves its peers again
 	nothingChanged()
 
 	s.succeeds(n, importInPlace, "unsealed and active")
@@ -53,7 +53,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 	s.write(s.Nodes[0], "new")
 	vaultUnchanged()
 
-	// The cluster outlives Vault's files, under Vault's node IDs.
+	// The cluster still works after Vault's files are deleted, and keeps Vault's node IDs.
 	var ids []string
 	s.stop(s.Nodes...)
 	for _, n := range s.Nodes {
@@ -71,7 +71,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 	s.succeeds(n, "operator raft list-peers", ids...)
 }
 
-// The nodes of HashiCorp's chart have no retry_join. Ours may also get other node IDs than Vault's had.
+// The nodes of HashiCorp's chart have no retry_join. Strongroom's nodes may also get different IDs than Vault's nodes had.
 func TestNodesJoinWithoutRetryJoin(t *testing.T) {
 	s := stopped(t, "raft", 3)
 	s.configure(`retry_join \{[^}]*\}`, "")
@@ -81,11 +81,11 @@ func TestNodesJoinWithoutRetryJoin(t *testing.T) {
 		s.must(err)
 		s.must(os.WriteFile(n.Config, []byte(strings.Replace(string(text), `storage "raft" {`, fmt.Sprintf("storage \"raft\" {\nnode_id = %q", n.Name), 1)), 0o600))
 	}
-	s.remove(s.Nodes[1].Data, "node-id") // Vault stores none if it has a node_id
+	s.remove(s.Nodes[1].Data, "node-id") // Vault writes no such file if node_id is configured
 	s.start(s.Nodes...)
 	s.succeeds(s.Nodes[0], importInPlace)
 	s.unseal(s.Nodes[1])
-	s.start(s.Nodes[2]) // it forgets where the cluster is
+	s.start(s.Nodes[2]) // after a restart, the node does not know the cluster's address
 	s.succeeds(s.Nodes[2], "operator raft join "+s.Nodes[0].Addr)
 	s.unseal(s.Nodes[2])
 	s.must(s.AwaitVoters(t.Context(), 3))
@@ -111,7 +111,7 @@ func TestTakesOverFileStorage(t *testing.T) {
 	s.hasSecrets(n, "deleted early new")
 }
 
-// The server also has initialize stanzas, which must not found an empty cluster.
+// The server also has initialize stanzas. They must not create an empty cluster.
 func TestKeepsAnAutoSealAndItsRecoveryKeys(t *testing.T) {
 	keeper := cluster.NewReady(t, 1)
 	s := stopped(t, "transit", 1)

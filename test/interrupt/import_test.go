@@ -24,7 +24,8 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// steps are the lines that a server logs during an import. At "" it has received half of the request.
+// steps are the lines that a server logs during an import. The step "" is the point at which the server has received
+// half of the request.
 var steps = []string{"", "importing a snapshot", "the import is staged", "the import is committed"}
 
 type fixture struct {
@@ -49,7 +50,8 @@ func (f fixture) leader() (*cluster.Node, *api.Client) {
 	return n, client
 }
 
-// state returns a snapshot of the cluster and its encrypted values, without those that change with time and leadership.
+// state returns a snapshot of the cluster, and the encrypted values in that snapshot. The map omits values that change
+// with time or leadership.
 func (f fixture) state() (saved []byte, values map[string]string) {
 	f.t.Helper()
 	_, client := f.leader()
@@ -67,7 +69,7 @@ func (f fixture) state() (saved []byte, values map[string]string) {
 	return file.Bytes(), values
 }
 
-// send imports the old cluster. It calls halfway, if that is not nil, after half of the request, and then sends no more.
+// send imports the old cluster. If halfway is not nil, send transmits only half of the request and then calls halfway.
 func (f fixture) send(ctx context.Context, to *cluster.Node, halfway func()) error {
 	var form bytes.Buffer
 	w := multipart.NewWriter(&form)
@@ -96,7 +98,7 @@ func (f fixture) send(ctx context.Context, to *cluster.Node, halfway func()) err
 	return err
 }
 
-// cut is the rest of a request that is never sent.
+// cut is a reader that replaces the unsent part of a request: it calls the function and then fails.
 type cut func()
 
 func (c cut) Read([]byte) (int, error) {
@@ -170,7 +172,8 @@ func (f fixture) settle() {
 	}
 }
 
-// After a kill at any step, the cluster is byte for byte what it was, or has the whole import. An acknowledged import stays.
+// After a kill at any step, the cluster is either unchanged byte for byte, or contains the whole import. An acknowledged
+// import is never lost.
 func TestKillsDuringAnImport(t *testing.T) {
 	for name, c := range map[string]struct {
 		nodes int
@@ -199,7 +202,7 @@ func TestKillsDuringAnImport(t *testing.T) {
 	}
 }
 
-// finish checks what an interrupted import has left against a whole one, and then restores the saved cluster.
+// finish compares the result of an interrupted import with that of a complete import, and then restores the saved cluster.
 func (f fixture) finish(saved []byte, left map[string]string, unchanged bool) {
 	restore := func() {
 		_, client := f.leader()

@@ -19,7 +19,7 @@ import (
 type agent struct {
 	*cluster.Process
 	dir   string
-	token string // of its first login
+	token string // the token from the agent's first login
 }
 
 const agentConfig = `
@@ -64,7 +64,7 @@ func startAgent(t *testing.T, s *servers, address string) *agent {
 	return a
 }
 
-// awaitRender changes the agent's secret, and waits until its file has the new value.
+// awaitRender changes the agent's secret, and waits until the rendered file has the new value.
 func (a *agent) awaitRender(t *testing.T, root *api.Client, value string) {
 	t.Helper()
 	check(t, put(root, "agent", value))
@@ -76,7 +76,8 @@ func (a *agent) awaitRender(t *testing.T, root *api.Client, value string) {
 	})
 }
 
-// awaitRenewal waits until the agent has renewed its first token after a time, and checks that it has no other.
+// awaitRenewal waits until the agent's first token has been renewed after the given time. It checks that the agent has
+// not logged in again.
 func (a *agent) awaitRenewal(t *testing.T, root *api.Client, after time.Time) {
 	t.Helper()
 	eventually(t, "the agent renews its token", func() error {

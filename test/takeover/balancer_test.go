@@ -18,7 +18,7 @@ type balancer struct {
 	mu         sync.Mutex
 	nodes      []*cluster.Node
 	next       int
-	routed     context.Context // ends with the current list of nodes
+	routed     context.Context // cancelled when the list of nodes is replaced
 	disconnect context.CancelFunc
 }
 
@@ -44,7 +44,7 @@ func startBalancer(t *testing.T, nodes []*cluster.Node) *balancer {
 	return b
 }
 
-// route closes all connections, and passes new ones to these nodes.
+// route closes all connections, and forwards new connections to the given nodes.
 func (b *balancer) route(nodes []*cluster.Node) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -15,12 +15,12 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// A loop repeats one client's work with the token of its only login.
+// A loop repeats one client's work. The client logs in only once, and keeps using that token.
 type loop struct {
 	name   string
 	work   func() error
 	passes atomic.Int64
-	last   atomic.Pointer[error] // the last outage that it met
+	last   atomic.Pointer[error] // the most recent error that indicates an outage
 	fault  atomic.Pointer[error] // the first response that would make a client log in again or give up
 }
 
@@ -49,7 +49,7 @@ func (l *loop) run(ctx context.Context, vaultStops *atomic.Bool) {
 type clients struct {
 	loops []*loop
 	stop  func()
-	// vaultStops excuses all errors: Vault responds with 400 when it loses its quorum during a renewal.
+	// While vaultStops is set, all errors are ignored, because Vault responds with 400 if it loses its quorum during a renewal.
 	vaultStops atomic.Bool
 }
 
@@ -65,14 +65,15 @@ func startClients(t *testing.T, loops []*loop) *clients {
 	return c
 }
 
-// stopVault stops Vault under the clients, and returns the node that was active.
+// stopVault stops Vault while the clients keep running, and returns the node that was active.
 func (c *clients) stopVault(t *testing.T, s *servers) *cluster.Node {
 	c.vaultStops.Store(true)
 	defer c.vaultStops.Store(false)
 	return s.stop(t)
 }
 
-// awaitProgress waits until each client has done its work twice more, so once from start to end. None may ever have been refused.
+// awaitProgress waits until each client has completed two more passes, so that at least one whole pass ran after the call. It
+// fails the test if any client was ever refused.
 func (c *clients) awaitProgress(t *testing.T) {
 	t.Helper()
 	for _, l := range c.loops {
@@ -99,7 +100,7 @@ path "database/creds/app" { capabilities = ["read"] }
 
 const appPassword = "written to Vault"
 
-// setUpSecrets mounts a KV engine with the secret that clients read, and writes their policy.
+// setUpSecrets mounts a KV engine with the secret that clients read, and writes the clients' policy.
 func setUpSecrets(t *testing.T, root *api.Client) {
 	check(t, root.Sys().PutPolicy("app", appPolicy))
 	write(t, root, "sys/mounts/secret", fields{"type": "kv", "options": fields{"version": "2"}})
@@ -111,7 +112,7 @@ func put(client *api.Client, name, value string) error {
 	return err
 }
 
-// expect checks a secret's value; "" means that there is none.
+// expect checks a secret's value; "" means that the secret must not exist.
 func expect(client *api.Client, name, want string) error {
 	secret, err := client.Logical().Read("secret/data/" + name)
 	if err != nil {
@@ -128,7 +129,7 @@ func expect(client *api.Client, name, want string) error {
 	return nil
 }
 
-// reader reads the secret, and renews its token if that is renewable.
+// reader reads the secret, and renews its token if the token is renewable.
 func reader(name string, client *api.Client, auth *api.SecretAuth) *loop {
 	client.SetToken(auth.ClientToken)
 	return &loop{name: name, work: func() error {
@@ -143,7 +144,7 @@ func reader(name string, client *api.Client, auth *api.SecretAuth) *loop {
 	}}
 }
 
-// writer writes one new secret after the other, and remembers those that were acknowledged.
+// writer keeps writing new secrets, and records which writes were acknowledged.
 type writer struct {
 	loop
 	client       *api.Client

@@ -50,7 +50,8 @@ func (s section) lines(t *testing.T) (lines []string) {
 	return lines
 }
 
-// TestGuidesHaveTheTypedCommands needs no Vault. It notices a change of the guides that the other tests do not follow.
+// TestGuidesHaveTheTypedCommands needs no Vault. It fails if commands are added to or removed from the guides without a
+// matching change in the other tests.
 func TestGuidesHaveTheTypedCommands(t *testing.T) {
 	switchOver.lines(t)
 	importDirectory.lines(t)
@@ -100,7 +101,8 @@ func (term terminal) run(t *testing.T, line string) (output string) {
 	return output
 }
 
-// terminal returns one whose VAULT_ADDR is the node. Its vault is Vault's own, and its strongroom is ours.
+// terminal returns a terminal whose VAULT_ADDR points to n. In that terminal, "vault" runs the real Vault and
+// "strongroom" runs Strongroom.
 func (s *servers) terminal(t *testing.T, n *cluster.Node) terminal {
 	dir := t.TempDir()
 	check(t, os.Symlink(s.vault, dir+"/vault"))

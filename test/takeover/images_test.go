@@ -20,7 +20,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// buildImages returns the archives of Strongroom's image and of one for Vault. That is the same image with Vault's binary in it.
+// buildImages returns the archives of two images: Strongroom's image, and a copy of it that contains Vault's binary.
 func buildImages(t *testing.T, vault string) []string {
 	var chart struct{ AppVersion string }
 	check(t, yaml.Unmarshal(must(os.ReadFile("../../charts/vault/Chart.yaml"))(t), &chart))
@@ -52,7 +52,8 @@ func buildImages(t *testing.T, vault string) []string {
 	return []string{filepath.Join(dir, "strongroom.tar"), archive}
 }
 
-// dynamicLoader returns the path of a binary's loader, if it has one. conda-forge's Vault needs it, but no library.
+// dynamicLoader returns the path of a binary's dynamic loader, or "" if there is none. conda-forge's Vault needs the
+// loader, but no shared library.
 func dynamicLoader(t *testing.T, binary string) string {
 	file := must(elf.Open(binary))(t)
 	defer file.Close()

@@ -64,7 +64,7 @@ func TestInPlace(t *testing.T) {
 	testSecondTakeover(t, s, w.writer.client.Token())
 }
 
-// dryRun types the guide's preparation.
+// dryRun types the guide's preparation commands.
 func (s *servers) dryRun(t *testing.T) {
 	listener := must(net.Listen("tcp", "127.0.0.1:0"))(t)
 	address := listener.Addr().String()
@@ -77,11 +77,11 @@ func (s *servers) dryRun(t *testing.T) {
 	eventually(t, "the temporary server runs", func() error {
 		return term.command("strongroom status -address=http://" + address).Run()
 	})
-	// An ordinary cluster loses nothing.
+	// Importing an ordinary cluster loses nothing, so -fail-on-loss must pass.
 	term.run(t, strings.NewReplacer("127.0.0.1:8300", address, "-dry-run", "-dry-run -fail-on-loss").Replace(lines[2]))
 }
 
-// checkWaiting checks that no node serves or can be initialized, and that each names the next step.
+// checkWaiting checks that no node serves requests or can be initialized, and that each node's status names the import command.
 func (s *servers) checkWaiting(t *testing.T) {
 	t.Helper()
 	for _, n := range s.Nodes {
@@ -90,7 +90,7 @@ func (s *servers) checkWaiting(t *testing.T) {
 			t.Fatalf("%s accepted init", n.Name)
 		}
 		for _, share := range s.Keys.Shares[:s.Keys.Threshold] {
-			_, _ = client.Sys().Unseal(share) // accepted or not, the node must not serve
+			_, _ = client.Sys().Unseal(share) // whether or not it accepts the share, the node must not serve requests
 		}
 		if _, err := client.Logical().Read("secret/data/app"); err == nil {
 			t.Fatalf("%s serves before the import", n.Name)
@@ -101,7 +101,7 @@ func (s *servers) checkWaiting(t *testing.T) {
 	}
 }
 
-// takeOver types the import on one node, and unseals the others.
+// takeOver types the import command on one node, and unseals the others.
 func (s *servers) takeOver(t *testing.T, first *cluster.Node) {
 	t.Helper()
 	lines := withoutKubernetes.lines(t)
@@ -117,7 +117,8 @@ func (s *servers) takeOver(t *testing.T, first *cluster.Node) {
 	s.awaitVoters(t)
 }
 
-// testSecondTakeover starts Strongroom after Vault has run again. Its first copy has an old secret and a token that Vault has revoked.
+// testSecondTakeover starts Strongroom after Vault has run again. The data from the first takeover is stale: it has an outdated
+// secret, and a token that Vault has since revoked.
 func testSecondTakeover(t *testing.T, s *servers, token string) {
 	root := s.root(t)
 	must(root.Auth().Token().Lookup(token))(t)

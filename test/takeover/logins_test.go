@@ -28,7 +28,7 @@ type fields = map[string]any
 // A login gets a new token with credentials that were set up once, on Vault.
 type login func(t *testing.T, client *api.Client) *api.Secret
 
-// tokenTTL is what every login and renewal grants.
+// tokenTTL is the TTL that every login and renewal grants.
 const tokenTTL = 3600
 
 func write(t *testing.T, client *api.Client, path string, body fields) *api.Secret {
@@ -47,7 +47,8 @@ func loginAt(path string, body fields) login {
 	return func(t *testing.T, client *api.Client) *api.Secret { return write(t, client, path, body) }
 }
 
-// setUpLogins configures every auth method. identityDir has the clients' certificate, whose key also signs their JWT.
+// setUpLogins configures every auth method. identityDir contains the clients' certificate and key. The key also signs
+// the clients' JWT.
 func setUpLogins(t *testing.T, root *api.Client, identityDir string) map[string]login {
 	for _, method := range []string{"userpass", "approle", "jwt", "oidc", "cert", "ldap", "kubernetes"} {
 		write(t, root, "sys/auth/"+method, fields{"type": method})

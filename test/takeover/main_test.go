@@ -56,7 +56,7 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// eventually polls until try succeeds. The limit only ends a test that hangs.
+// eventually polls until try succeeds. The deadline exists only to stop a test that hangs.
 func eventually(t *testing.T, what string, try func() error) {
 	t.Helper()
 	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(200 * time.Millisecond) {

@@ -13,13 +13,13 @@ import (
 	"github.com/strongroom/strongroom/test/kubetest"
 )
 
-// pods is a release of Vault on a Kubernetes with nodes.
+// pods is a Helm release of Vault in a Kubernetes cluster that runs real pods.
 type pods struct {
 	terminal
 	name    string
 	count   int
 	members int    // how many of the pods belong to Vault's cluster
-	token   string // of a client's Kubernetes login
+	token   string // the token from a client's Kubernetes login
 }
 
 // TestPods types the guide's Kubernetes commands. The chart of test/charts stands in for HashiCorp's, and its pods run the real Vault.
@@ -34,7 +34,7 @@ func TestPods(t *testing.T) {
 	values := strings.Replace(string(must(os.ReadFile(chart+"/values.yaml"))(t)), "  image: {repository: hashicorp/vault, tag: 1.20.1}", "  image: {repository: localhost/vault, tag: real}", 1)
 	check(t, os.WriteFile(chart+"/values.yaml", []byte(values), 0o600))
 
-	// HashiCorp's chart has no retry_join. Whoever omits "raft join" has one node, and two pods with empty Raft files.
+	// HashiCorp's chart has no retry_join. A user who omits "raft join" gets a one-node cluster, and two pods with empty Raft files.
 	for _, p := range []*pods{{name: "raft", count: 3, members: 3}, {name: "file", count: 1, members: 1}, {name: "unjoined", count: 3, members: 1}} {
 		t.Run(p.name, func(t *testing.T) {
 			p.terminal = terminal{dir: "../..", env: k.Env(), keys: &cluster.Keys{}}
@@ -104,7 +104,7 @@ func (p *pods) takeOver(t *testing.T) {
 	p.run(t, "kubectl wait -n vault --for=condition=Ready pod -l component=server --timeout=5m")
 }
 
-// client waits until a pod responds, and returns a client of it with the root token.
+// client waits until a pod responds, and returns a client for that pod that uses the root token.
 func (p *pods) client(t *testing.T, i int) (client *api.Client) {
 	t.Helper()
 	eventually(t, fmt.Sprintf("vault-%d responds", i), func() error {
@@ -129,7 +129,8 @@ func (p *pods) unsealFirst(t *testing.T, n int) {
 	}
 }
 
-// setUpVault initializes Vault, and sets up Kubernetes logins with the token of the pod vault-0, as many tutorials do.
+// setUpVault initializes Vault and sets up Kubernetes auth. As in many tutorials, the token reviewer JWT is the token
+// of the pod vault-0.
 func (p *pods) setUpVault(t *testing.T) {
 	keys := must(p.client(t, 0).Sys().Init(&api.InitRequest{SecretShares: 5, SecretThreshold: 3}))(t)
 	*p.keys = cluster.Keys{Shares: keys.KeysB64, Threshold: 3, Root: keys.RootToken}

@@ -20,7 +20,7 @@ import (
 type servers struct {
 	*cluster.Cluster
 	vault    string // Vault's binary
-	binary   string // what the next start runs; "": Strongroom
+	binary   string // the binary for the next start; "" means Strongroom
 	tlsDir   string
 	auditDir string
 }
@@ -42,7 +42,7 @@ func startVault(t *testing.T) *servers {
 	return s
 }
 
-// unseal enters the keys on every node until it is unsealed. A node that is still joining forgets or rejects them.
+// unseal enters the keys on every node until the node is unsealed. A node that is still joining forgets or rejects the keys.
 func (s *servers) unseal(t *testing.T) {
 	t.Helper()
 	for _, n := range s.Nodes {
@@ -79,7 +79,7 @@ func (s *servers) awaitVoters(t *testing.T) {
 	eventually(t, "all nodes vote", func() error { return s.AwaitVoters(t.Context(), len(s.Nodes)) })
 }
 
-// root returns a client of the active node with Vault's root token.
+// root returns a client for the active node. The client uses Vault's root token.
 func (s *servers) root(t *testing.T) *api.Client {
 	t.Helper()
 	return must(s.active(t).Client(s.Keys.Root))(t)
@@ -98,7 +98,7 @@ func (s *servers) stop(t *testing.T) *cluster.Node {
 	return active
 }
 
-// start starts all nodes with a binary; "" is Strongroom.
+// start starts all nodes with the given binary; "" means Strongroom.
 func (s *servers) start(t *testing.T, binary string) {
 	t.Helper()
 	s.binary = binary

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// TestSwitch types the guide's two ways to a new cluster, while clients work.
+// TestSwitch types the guide's commands for moving to a new cluster, from a snapshot and from a data directory, while clients work.
 func TestSwitch(t *testing.T) {
 	for _, source := range []string{"snapshot", "directory"} {
 		t.Run(source, func(t *testing.T) {

@@ -22,7 +22,7 @@ type workload struct {
 	logins    map[string]login
 	writer    *writer
 	postgres  *pgtest.Cluster
-	lease     *api.Secret // of a database user
+	lease     *api.Secret // the lease of a database user
 	auditFile string
 }
 
@@ -71,14 +71,14 @@ func (w *workload) leaseDatabaseUser(t *testing.T, root, application *api.Client
 	w.lease = must(application.Logical().Read("database/creds/app"))(t)
 	return &loop{name: "database lease", work: func() error {
 		renewed, err := application.Sys().Renew(w.lease.LeaseID, 0)
-		if err == nil && (renewed.LeaseDuration > 1800 || renewed.LeaseDuration < 1700) { // the time in the database is deducted
+		if err == nil && (renewed.LeaseDuration > 1800 || renewed.LeaseDuration < 1700) { // the server deducts the time that the database call took
 			return fmt.Errorf("%w: renewed for %d seconds", errWrong, renewed.LeaseDuration)
 		}
 		return err
 	}}
 }
 
-// checkRevocation revokes the lease that Vault issued, and looks into PostgreSQL.
+// checkRevocation revokes the lease that Vault issued, and checks that its user is gone from PostgreSQL.
 func (w *workload) checkRevocation(t *testing.T, root *api.Client) {
 	t.Helper()
 	user := w.lease.Data["username"].(string)
@@ -89,7 +89,7 @@ func (w *workload) checkRevocation(t *testing.T, root *api.Client) {
 	}
 }
 
-// checkNewLogins logs in with every method again, with the credentials from Vault's time.
+// checkNewLogins logs in with every method again, using the credentials that were set up on Vault.
 func (w *workload) checkNewLogins(t *testing.T) {
 	for name, login := range w.logins {
 		t.Run("login/"+name, func(t *testing.T) {
@@ -99,7 +99,7 @@ func (w *workload) checkNewLogins(t *testing.T) {
 	}
 }
 
-// checkAudit checks the audit log from an offset on: it has the clients' requests, no login and no secret.
+// checkAudit checks the part of the audit log after offset. That part must contain the clients' requests, but no login and no secret.
 func (w *workload) checkAudit(t *testing.T, offset int64) {
 	t.Helper()
 	log := must(os.ReadFile(w.auditFile))(t)[offset:]
