@@ -58,7 +58,7 @@ func Certificates(text string, p Purpose) ([]*x509.Certificate, error) {
 		case err != nil:
 			err = fmt.Errorf("certificate %d is malformed", n+1)
 		case !b.TrustedFor(p):
-			err = fmt.Errorf("the trust settings of certificate %d (TRUSTED CERTIFICATE) forbid this use: to drop them, pass it through openssl x509", n+1)
+			err = fmt.Errorf("the trust settings of certificate %d (TRUSTED CERTIFICATE) forbid this use: to remove those settings, pass the certificate through openssl x509", n+1)
 		default:
 			certs = append(certs, cert)
 		}
@@ -181,7 +181,7 @@ func PublicKeyBlock(text string) (*pem.Block, error) {
 	case len(blocks) > 1:
 		return nil, fmt.Errorf("it contains %d PEM blocks: provide each key as a separate entry", len(blocks))
 	case !blocks[0].TrustedFor(AnyPurpose):
-		return nil, errors.New("its trust settings (TRUSTED CERTIFICATE) limit its use: to drop them, pass it through openssl x509")
+		return nil, errors.New("its trust settings (TRUSTED CERTIFICATE) limit its use: to remove those settings, pass the certificate through openssl x509")
 	}
 	return &blocks[0].Block, nil
 }

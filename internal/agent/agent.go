@@ -46,8 +46,8 @@ type exitError int
 
 func (e exitError) Error() string { return fmt.Sprintf("the process exited with code %d", int(e)) }
 
-// newAgent creates the agent for c. It replaces previous, which has stopped or is the zero Agent. Secrets are refreshed until ctx
-// is done. name is "agent" or "proxy".
+// newAgent creates the agent for c. The new agent replaces previous, which has stopped or is the zero Agent. Secrets are
+// refreshed until ctx is done. name is "agent" or "proxy".
 func newAgent(ctx context.Context, name string, c *config.Config, previous *Agent, logger hclog.Logger) (*Agent, error) {
 	a := &Agent{config: c, logger: logger, metrics: metrics.New(c.Telemetry), failed: make(chan error, 1)}
 	var err error
@@ -111,7 +111,7 @@ func (a *Agent) fail(err error) {
 // run runs the agent until ctx is done, a fatal error occurs or the child process exits. With exit_after_auth, it returns once
 // every file is written.
 func (a *Agent) run(ctx context.Context) error {
-	// The renderer stops first. Its last commands may be slow, and the token and the listeners are needed until then.
+	// The renderer stops first. Its last commands may be slow, and the token and the listeners are needed until those commands finish.
 	renderCtx, stopRendering := context.WithCancel(ctx)
 	defer stopRendering()
 	workCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -168,7 +168,7 @@ func (a *Agent) run(ctx context.Context) error {
 }
 
 // revokeLeases revokes the agent's token or leases, unless they are still needed. They are needed after exit_after_auth, because
-// the files stay in use, and if the next agent will resume them.
+// the files stay in use. They are also needed if the next agent will resume them.
 func (a *Agent) revokeLeases() {
 	if a.session == nil || a.config.ExitAfterAuth || a.config.Render.KeepLeases || a.diskCache.Persistent() {
 		return

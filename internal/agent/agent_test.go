@@ -72,7 +72,7 @@ func (w *testEnv) put(t *testing.T, password string) {
 	w.write(t, "secret/data/app", map[string]any{"data": map[string]any{"user": "ada", "password": password}})
 }
 
-// configure writes a configuration with an AppRole login, and new credential files for it.
+// configure writes a configuration that logs in with AppRole. It also writes new credential files for that login.
 func (w *testEnv) configure(t *testing.T, rest string) (path string) {
 	t.Helper()
 	w.dir = t.TempDir()
@@ -256,7 +256,7 @@ template {
 	}
 }
 
-// While the server is down or sealed, the file always keeps its last content. Afterwards it is updated again.
+// While the server is down or sealed, the file always keeps its last content. Once the server is back, the file is updated again.
 func testOutage(t *testing.T, w *testEnv) {
 	w.put(t, "before")
 	a := start(t, "-config="+w.configure(t, "}"+appTemplate))

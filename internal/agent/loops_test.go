@@ -120,7 +120,7 @@ func TestPostponedCommandRuns(t *testing.T) {
 	})
 }
 
-// Without events, a static role is reread at the interval. Its countdown alone changes no file.
+// Without events, a static role is reread at the interval. A change in its ttl alone does not rewrite the file.
 func TestStaticRoleWithoutEvents(t *testing.T) {
 	for _, schedule := range []string{`"rotation_period":86400`, `"rotation_schedule":"0 0 * * *"`} {
 		synctest.Test(t, func(t *testing.T) {
@@ -165,7 +165,7 @@ func TestProcessRestartsAreThrottled(t *testing.T) {
 			time.Sleep(5 * time.Millisecond)
 		}
 	}
-	if took := time.Since(began); took < 3*time.Second { // six starts at once, then after one and two seconds
+	if took := time.Since(began); took < 3*time.Second { // six starts without a delay, then delays of one and two seconds
 		t.Errorf("8 starts took %s, want 3s or more", took)
 	}
 }

@@ -41,7 +41,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 
 // Proxy runs the proxy until ctx is done, and returns the exit code.
 func Proxy(ctx context.Context, args []string, stdout, stderr io.Writer) int {
-	return run(ctx, program{"proxy", `  Forwards requests to the server, adds its own token to them, and caches tokens and leased secrets.
+	return run(ctx, program{"proxy", `  Forwards requests to the server, adds the auto-auth token to them, and caches tokens and leased secrets.
 
     $ vault proxy -config=proxy.hcl
 `}, args, stdout, stderr)
@@ -120,7 +120,7 @@ func (o *options) load() (*config.Config, []string, error) {
 
 func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer) int {
 	hangup := make(chan os.Signal, 1)
-	signal.Notify(hangup, syscall.SIGHUP) // do this first: until now, SIGHUP kills the process
+	signal.Notify(hangup, syscall.SIGHUP) // do this first: until this call, SIGHUP kills the process
 	defer signal.Stop(hangup)
 	// A closed log pipe must not kill the agent. Unlike signal.Ignore, Notify is not inherited by commands.
 	brokenPipe := make(chan os.Signal, 1)
@@ -209,8 +209,8 @@ func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-
 	}
 }
 
-// awaitReload waits for SIGHUP and returns the reloaded configuration. It logs and ignores an invalid one. It returns nil when
-// ctx is done.
+// awaitReload waits for SIGHUP and returns the reloaded configuration. It logs and ignores an invalid configuration. It
+// returns nil when ctx is done.
 func (o *options) awaitReload(ctx context.Context, hangup <-chan os.Signal, logger hclog.Logger) *config.Config {
 	for {
 		select {

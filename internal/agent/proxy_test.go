@@ -20,7 +20,7 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// proxyClient returns a client without a token that connects to the agent's socket.
+// proxyClient returns a client that connects to the agent's socket and has no token.
 func (w *testEnv) proxyClient(t *testing.T) *api.Client {
 	t.Helper()
 	c := api.DefaultConfig()

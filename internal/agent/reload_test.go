@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// launch runs an agent in the current directory, replacing before. method is added to its method block, and rest follows that
-// block. stop stops the agent as a reload does.
+// launch runs an agent in the current directory, as the successor of the agent before. The string method is added to the
+// method block, and the string rest follows that block. stop stops the agent as a reload does.
 func launch(t *testing.T, server *agenttest.Server, before *Agent, method, rest string) (a *Agent, stop func()) {
 	t.Helper()
 	text := "auto_auth {\nmethod \"approle\" {\nconfig = { role_id_file_path = \"agent.hcl\" }\n" + method + "\n}\n" + rest
@@ -67,7 +67,7 @@ command_timeout = "2m"
 	eventually(t, "the command", exists("begun"))
 	stopped := make(chan struct{})
 	go func() { stop(); close(stopped) }()
-	time.Sleep(200 * time.Millisecond) // a slow machine can only make the test pass
+	time.Sleep(200 * time.Millisecond) // on a slow machine, this wait may miss a bug, but cannot cause a false failure
 	a.session.RecheckToken()
 	eventually(t, "a check of the token", func() bool { _, _, checks := server.Counts(); return checks > 0 })
 	if err := os.WriteFile("go", nil, 0o600); err != nil {

@@ -41,7 +41,8 @@ func (s *scriptedServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	}}}).RoundTrip(r)
 }
 
-// run runs an agent with extra configuration for ten minutes, and calls during concurrently. It returns the content of DIR/ran.
+// run runs an agent with extra configuration for ten minutes, and runs the function during at the same time. It returns the
+// content of DIR/ran.
 func (s *scriptedServer) run(t *testing.T, more string, during func(*Agent)) string {
 	t.Helper()
 	s.began, s.reads = time.Now(), map[string]int{}
@@ -98,7 +99,7 @@ func TestCommandWaitsForReadsInFlight(t *testing.T) {
 	})
 }
 
-// A secret is deleted, and its read fails before the list that led to it is read again.
+// A secret is deleted. Reading the secret fails before the agent has reread the list that names it.
 func TestDeletedSecretLeavesAList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := &scriptedServer{data: func(name string, elapsed time.Duration) string {
@@ -119,7 +120,7 @@ func TestDeletedSecretLeavesAList(t *testing.T) {
 				time.Sleep(time.Minute)
 				a.store.Wake("db/b")
 			})
-		// The list is read at the same time. If it returns first, the secret is not read again.
+		// The list and the secret are reread at the same time. If the list returns first, the secret is not read again.
 		if ran != "ab;a;" || server.reads["b"] > 2 {
 			t.Errorf("the command saw %q after %d reads of the deleted secret, want \"ab;a;\" after at most 2", ran, server.reads["b"])
 		}

@@ -28,7 +28,7 @@ import (
 
 // Process holds the version and output streams of the running binary.
 type Process struct {
-	Version        string // of this binary
+	Version        string // version of this binary
 	Stdout, Stderr io.Writer
 }
 

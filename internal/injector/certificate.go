@@ -20,7 +20,7 @@ const (
 	renewBefore         = 10 * 24 * time.Hour
 )
 
-// certificate is the webhook's serving certificate. While a new one is invalid, the last valid one is served.
+// certificate is the webhook's serving certificate. While a new certificate is invalid, the last valid certificate is served.
 type certificate struct {
 	certFile, keyFile string // empty if reconcile provides the certificate
 	last              atomic.Pointer[tls.Certificate]
@@ -45,8 +45,8 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	return nil, err
 }
 
-// reconcile ensures that the Secret has a valid certificate, that the API server trusts it, and that this replica serves it.
-// Every replica runs it without leader election. Resource versions resolve conflicts.
+// reconcile ensures that the Secret has a valid certificate, that the API server trusts the certificate, and that this
+// replica serves it. Every replica runs reconcile, without leader election. Resource versions resolve conflicts.
 func (c *certificate) reconcile(ctx context.Context, client *kube.Client, r tlssecret.Request, webhook string) (changed bool, err error) {
 	if _, err := tlssecret.Ensure(ctx, client, r); err != nil {
 		return false, err

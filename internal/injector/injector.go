@@ -141,8 +141,8 @@ func (i *Injector) whenReady(next http.Handler) http.Handler {
 	})
 }
 
-// Write receives the HTTP server's error log. If the API server rejects the certificate, it has lost our CA bundle, so Write
-// triggers a refresh that restores it.
+// Write receives the HTTP server's error log. If the API server rejects the certificate, the webhook configuration has lost
+// our CA bundle. Write then triggers a refresh that restores the bundle.
 func (i *Injector) Write(line []byte) (int, error) {
 	if i.options.certFile == "" && strings.Contains(string(line), "remote error: tls:") {
 		select {

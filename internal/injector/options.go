@@ -21,7 +21,7 @@ const usage = `Usage: vault injector [options]
   Runs a Kubernetes admission webhook that adds an agent to every pod with the annotation
   vault.hashicorp.com/agent-inject. The vault chart installs it with injector.enabled=true. docs/guides/injector.md lists the annotations.
 
-  Every option has an environment variable, such as AGENT_INJECT_LISTEN for -listen. Options for agents are defaults that annotations override.
+  Every option has an environment variable, such as AGENT_INJECT_LISTEN for -listen. The options for agents set defaults, which a pod's annotations override.
 
 Options:
 
@@ -50,8 +50,8 @@ type options struct {
 type option struct {
 	name, variable, usage string
 	set                   settings.Setter
-	isBool                bool // the flag without a value means true
-	allowEmpty            bool // an empty variable is applied, not ignored
+	isBool                bool // passing the flag without a value means true
+	allowEmpty            bool // an empty environment variable is applied, not ignored
 }
 
 // annotationOption returns an option that sets the default value of an annotation.
@@ -114,7 +114,7 @@ func (o *options) injectorOptions() []option {
 		{name: "tls-min-version", usage: "minimum TLS `version`: tls12 or tls13", set: new(settings.Decoder).TLSVersion(&o.minVersion)},
 		{name: "tls-cipher-suites", usage: "comma-separated cipher `suites` for TLS 1.2", set: settings.CipherSuites(&o.suites)},
 		{name: "native-sidecars", usage: "run agents as native sidecars: true, false, or `auto` to use them if every node supports them", set: settings.OneOf(&o.native, "auto", "true", "false")},
-		{name: "skip-image-check", usage: "accept agent images that are named like Vault's", set: settings.Boolean(&o.skipImageCheck), isBool: true},
+		{name: "skip-image-check", usage: "accept agent images even if their names look like Vault's", set: settings.Boolean(&o.skipImageCheck), isBool: true},
 		{name: "telemetry-path", usage: "URL `path` for Prometheus metrics, such as /metrics", set: settings.Text(&o.metrics)},
 		{name: "vault-ca-file", usage: "PEM `file` with the CAs that agents use to verify the server", set: settings.Text(&o.caFile)},
 		{name: "vault-cacert-bytes", usage: "like -vault-ca-file, but as a PEM `string`, which may be base64-encoded", set: settings.Text(&o.ca)},

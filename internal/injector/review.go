@@ -98,7 +98,7 @@ func (i *Injector) warn(ctx context.Context, object kube.Object, reason, message
 	})
 }
 
-// owner returns the pod's controller. Without one it returns the pod itself, which has no UID yet.
+// owner returns the pod's controller. If there is no controller, it returns the pod itself, which has no UID yet.
 func owner(r *request) kube.Object {
 	var pod struct {
 		Metadata struct {

@@ -57,7 +57,7 @@ func (r Ref) request(method, verb string) question {
 	if method != http.MethodPost {
 		path += "/" + url.PathEscape(r.Name)
 	}
-	return question{method: method, path: path, limit: maxObject, what: verb + " the " + r.String(), role: "grant its service account the verb " + verb + " on " + resource}
+	return question{method: method, path: path, limit: maxObject, what: verb + " the " + r.String(), role: "grant this server's service account the verb " + verb + " on " + resource}
 }
 
 // Metadata is the part of ObjectMeta that is used.

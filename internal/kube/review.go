@@ -56,7 +56,7 @@ func (c *Client) ReviewToken(ctx context.Context, bearer, token string, audience
 	in := TokenReview{APIVersion: "authentication.k8s.io/v1", Kind: "TokenReview", Spec: ReviewSpec{Token: token, Audiences: audiences}}
 	var out TokenReview
 	err := c.ask(ctx, question{method: http.MethodPost, path: ReviewPath, body: in, bearer: bearer, limit: maxReview, what: "create TokenReviews",
-		role: "bind the cluster role system:auth-delegator to its service account"}, &out)
+		role: "bind the cluster role system:auth-delegator to this server's service account"}, &out)
 	return out.Status, err
 }
 
@@ -67,7 +67,7 @@ const KeysPath = "/openid/v1/jwks"
 // service account may, unless the cluster role system:service-account-issuer-discovery is bound otherwise.
 func (c *Client) ServiceAccountKeys(ctx context.Context, bearer string, out any) error {
 	return c.ask(ctx, question{method: http.MethodGet, path: KeysPath, accept: "application/jwk-set+json", bearer: bearer, limit: maxReview, what: "read the keys of service account tokens",
-		role: "bind the cluster role system:service-account-issuer-discovery to its service account"}, out)
+		role: "bind the cluster role system:service-account-issuer-discovery to this server's service account"}, out)
 }
 
 // Account is a service account.

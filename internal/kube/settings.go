@@ -36,7 +36,7 @@ func Unreachable(host string, err error) string {
 	if ue, ok := errors.AsType[*url.Error](err); ok {
 		err = ue.Err
 	}
-	hint := "check kubernetes_host, and that the network lets this server reach it"
+	hint := "check kubernetes_host, and that the network lets this server reach that address"
 	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
 	_, invalid := errors.AsType[x509.CertificateInvalidError](err)
 	_, name := errors.AsType[x509.HostnameError](err)

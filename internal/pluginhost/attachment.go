@@ -75,7 +75,7 @@ func (a *Attachment) explain(s *status.Status, replied bool, took time.Duration,
 	switch {
 	case late || s.Code() == codes.DeadlineExceeded:
 		if took >= a.timeouts.Hung { // its handler may hold a lock for good
-			a.Command.Log.Warn("a call to the plugin timed out; moving its mount or connection to a new process")
+			a.Command.Log.Warn("a call to the plugin timed out; moving the affected mount or connection to a new process")
 			a.worker.retired.Store(true)
 			a.hung.Store(true)
 		}

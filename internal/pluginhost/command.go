@@ -44,7 +44,7 @@ func (r FileRule) check(path string, info fs.FileInfo) error {
 		return fmt.Errorf("%w: user %d owns %s, but plugin_file_uid is %d; run \"chown %[4]d\" on it", ErrUntrusted, owner, path, *r.UID)
 	}
 	if mode := info.Mode().Perm(); r.Mode != 0 && mode&^r.Mode != 0 {
-		return fmt.Errorf("%w: %s has the mode %04o, which allows more than plugin_file_permissions; run \"chmod %04o\" on it", ErrUntrusted, path, mode, mode&r.Mode)
+		return fmt.Errorf("%w: %s has the mode %04o, which grants more permissions than plugin_file_permissions allows; run \"chmod %04o\" on it", ErrUntrusted, path, mode, mode&r.Mode)
 	}
 	return nil
 }
@@ -74,7 +74,7 @@ func (c Command) Verify() error {
 	}
 	if sum := h.Sum(nil); subtle.ConstantTimeCompare(sum, c.SHA256) != 1 {
 		if c.Isolated {
-			return fmt.Errorf("%w: the SHA-256 of %s is %x, not the registered one; restore the binary, or register this checksum", ErrUntrusted, c.Path, sum)
+			return fmt.Errorf("%w: the SHA-256 of %s is %x, not the registered checksum; restore the binary, or register the new checksum", ErrUntrusted, c.Path, sum)
 		}
 		return fmt.Errorf("%w: the SHA-256 of %s is %x, not the configured sha256sum; restore the binary, or correct sha256sum", ErrUntrusted, c.Path, sum)
 	}

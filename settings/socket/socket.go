@@ -91,7 +91,7 @@ func Stale(path string) (bool, error) {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return true, nil
 	}
-	return false, fmt.Errorf("cannot tell whether the socket is in use: remove it if it is not: %w", err)
+	return false, fmt.Errorf("cannot tell whether the socket is in use: remove the socket file if no process uses it: %w", err)
 }
 
 // Listen creates the socket, replacing a stale one. Closing the listener removes it.
@@ -112,7 +112,7 @@ func Listen(path string, a Access) (net.Listener, error) {
 		return nil, fmt.Errorf("%w; the socket's directory must exist and be writable", err)
 	}
 	if err = os.Lchown(path, a.Owner, a.Group); err != nil {
-		err = fmt.Errorf("%w; only root can set socket_user, and socket_group must be a group of this process", err)
+		err = fmt.Errorf("%w; only root can set socket_user, and socket_group must be a group that this process belongs to", err)
 	} else {
 		err = os.Chmod(path, a.Mode)
 	}

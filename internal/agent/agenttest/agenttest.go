@@ -1,5 +1,5 @@
-// Package agenttest provides a fake server whose responses could drive a client into a tight loop. It is an http.RoundTripper
-// that needs no network, so tests can run it for hours of synctest time.
+// Package agenttest provides a fake server whose responses could drive a client into a tight loop. The server is an
+// http.RoundTripper that needs no network, so tests can run it for hours of synctest time.
 package agenttest
 
 import (
@@ -19,13 +19,13 @@ import (
 	"time"
 )
 
-// Duration is how long a Fault is meant to run. Its limits apply to this time.
+// Duration is how long a Fault is meant to run. The Fault's request limits apply to this whole period.
 const Duration = 10 * time.Minute
 
 // Response returns the status and body for one request. A string is sent as it is, anything else as JSON.
 type Response func() (status int, body any)
 
-// Fault is one kind of bad behaviour. A nil Response is a healthy one.
+// Fault is one kind of bad server behaviour. Where a Response is nil, the server responds normally.
 type Fault struct {
 	Name                 string
 	Login, Secret, Renew Response // Renew also serves lookups of the token
@@ -52,7 +52,7 @@ func Lease(ttl int64, renewable bool) Response {
 	}
 }
 
-// Certificate returns a response with a new certificate, whose validity is given relative to now.
+// Certificate returns a response with a new certificate, whose validity period is given relative to now.
 func Certificate(notBefore, notAfter time.Duration) Response {
 	return func() (int, any) {
 		public, private, _ := ed25519.GenerateKey(nil) // crypto/rand does not fail
@@ -73,7 +73,7 @@ func Certificate(notBefore, notAfter time.Duration) Response {
 // Faults returns the table that the agent, the volumes and the operator are tested with.
 func Faults() []Fault {
 	const (
-		throttled = 16 // issuances in Duration
+		throttled = 16 // the most secrets that a throttled client may request within Duration
 		logins    = 65 // the operator replaces an expired token every ten seconds
 		retries   = 90 // with a backoff capped at ten seconds
 	)
@@ -121,8 +121,8 @@ type Server struct {
 	logins, secrets, renewals int
 }
 
-// maxRequests is the number of requests after which the server hangs. A loop without a pause would otherwise stop synctest's
-// clock.
+// maxRequests is the number of requests after which the server hangs. Otherwise, a client that loops without pausing would
+// keep synctest's clock from advancing.
 const maxRequests = 3000
 
 // RoundTrip implements http.RoundTripper.

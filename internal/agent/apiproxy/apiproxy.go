@@ -206,7 +206,7 @@ func (s *Server) namespace(requested string) string {
 }
 
 // checkToken triggers a check of the auto-auth token if the server reported it as invalid. A denial by policy does not trigger
-// one, because the check costs a request and one use of the token.
+// a check, because each check costs a request and one use of the token.
 func (s *Server) checkToken(r *http.Response) {
 	if r.StatusCode != http.StatusForbidden || s.Login == nil {
 		return

@@ -41,8 +41,8 @@ type cache struct {
 	hit        *metrics.Counter
 	miss       *metrics.Counter
 	diskCache  *diskcache.File // may be nil
-	// restoring has a channel for each response from before a restart, by cache key. The channel is closed after the first
-	// attempt to validate that response.
+	// restoring maps the cache key of each response from before a restart to a channel. The channel is closed after the
+	// first attempt to validate that response.
 	restoring map[string]chan struct{}
 
 	mu      sync.Mutex
@@ -53,7 +53,7 @@ type cache struct {
 type cachedResponse struct {
 	Path      string      `json:"path"` // path of the request
 	Namespace string      `json:"namespace,omitempty"`
-	Token     string      `json:"token,omitempty"` // of the request; empty for a login
+	Token     string      `json:"token,omitempty"` // the request's token; empty for a login
 	Status    int         `json:"status"`
 	Header    http.Header `json:"header"`
 	Body      []byte      `json:"body"`
@@ -165,8 +165,9 @@ func (r *recorder) Write(part []byte) (int, error) {
 // Unwrap lets http.ResponseController flush.
 func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
-// trackLease returns an entry for a response that contains a token or lease, and starts renewing it. It returns nil for other
-// responses. The request's token must be one that the agent manages, or the cache would not notice when it expires.
+// trackLease returns an entry for a response that contains a token or lease, and starts renewing that token or lease. It
+// returns nil for other responses. The request's token must be one that the agent manages, or else the cache would not notice
+// when that token expires.
 func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 	secret, err := api.ParseSecret(bytes.NewReader(recorded.body.Bytes()))
 	if err != nil || secret == nil || secret.LeaseID == "" && (secret.Auth == nil || secret.Auth.ClientToken == "") || secret.WrapInfo != nil {
@@ -233,7 +234,8 @@ func (c *cache) add(e *entry) {
 	c.drop(oldest)
 }
 
-// drop removes an entry, and all entries that were requested with the token in it. The caller must hold c.mu.
+// drop removes an entry. If the entry's response contains a token, drop also removes all entries that were requested
+// with that token. The caller must hold c.mu.
 func (c *cache) drop(e *entry) {
 	e.cancel()
 	delete(c.entries, e.key)
@@ -248,7 +250,7 @@ func (c *cache) drop(e *entry) {
 	}
 }
 
-// renew keeps renewing the entry's token or lease, and drops the entry before it expires.
+// renew keeps renewing the entry's token or lease, and drops the entry before that token or lease expires.
 func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 	select {
 	case <-c.started:

@@ -68,8 +68,8 @@ func (c *cache) restore() {
 	}
 }
 
-// restoreEntry puts a response back in the cache once the server has confirmed that it is still valid. It calls markChecked after
-// the first attempt.
+// restoreEntry puts a response back in the cache once the server has confirmed that its token or lease is still valid. It calls
+// markChecked after the first attempt.
 func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
 	defer markChecked()
 	secret, err := api.ParseSecret(bytes.NewReader(a.Body))

@@ -30,7 +30,7 @@ type Process struct {
 	done    chan struct{}
 	code    int
 
-	signalled     tree // the tree before the last forwarded signal, which may have orphaned its members
+	signalled     tree // the process tree as it was before the last forwarded signal; that signal may have orphaned some of its processes
 	signalledAt   time.Time
 	treeSignalled bool // every process of the tree was told to exit
 }
@@ -38,8 +38,8 @@ type Process struct {
 // Options configures how a process is started.
 type Options struct {
 	Tree           bool     // create a process group, so that Stop also finds orphaned descendants
-	Shell          bool     // the command is a shell line, so every process of the tree gets the signals
-	Stdout, Stderr *os.File // if nil, the child inherits ours
+	Shell          bool     // the command is a shell line, so Signal signals every process of the tree
+	Stdout, Stderr *os.File // if nil, the child inherits this process's stream
 }
 
 // Start runs command with this process's standard streams and environment, plus variables.
@@ -64,7 +64,8 @@ func StartWith(command []string, variables map[string]string, o Options) (*Proce
 	return p, nil
 }
 
-// Environment returns this process's environment with variables added. They replace existing variables of the same name.
+// Environment returns this process's environment with variables added. The added variables replace existing variables of
+// the same name.
 func Environment(variables map[string]string) []string {
 	env := slices.DeleteFunc(os.Environ(), func(entry string) bool {
 		name, _, _ := strings.Cut(entry, "=")
@@ -105,7 +106,7 @@ func (p *Process) Signal(s os.Signal) {
 	_ = p.cmd.Process.Signal(s)
 }
 
-// Forward forwards a signal that this process received, unless the terminal has also sent it to the child.
+// Forward forwards a signal that this process received, unless the terminal has also sent the signal to the child.
 func (p *Process) Forward(s os.Signal) {
 	if !p.exited() {
 		p.signalled, p.signalledAt = newTree(p.cmd.Process.Pid, p.grouped), time.Now()
@@ -121,7 +122,8 @@ func (p *Process) Forward(s os.Signal) {
 	}
 }
 
-// isShell reports whether the process is the shell of a shell line, and has not replaced itself with a program.
+// isShell reports whether the process is a shell that runs a shell line. It reports false once the shell has replaced
+// itself through exec.
 func (p *Process) isShell() bool {
 	if !p.shell || p.exited() {
 		return false
@@ -163,7 +165,7 @@ func (p *Process) Stop(s syscall.Signal) {
 		}
 	}
 	all.signal(syscall.SIGKILL)
-	_ = p.cmd.Process.Kill() // it may have left its group
+	_ = p.cmd.Process.Kill() // the process may have left its process group
 	<-p.done
 }
 
@@ -194,7 +196,8 @@ func inForeground() bool {
 	return err == nil && foreground == syscall.Getpgrp()
 }
 
-// stdinIsTerminal reports whether a child could read from our terminal. After fg, it can do so only in our process group.
+// stdinIsTerminal reports whether a child could read from our terminal. Once this job is in the foreground, the child can
+// do so only if it is in our process group.
 func stdinIsTerminal() bool {
 	_, err := unix.IoctlGetInt(syscall.Stdin, unix.TIOCGPGRP)
 	return err == nil

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Stop reaches a grandchild, with a process group and without one, as in a terminal.
+// Stop reaches a grandchild whether or not the child has its own process group. In a terminal, the child has none.
 func TestStopReachesGrandchildren(t *testing.T) {
 	for _, o := range []Options{{}, {Shell: true}, {Tree: true}, {Tree: true, Shell: true}} {
 		file := filepath.Join(t.TempDir(), "pid")
@@ -33,8 +33,8 @@ func TestStopReachesGrandchildren(t *testing.T) {
 	}
 }
 
-// startScript starts a shell line in a directory with the script "app", which has a worker and records SIGHUP in the file
-// "hup". It returns once the worker runs.
+// startScript starts a shell line in a directory that contains the script "app". The script starts a worker, and records
+// SIGHUP in the file "hup". startScript returns once the worker is running.
 func startScript(t *testing.T, line string, o Options) (p *Process, workerRuns func() bool) {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -60,7 +60,7 @@ func awaitLine(file string) string {
 	return ""
 }
 
-// SIGHUP reaches the process that handles it in a shell line, and kills neither the shell nor a worker.
+// In a shell line, SIGHUP reaches the process that handles the signal. It kills neither the shell nor a worker.
 func TestForwardToAShellLine(t *testing.T) {
 	for line, want := range map[string]string{
 		"sh app; true": "app",
@@ -71,7 +71,7 @@ func TestForwardToAShellLine(t *testing.T) {
 			p, workerRuns := startScript(t, line, Options{Tree: true, Shell: true})
 			p.Forward(syscall.SIGHUP)
 			got := awaitLine("hup")
-			time.Sleep(200 * time.Millisecond) // a slow machine can only make the test pass
+			time.Sleep(200 * time.Millisecond) // on a slow machine, this wait may miss a bug, but cannot cause a false failure
 			if got != want || p.exited() || !workerRuns() {
 				t.Errorf("%q got the signal, want %q; the process exited: %t; the worker runs: %t", got, want, p.exited(), workerRuns())
 			}
@@ -79,7 +79,8 @@ func TestForwardToAShellLine(t *testing.T) {
 	}
 }
 
-// Without a process group, as in a terminal, Stop finds the orphans of a wrapper that a forwarded signal has killed.
+// A forwarded signal kills a wrapper process and orphans its children. Stop finds those children even without a process
+// group, as in a terminal.
 func TestStopAfterAForwardedSignal(t *testing.T) {
 	p, workerRuns := startScript(t, "sh app; true", Options{})
 	before := workerRuns()

@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Args returns the arguments that run a configured command. A single string with spaces is a shell line, as in Vault's
-// agent, unless it is the path of a program.
+// Args returns the arguments that run a configured command. A single string with spaces is a shell line (a command line
+// for /bin/sh), as in Vault's agent. The exception is a string that names an executable file.
 func Args(command []string) (args []string, shell bool) {
 	if len(command) == 1 && strings.ContainsAny(command[0], " \t\n") {
 		if _, err := exec.LookPath(command[0]); err != nil {

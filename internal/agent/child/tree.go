@@ -17,7 +17,7 @@ type tree struct {
 	pids  []int // used if group is 0
 }
 
-// newTree must be called before the process exits, because its children are then reparented.
+// newTree must be called before the process exits, because its children are reparented when it exits.
 func newTree(pid int, grouped bool) tree {
 	if grouped {
 		return tree{group: pid}

@@ -141,7 +141,7 @@ func (d *decoder) method(f settings.Field, m *Method) error {
 	return nil
 }
 
-// methodConfig returns the setters for the config block of m's type. check reports missing settings.
+// methodConfig returns the setters for the config block of m's type. The returned check function reports missing settings.
 func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func() error) {
 	switch m.Type {
 	case "kubernetes":

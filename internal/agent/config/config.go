@@ -25,7 +25,7 @@ type Config struct {
 	Auth          *Auth // nil without auto_auth
 	Render        Render
 	Files         []Template
-	Env           []Template // each becomes an environment variable of Exec
+	Env           []Template // each is rendered to an environment variable of the Exec process
 	Exec          *Exec      // nil without an exec block
 	Log           logs.Options
 	PIDFile       string // empty if not configured
@@ -33,7 +33,7 @@ type Config struct {
 
 	Listeners        []Listener
 	UseAutoAuthToken string   // ClientToken, FallbackToken or ForcedToken; empty means ClientToken
-	PrependNamespace bool     // the namespace of a request is relative to that of the vault block
+	PrependNamespace bool     // the namespace of a request is relative to the vault block's namespace
 	Cache            bool     // cache responses that have a lease
 	Persist          *Persist // nil if the cache is not stored on disk
 	Telemetry        metrics.Options
@@ -132,8 +132,8 @@ func newDecoder() *decoder {
 	}}
 }
 
-// Check returns an error for anything in a configuration that an agent would reject or ignore. It reads only text. name
-// identifies the configuration in errors.
+// Check returns an error for anything in a configuration that an agent would reject or ignore. It reads only the text
+// argument, not files or the environment. name identifies the configuration in errors.
 func Check(name string, text []byte) error {
 	d := newDecoder()
 	tree, err := settings.Parse(name, text)
@@ -168,7 +168,8 @@ func (d *decoder) applyFlags(flags map[string]string) error {
 	return d.override("command line", func(name string) string { return flags[name] }, names)
 }
 
-// override looks up each key of names with value, and applies a non-empty result to the setting that the key maps to.
+// override calls value for each key of names. If the result is not empty, override applies it to the setting that names
+// maps the key to.
 func (d *decoder) override(origin string, value func(string) string, names map[string]string) error {
 	setters := d.server()
 	for name, set := range d.log() {
@@ -178,7 +179,7 @@ func (d *decoder) override(origin string, value func(string) string, names map[s
 	setters["num_retries"] = retries(&d.config.Server.Retries)
 	setters["exit_after_auth"] = settings.Boolean(&d.config.ExitAfterAuth)
 	setters["disable_redirects"] = settings.Boolean(&d.config.Server.NoRedirects)
-	setters["wrap_ttl"] = settings.Refused("there is no login to wrap: add an auto_auth block")
+	setters["wrap_ttl"] = settings.Refused("there is no auto-auth token to wrap: add an auto_auth block")
 	if d.config.Auth != nil {
 		setters["wrap_ttl"] = settings.Duration(&d.config.Auth.Method.WrapTTL)
 	}
@@ -230,7 +231,7 @@ func (d *decoder) check() error {
 	case c.Auth != nil && len(c.Auth.Sinks)+len(c.Files)+len(c.Env)+len(c.Listeners) == 0:
 		return errors.New("nothing to do: add a sink to auto_auth, or a template or listener block")
 	case c.Persist != nil && (c.Auth == nil || c.Auth.Method.WrapTTL > 0):
-		return errors.New("cache: persist needs an auto_auth block whose method has no wrap_ttl: it stores the auto-auth token and its leases")
+		return errors.New("cache: persist needs an auto_auth block whose method has no wrap_ttl, because the cache stores the auto-auth token and its leases")
 	case c.Auth != nil && c.Auth.Method.WrapTTL > 0 && len(c.Files)+len(c.Env) > 0:
 		return errors.New("templates cannot use a token that is wrapped by wrap_ttl in the method block: set wrap_ttl in the sink instead")
 	}

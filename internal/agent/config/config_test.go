@@ -172,7 +172,7 @@ template {
 	}
 }
 
-// A namespace that is set only in the method also applies to templates. One on the command line overrides all others.
+// A namespace that is set only in the method also applies to templates. A namespace on the command line overrides all others.
 func TestNamespaces(t *testing.T) {
 	for _, test := range []struct{ vault, method, flag, login, rest string }{
 		{"", "m", "", "m", "m"}, {"v", "", "", "v", "v"}, {"v", "m", "", "m", "v"}, {"v", "m", "f", "f", "f"},

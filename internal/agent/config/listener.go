@@ -15,7 +15,7 @@ import (
 
 // Listener is an address on which the agent accepts requests to forward to the server.
 type Listener struct {
-	Network, Address       string // tcp with host:port, or unix with a path
+	Network, Address       string // "tcp" and host:port, or "unix" and a path
 	CertFile, KeyFile      string // both are empty if TLS is disabled
 	MinVersion, MaxVersion uint16
 	CipherSuites           []uint16
@@ -29,9 +29,9 @@ type Listener struct {
 
 // Values of use_auto_auth_token, which selects the token for a forwarded request.
 const (
-	ClientToken   = "false" // always the client's
-	FallbackToken = "true"  // the agent's, if the client has none
-	ForcedToken   = "force" // always the agent's
+	ClientToken   = "false" // always the client's token
+	FallbackToken = "true"  // the agent's token, if the client sends none
+	ForcedToken   = "force" // always the agent's token
 )
 
 func (d *decoder) listener(f settings.Field) error {
@@ -62,7 +62,7 @@ func (d *decoder) listener(f settings.Field) error {
 	case l.RequireClientCert && tlsDisabled:
 		return f.Errorf("tls_require_and_verify_client_cert needs TLS: set tls_disable = false, tls_cert_file and tls_key_file")
 	case l.ClientCAFile != "" && !l.RequireClientCert:
-		return f.Errorf("tls_client_ca_file alone does not require client certificates: add tls_require_and_verify_client_cert = true, or remove it")
+		return f.Errorf("tls_client_ca_file alone does not require client certificates: add tls_require_and_verify_client_cert = true, or remove tls_client_ca_file")
 	case l.MaxVersion != 0 && l.MaxVersion < l.MinVersion:
 		return f.Errorf("tls_max_version is below tls_min_version")
 	case kind == "tcp" && l.Address == "":
@@ -135,7 +135,7 @@ func (d *decoder) persist(f settings.Field) error {
 	return nil
 }
 
-// checkListeners rejects a listener that would forward requests to itself, and use_auto_auth_token without auto_auth.
+// checkListeners rejects a listener that would forward requests to itself, and also rejects use_auto_auth_token without auto_auth.
 func (c *Config) checkListeners() error {
 	if c.Auth == nil && c.UseAutoAuthToken != "" && c.UseAutoAuthToken != ClientToken {
 		return errors.New("use_auto_auth_token needs an auto_auth block: without one, there is no token to add to requests")

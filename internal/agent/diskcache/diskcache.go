@@ -28,7 +28,7 @@ const (
 	fileName          = "agent-cache" // within the configured directory
 	minSaveDelay      = 200 * time.Millisecond
 	tokenPollInterval = 5 * time.Second // how often to check whether Kubernetes has rotated the token
-	claimWindow       = time.Minute     // how long unclaimed records of the previous agent are kept
+	claimWindow       = time.Minute     // how long a record of the previous agent is kept unless this agent replaces it
 )
 
 // File stores records by name. A nil File stores nothing.
@@ -42,7 +42,7 @@ type File struct {
 	inherited  map[string]json.RawMessage // records of the previous agent that have not been replaced or deleted
 	current    map[string]json.RawMessage
 	secret     []byte // the encryption key is derived from this
-	memoryOnly bool   // no path is configured, or the file was deleted after import
+	memoryOnly bool   // no path is configured, or the file was deleted after it was read
 	opened     time.Time
 }
 
@@ -52,9 +52,9 @@ type content struct {
 	Records map[string]json.RawMessage `json:"records"`
 }
 
-// Open reads the records of the previous agent. login is the login fingerprint; records stored under a different one are ignored.
-// previous is the File from before a reload, or nil. If o is nil, the File stays in memory and only carries records across a
-// reload.
+// Open reads the records of the previous agent. login is the login fingerprint; records stored under a different fingerprint are
+// ignored. previous is the File from before a reload, or nil. If o is nil, the File stays in memory and only carries records
+// across a reload.
 func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) (*File, error) {
 	if o == nil {
 		o = &config.Persist{}
@@ -99,7 +99,7 @@ func (f *File) readSecret() ([]byte, error) {
 		err = errors.New("the file is empty")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cache: persist: service_account_token_file %s: %w; the cache's encryption key is derived from this file; outside Kubernetes, specify a file with a long random secret",
+		return nil, fmt.Errorf("cache: persist: service_account_token_file %s: %w; the cache's encryption key is derived from this file; outside Kubernetes, specify a file that contains a long random secret",
 			f.TokenFile, err)
 	}
 	return bytes.TrimSpace(secret), nil
@@ -202,8 +202,8 @@ func (f *File) InheritedNames(prefix string) (names []string) {
 	return names
 }
 
-// Run saves the file shortly after each change, until ctx is done. It also saves when Kubernetes rotates the token, because the
-// next agent will have only the new one.
+// Run saves the file shortly after each change, until ctx is done. It also saves when Kubernetes rotates the service account
+// token, because the next agent can decrypt the file only with the new token.
 func (f *File) Run(ctx context.Context) {
 	ticker := time.NewTicker(tokenPollInterval)
 	defer ticker.Stop()
@@ -236,7 +236,7 @@ func (f *File) Save() {
 	}
 }
 
-// records returns the current records, and inherited ones that may still be claimed. The caller must hold f.mu.
+// records returns the current records, plus the inherited records while claimWindow has not passed. The caller must hold f.mu.
 func (f *File) records() map[string]json.RawMessage {
 	records := map[string]json.RawMessage{}
 	if time.Since(f.opened) < claimWindow {

@@ -16,9 +16,9 @@ import (
 
 // Options configures how a file is written.
 type Options struct {
-	Mode         os.FileMode // 0 keeps the existing file's mode, or uses 0644
-	NoAccess     bool        // Mode 0 means no permissions, not the default
-	Owner, Group int         // -1 keeps the existing file's ID, or uses this process's
+	Mode         os.FileMode // 0 keeps the existing file's mode; a new file gets 0644
+	NoAccess     bool        // makes a Mode of 0 mean "no permissions" instead of the default
+	Owner, Group int         // -1 keeps the existing file's ID; a new file gets this process's ID
 	CreateDirs   bool        // create missing directories
 	Backup       bool        // keep the previous file as PATH.bak
 }

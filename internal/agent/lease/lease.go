@@ -13,7 +13,7 @@ const MaxRetryDelay = 10 * time.Second
 
 // Schedule tracks the TTL that the server grants, across renewals.
 type Schedule struct {
-	expiresAt time.Time // zero if it never expires
+	expiresAt time.Time // zero if the token or secret never expires
 	due       time.Time
 	granted   time.Duration
 	threshold float64 // fraction of the TTL after which a non-renewable secret is replaced
@@ -32,7 +32,7 @@ func New(seconds int, renewable bool, threshold float64) *Schedule {
 // instead of a renewal.
 func (l *Schedule) Update(seconds int, renewable bool) {
 	granted := throttle.Seconds(seconds)
-	if granted == 0 && l.granted > 0 { // from a renewal, 0 means that no time is left
+	if granted == 0 && l.granted > 0 { // in a renewal response, a TTL of 0 means that no time is left
 		l.expiresAt, l.due, l.renewable = time.Now(), time.Now(), false
 		return
 	}

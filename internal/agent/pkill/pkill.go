@@ -1,5 +1,6 @@
-// Package pkill implements the container image's pkill and pgrep commands. Templates use them to signal an application, and
-// Debian's busybox has neither. They match processes like Alpine's versions, which are in Vault's image.
+// Package pkill implements the container image's pkill and pgrep commands. Templates use these commands to signal an
+// application, and Debian's busybox has neither command. Both select processes in the same way as Alpine's versions, which
+// Vault's image contains.
 package pkill
 
 import (

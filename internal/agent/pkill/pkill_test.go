@@ -11,7 +11,7 @@ import (
 // These tests send no signal: test/charts runs the real pkill in a PID namespace.
 
 func podProcesses() fstest.MapFS {
-	proc := fstest.MapFS{"self/stat": {}, "99/cmdline": {}} // 99 exits while it is read
+	proc := fstest.MapFS{"self/stat": {}, "99/cmdline": {}} // process 99 exits while its files are being read
 	add := func(pid, parent, user, started int, state, name string, args ...string) {
 		file := func(base, text string) { proc[fmt.Sprint(pid, "/", base)] = &fstest.MapFile{Data: []byte(text)} }
 		file("stat", fmt.Sprintf("%d (%s) %s %d%s %d 0\n", pid, name, state, parent, strings.Repeat(" 0", 17), started))

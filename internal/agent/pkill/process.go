@@ -14,10 +14,10 @@ type process struct {
 	user        int      // effective user ID
 	started     uint64   // clock ticks after boot
 	name        string   // the kernel's name for the process, at most 15 bytes
-	args        []string // at least one
+	args        []string // never empty
 }
 
-// readProcesses lists the live processes by pid, without self.
+// readProcesses lists the live processes in pid order, except for the process self.
 func readProcesses(proc fs.FS, self int) (all []process) {
 	entries, _ := fs.ReadDir(proc, ".") // without /proc, nothing matches
 	for _, entry := range entries {
@@ -37,7 +37,7 @@ func readProcess(proc fs.FS, pid int) (p process, ok bool) {
 		content, _ := fs.ReadFile(proc, fmt.Sprintf("%d/%s", pid, file))
 		return string(content)
 	}
-	// The name is in parentheses, and may contain them.
+	// The name is in parentheses, and may itself contain parentheses.
 	stat := read("stat")
 	start, end := strings.IndexByte(stat, '('), strings.LastIndexByte(stat, ')')
 	fields := strings.Fields(stat[end+1:])

@@ -21,11 +21,11 @@ import (
 // requestTimeout limits one request, so that a request to a hanging server is retried.
 const requestTimeout = 30 * time.Second
 
-// sharedConnections is the connection limit of a shared transport. Its clients are mostly idle, but all send requests when a
-// secret changes.
+// sharedConnections is the connection limit of a shared transport. Its clients are mostly idle, but they all send requests
+// when a secret changes.
 const sharedConnections = 32
 
-// New returns a client without a token for a feature: auto-auth, templating, proxying or caching.
+// New returns a client for one feature: auto-auth, templating, proxying or caching. The client has no token.
 func New(s config.Server, feature string) (*api.Client, error) {
 	c := trust.DefaultConfig()
 	if c.Error != nil {

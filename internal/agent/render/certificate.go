@@ -50,7 +50,8 @@ func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 		due = time.Now().Add(s.replaceAfter(min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))))
 	}
 	s.publishIssued(src, issued{value: pems, due: due})
-	// The server revokes the leases of the previous agent's token in the background, so one check is not enough.
+	// The server revokes the leases of the previous agent's token in the background, so a reused certificate may be revoked
+	// later. Keep checking it.
 	for backoff := (remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}); reused && time.Until(due) > 0; {
 		if !remote.Sleep(src.ctx, min(backoff.Next(), time.Until(due))) || isRevoked(src.ctx, client, src.path, pems) {
 			return nil
@@ -65,8 +66,8 @@ func (s *Store) replaceAfter(lifetime time.Duration) time.Duration {
 	return remote.Jitter(time.Duration(s.config.Threshold * float64(max(lifetime, 0))))
 }
 
-// existingCertificate returns the certificate that a previous agent wrote to the destination, and when it is due for replacement.
-// The time is zero if the certificate is missing, lacks its key or has a different common name.
+// existingCertificate returns the certificate that a previous agent wrote to the destination, and the time when it is due for
+// replacement. The time is zero if the certificate is missing, lacks its key or has a different common name.
 func (s *Store) existingCertificate(src *source) (pems dependency.PemEncoded, due time.Time) {
 	s.mu.Lock()
 	published := src.value != nil
@@ -86,8 +87,8 @@ func (s *Store) existingCertificate(src *source) (pems dependency.PemEncoded, du
 	return pems, leaf.NotBefore.Add(s.replaceAfter(leaf.NotAfter.Sub(leaf.NotBefore)))
 }
 
-// isRevoked reports whether the engine that issues at path has revoked a certificate. With generate_lease, that happens when the
-// previous agent exits. If the status cannot be read, the certificate is assumed to be valid.
+// isRevoked reports whether the engine that issues at path has revoked a certificate. With generate_lease, the certificate is
+// revoked when the previous agent exits. If the status cannot be read, the certificate is assumed to be valid.
 func isRevoked(ctx context.Context, client *api.Client, path string, pems dependency.PemEncoded) bool {
 	_, leaf, err := parsePEM([]byte(pems.Cert))
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 // readWait is how long commands wait for reads in flight, which may belong to the same change.
 const readWait = 5 * time.Second
 
-// command runs after a file of one of its templates has changed. Templates with the same command share one.
+// command runs after a file of one of its templates has changed. Templates with the same command share one instance.
 type command struct {
 	args      []string
 	env       map[string]string
@@ -22,7 +22,7 @@ type command struct {
 	limiter   throttle.Limiter
 	due       bool
 	postponed bool // the postponement was logged
-	inherited bool // it was due before a reload, and is due again once one of its templates is rendered
+	inherited bool // the command was due before a reload; it becomes due again once one of its templates is rendered
 }
 
 func (r *Renderer) addCommand(p *templateState, server config.Server) {
@@ -48,8 +48,8 @@ func (r *Renderer) Inherit(previous *Renderer) {
 	}
 }
 
-// runCommands runs the commands that are due, in the order of the configuration. One that has run too often is postponed.
-// Files are still written in the meantime, and one run covers all their changes.
+// runCommands runs the commands that are due, in the order of the configuration. A command that has run too often is
+// postponed. Files are still written in the meantime, and one run covers all their changes.
 func (r *Renderer) runCommands(ctx context.Context) {
 	if !slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {
 		return
@@ -77,8 +77,8 @@ func (r *Renderer) runCommands(ctx context.Context) {
 	}
 }
 
-// awaitedBy returns a template that must be written before c may run, or nil. Such a template has the same command or reads the
-// same secret, and is delayed by its wait setting or a failed write.
+// awaitedBy returns a template that must be written before c may run, or nil. The template either belongs to c, or shares a
+// secret with one of c's templates. It is delayed by its wait setting or by a failed write.
 func (r *Renderer) awaitedBy(c *command) *templateState {
 	for _, p := range r.templates {
 		if (p.stale || p.pending != nil) && slices.ContainsFunc(c.templates, func(own *templateState) bool { return own == p || own.sharesSecret(p) }) {
@@ -88,11 +88,11 @@ func (r *Renderer) awaitedBy(c *command) *templateState {
 	return nil
 }
 
-// flushCommands runs the commands that are still due. The next agent finds their files unchanged, and would never run them.
+// flushCommands runs the commands that are still due. The next agent finds their files unchanged, and would never run these commands.
 func (r *Renderer) flushCommands() {
 	for _, p := range r.templates {
 		if p.stale && slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {
-			r.render(p) // skip the rest of its wait
+			r.render(p) // skip the rest of the template's wait period
 			if p.pending != nil {
 				r.write(p)
 			}
@@ -110,7 +110,7 @@ func (r *Renderer) flushCommands() {
 	}
 }
 
-// run runs the command and waits for it. A reload or an exit does not interrupt it, because nothing would run it again.
+// run runs the command and waits for it. A reload or an exit does not interrupt the command, because nothing would run it again.
 func (r *Renderer) run(c *command) {
 	c.due, c.postponed = false, false
 	defer c.limiter.Record()

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// issued is a value without a lease that a write has created, such as a certificate or a secret ID. A reload keeps it.
+// issued is a value that a write created and that has no lease, such as a certificate or a secret ID. It survives a reload.
 type issued struct {
 	value any
 	token string // the token that created it; empty if the value does not depend on the login
@@ -27,8 +27,8 @@ func (s *Store) Inherit(previous *Store) {
 	}
 }
 
-// takeInherited removes and returns the value from before a reload. It reports false if the value is due or belongs to a
-// different token.
+// takeInherited removes and returns the value from before a reload. It reports false if the value is due for replacement
+// or belongs to a different token.
 func (s *sourceSet) takeInherited(src *source, token string) (issued, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -81,7 +81,8 @@ type mountPoint struct {
 	versioned bool
 }
 
-// lookup returns the mount that contains path. If the server does not return one, the mount is assumed not to be KV version 2.
+// lookup returns the mount that contains path. If the server returns no mount information, the mount is assumed not to be KV
+// version 2.
 func (m *mountCache) lookup(ctx context.Context, client *api.Client, path string) (mountPoint, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

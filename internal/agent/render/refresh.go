@@ -44,7 +44,7 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 	if leased || src.kind == write || secret != nil && secret.Auth != nil {
 		src.issues.Record()
 	}
-	if leased { // save it before publishing: if the agent exits right away, the next one must find the lease
+	if leased { // save the lease before publishing it: if the agent exits right away, the next agent must find the lease
 		s.diskCache.Put(recordName(src), lease.Record{Secret: secret, Token: client.Token(), At: time.Now()})
 	}
 	if src.kind == write && !leased {

@@ -29,7 +29,7 @@ func (s *sourceSet) unsettled() bool {
 }
 
 // release unsubscribes r from the sources that it has not used. After an incomplete execution, it unsubscribes only from failing
-// sources. The template may still need the others, and dropping one would issue its secret again.
+// sources. The template may still need the other sources, and a source that was dropped would have its secret issued again.
 func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -58,13 +58,13 @@ type sourceSet struct {
 	issued  map[string]issued // inherited from the store before a reload
 }
 
-// source is one query with its latest response. The store's mutex guards all fields after wake.
+// source is one query with its latest response. The store's mutex guards all fields that are declared below wake.
 type source struct {
 	query
 	ctx    context.Context //nolint:containedctx // done when no template uses the source any more
 	stop   context.CancelFunc
-	reads  throttle.Limiter // every attempt; only poll's goroutine uses the limiters
-	issues throttle.Limiter // attempts that created something on the server
+	reads  throttle.Limiter // limits all attempts; only poll's goroutine uses the two limiters
+	issues throttle.Limiter // limits attempts that create something on the server
 	wake   chan struct{}    // triggers an immediate read
 
 	value       any  // nil until the first successful read
@@ -114,7 +114,7 @@ func NewStore(ctx context.Context, c *config.Config, login TokenSource, logger h
 // is parsed.
 func (s *Store) SetDiskCache(f *diskcache.File) { s.diskCache = f }
 
-// get subscribes r to q, and returns its value in the current snapshot, or nil.
+// get subscribes r to q, and returns the value of q in the current snapshot, or nil.
 func (s *Store) get(q query, r *reader) any {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -131,8 +131,8 @@ func (s *Store) get(q query, r *reader) any {
 	return src.visible
 }
 
-// publish stores a response. Templates are rendered again only if it has changed, because they may contain a timestamp and run a
-// command on every change.
+// publish stores a response. Templates are rendered again only if the response has changed, because a template may contain a
+// timestamp and run a command on every change.
 func (s *sourceSet) publish(src *source, value any, eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -157,8 +157,8 @@ func (s *sourceSet) recordAttempt(src *source, lastErr error) {
 	notify(s.updated)
 }
 
-// recordFailure records a failed attempt. If a secret has just been deleted, it rereads all lists, so that a template that ranges
-// over one stops requesting the secret. It reports whether it did so.
+// recordFailure records a failed attempt. If a secret has just been deleted, it triggers a reread of all lists, so that templates
+// that range over a list stop requesting the secret. It reports whether it triggered a reread.
 func (s *sourceSet) recordFailure(src *source, err error) (relisting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -270,8 +270,8 @@ func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer 
 	return false
 }
 
-// Wake rereads the secrets without a lease at eventPath, and the lists above it. An empty eventPath rereads all of them. Missing
-// and denied secrets are always reread, because their event path may not be known yet.
+// Wake rereads the secrets without a lease at eventPath, and the lists of its parent paths. An empty eventPath matches every
+// path. Missing and denied secrets are always reread, because their event path may not be known yet.
 func (s *Store) Wake(eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -29,7 +29,7 @@ type templateState struct {
 	last    execution
 
 	stale            bool      // the template must be executed again
-	renderAt, latest time.Time // scheduled and latest time of the next execution, from the wait setting
+	renderAt, latest time.Time // time of the next execution, and the latest time that the wait setting allows for it
 	logged           string    // the last error of an execution
 
 	pending, written *rendering // may be nil
@@ -63,8 +63,9 @@ func newTemplateState(t config.Template, store *Store) (*templateState, error) {
 	return p, nil
 }
 
-// readSource reads a template file. It keeps the bytes in any encoding, because they are copied to the destination. Only UTF-16
-// is converted, because the parser would find no actions in it. For an env_template, a byte-order mark is removed.
+// readSource reads a template file. It leaves the bytes unchanged whatever their encoding, because they are copied to the
+// destination. Only UTF-16 is converted, because the parser would find no actions in it. For an env_template, a byte-order mark
+// is removed.
 func (p *templateState) readSource(path string) ([]byte, error) {
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -151,8 +152,8 @@ func (p *templateState) execute() (*rendering, error) {
 // safeCauses matches the parts of template errors that cannot contain a value.
 var safeCauses = regexp.MustCompile(`(map has no entry for key "[^"]*"|nil pointer evaluating .*|can't evaluate field \S+ in type .*|function "[^"]*" not defined|error calling \w+)`)
 
-// redactError removes values from a template error. A function that cannot handle its argument may quote it, and the argument may
-// be a secret.
+// redactError removes values from a template error. A function that cannot handle its argument may quote the argument in its
+// error, and the argument may be a secret.
 func redactError(err error) error {
 	text := err.Error()
 	if strings.HasPrefix(text, "parse: ") {

@@ -200,7 +200,7 @@ type appRole struct {
 	method                  *config.Method
 	role, secret            credential
 	wrappingPath            string
-	wrappingToken, secretID string // the last unwrapped token, and the secret ID it contained
+	wrappingToken, secretID string // the wrapping token that was last unwrapped, and the secret ID it contained
 }
 
 func (m *appRole) login(ctx context.Context, client *api.Client) (*api.Secret, error) {

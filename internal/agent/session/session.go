@@ -37,7 +37,7 @@ type Session struct {
 
 	// Only Run uses these fields. After Run has returned, New reads them for the next session.
 	current  *api.Secret     // the last login; nil if there is none or its token must be replaced
-	schedule *lease.Schedule // renewal schedule of its token
+	schedule *lease.Schedule // renewal schedule of the current token
 	reloaded bool            // a reload has already decided whether to keep the token, so skip the disk cache
 	inSinks  bool            // every sink has the current login
 	shared   bool            // a sink of this or an earlier configuration has the token
@@ -49,9 +49,9 @@ type Session struct {
 	sinksWritten chan struct{} // closed when every sink has the first token
 }
 
-// New returns a session for the auth method of c. previous is the session from before a reload, or nil. If it has the same
-// configuration, its token and credentials are kept: a secret ID may be single-use, and its file was deleted. Metrics are
-// registered in r with the prefix name.
+// New returns a session for the auth method of c. previous is the session from before a reload, or nil. If previous has
+// the same auth method settings, its token and credentials are kept. A secret ID may be single-use, and its file may have
+// been deleted. Metrics are registered in r with the prefix name.
 func New(c *config.Config, previous *Session, r *metrics.Registry, name string, logger hclog.Logger) (*Session, error) {
 	client, err := remote.New(c.Server, "auto-auth")
 	if err != nil {
@@ -74,7 +74,7 @@ func New(c *config.Config, previous *Session, r *metrics.Registry, name string, 
 	return s, nil
 }
 
-// inherit takes over the login of the session before a reload, if it has the same credentials.
+// inherit takes over the login of the session before a reload, if both sessions have the same credentials.
 func (s *Session) inherit(previous *Session) {
 	old, m := previous.auth.Method, s.auth.Method
 	if old.Type != m.Type || old.Mount != m.Mount || old.Namespace != m.Namespace || old.WrapTTL != m.WrapTTL || !reflect.DeepEqual(old.Way, m.Way) {
@@ -82,7 +82,7 @@ func (s *Session) inherit(previous *Session) {
 	}
 	inheritCredentials(s.method, previous.method)
 	s.reloaded = previous.reloaded || previous.schedule != nil
-	if previous.current == nil || m.Type != "kubernetes" && s.method.changed() { // Kubernetes rotates its token regularly
+	if previous.current == nil || m.Type != "kubernetes" && s.method.changed() { // Kubernetes rotates the service account token regularly, so that change needs no new login
 		return
 	}
 	if previous.current.Auth == nil && !reflect.DeepEqual(previous.auth.Sinks, s.auth.Sinks) {
@@ -109,7 +109,7 @@ func (s *Session) SinksWritten() <-chan struct{} { return s.sinksWritten }
 // OnLoginError sets a function to call with the error of each failed login. It must be called before Run.
 func (s *Session) OnLoginError(failed func(error)) { s.onLoginError = failed }
 
-// SetDiskCache makes the session save its token in f, so that it outlives the agent. It must be called before Run.
+// SetDiskCache makes the session save its token in f, so that the token outlives the agent. SetDiskCache must be called before Run.
 func (s *Session) SetDiskCache(f *diskcache.File) { s.diskCache = f }
 
 // RecheckToken makes the session check whether its token is still valid. Call it when the server has rejected a request.

@@ -120,7 +120,7 @@ type envelope struct {
 func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 	text, err := os.ReadFile(sink.KeyFile)
 	if err != nil {
-		return nil, fmt.Errorf("dh_path: the reader has not written its public key: %w", err)
+		return nil, fmt.Errorf("dh_path: the application that reads the sink has not written its public key: %w", err)
 	}
 	var readerKey publicKey
 	decoded, err := usertext.Decode(text)
@@ -143,7 +143,7 @@ func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 		return nil, err
 	}
 	defer clear(shared)
-	if sink.DeriveKey { // the lower public key is the salt, and the higher one the context
+	if sink.DeriveKey { // of the two public keys, the one that sorts first is the salt, and the other is the context
 		keys := []string{string(public.Bytes()), string(private.PublicKey().Bytes())}
 		slices.Sort(keys)
 		if shared, err = hkdf.Key(sha256.New, shared, []byte(keys[0]), keys[1], len(shared)); err != nil {

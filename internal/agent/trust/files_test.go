@@ -68,7 +68,7 @@ func TestFilesWithByteOrderMarks(t *testing.T) {
 	}
 }
 
-// The library reads the first part of this bundle, but not the server's CA at its end.
+// The library reads the first part of this bundle, but not the server's CA at the end of the bundle.
 func TestLargeBundleStaysOutOfTheEnvironment(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"data":{}}`) }))
 	defer server.Close()

@@ -11,8 +11,8 @@ import (
 )
 
 // Reconnect makes the clients of c drop their connections to a sealed server. Call it after setting the address and TLS, because
-// the client library can only configure a plain http.Transport. The library also needs a plain transport to print a curl command,
-// and for a Unix socket, which has only one server anyway.
+// the client library can only configure a plain http.Transport. Reconnect does nothing if c prints curl commands or uses a Unix
+// socket, because the library needs a plain transport for both. A Unix socket has only one server anyway.
 func Reconnect(c *api.Config) {
 	base, plain := c.HttpClient.Transport.(*http.Transport)
 	if plain && !c.OutputCurlString && !strings.HasPrefix(cmp.Or(c.AgentAddress, c.Address), "unix://") {

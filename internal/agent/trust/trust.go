@@ -1,5 +1,5 @@
 // Package trust extends the configuration of the client library. It reads certificates and keys in all common file encodings,
-// while the library reads only plain PEM. It also closes connections to servers that have stopped responding.
+// whereas the library reads only plain PEM. It also closes connections to servers that have stopped responding.
 package trust
 
 import (
@@ -17,12 +17,12 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// The client library fails if its environment variables name files that it cannot parse. DefaultConfig moves such a key pair to
-// these variables.
+// The client library fails if its environment variables name files that it cannot parse. DefaultConfig moves the paths of a key
+// pair that the library cannot parse to these variables.
 const movedCert, movedKey = "STRONGROOM_CLIENT_CERT", "STRONGROOM_CLIENT_KEY"
 
 // DefaultConfig wraps api.DefaultConfig, which reads the environment and the files named there. If the library cannot parse a
-// file, DefaultConfig also changes the environment, because NewClient reads it again.
+// file, DefaultConfig also changes the environment, because NewClient reads the environment again.
 func DefaultConfig() *api.Config {
 	cert, key := os.Getenv(api.EnvVaultClientCert), os.Getenv(api.EnvVaultClientKey)
 	if pair, err := convertedPair(cert, key); pair != nil || err != nil {
@@ -35,7 +35,7 @@ func DefaultConfig() *api.Config {
 	env := api.TLSConfig{CACert: os.Getenv(api.EnvVaultCACert), CACertBytes: []byte(os.Getenv(api.EnvVaultCACertBytes)), CAPath: os.Getenv(api.EnvVaultCAPath)}
 	switch text := convertedCAs(env); {
 	case text == nil:
-	case c.Error == nil: // keep them out of the environment: a variable as large as a system CA bundle makes exec fail
+	case c.Error == nil: // keep the CAs out of the environment: a variable as large as a system CA bundle makes exec fail
 		c.Error = c.ConfigureTLS(&api.TLSConfig{CACertBytes: text})
 	default:
 		os.Setenv(api.EnvVaultCACertBytes, string(text))
@@ -80,8 +80,9 @@ func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// convertedCAs returns the CAs of t as plain PEM. It returns nil if the client library can read all of them itself, or should
-// report the error. As in the library, the file takes precedence over the bytes, and the bytes over the directory.
+// convertedCAs returns the CAs of t as plain PEM. It returns nil if the client library can read all the CAs itself, or if
+// reporting an error is left to the library. As in the library, the file takes precedence over the bytes, and the bytes over
+// the directory.
 func convertedCAs(t api.TLSConfig) []byte {
 	var all []byte
 	usable, converted := true, false

@@ -21,7 +21,7 @@ type Options struct {
 	Name       string // name of the CSIDriver object
 	Node       string
 	KubeletDir string // the kubelet's directory, at the same path as on the node
-	Version    string // of this binary
+	Version    string // version of this binary
 	Defaults   volume.Spec
 	Logger     hclog.Logger
 }
@@ -34,7 +34,7 @@ type Driver struct {
 
 	pool    volume.Pool
 	mu      sync.Mutex
-	volumes map[string]*publishedVolume // by their path on the node
+	volumes map[string]*publishedVolume // keyed by the volume's path on the node
 	busy    map[string]bool             // paths with a request in flight
 	running sync.WaitGroup              // goroutines that close volumes
 }

@@ -12,8 +12,8 @@ import (
 // mountOptions limits the size of a volume and sets the mode of its root.
 const mountOptions = "size=16m,mode=0755"
 
-// mount mounts a tmpfs at path, unless one is already mounted, and reports whether one was. It disables swapping if the kernel
-// supports that.
+// mount mounts a tmpfs at path, unless path is already a mount point. It reports whether path was already mounted. It disables
+// swapping for the tmpfs if the kernel supports that.
 func mount(path string) (isMounted bool, err error) {
 	if isMounted, err = mounted(path); isMounted || err != nil {
 		return isMounted, err

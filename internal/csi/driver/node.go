@@ -33,7 +33,7 @@ type publishedVolume struct {
 	*volume.Volume
 	path      string
 	group     int    // the pod's fsGroup, or -1
-	certStamp string // identifies the certificate files that it was opened with
+	certStamp string // identifies the certificate files that the volume was opened with
 	tokens    pod.TokenStore
 	logger    hclog.Logger
 	lastSum   [sha256.Size]byte // hash of the files last written
@@ -114,7 +114,7 @@ func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, vol
 	case attributes["csi.storage.k8s.io/ephemeral"] != "true":
 		return v, defaults, errors.New("this driver does not support persistent volumes: use an inline csi volume in the pod")
 	case !r.GetReadonly():
-		return v, defaults, errors.New("add readOnly: true to the pod's csi volume: its files are managed by the driver")
+		return v, defaults, errors.New("add readOnly: true to the pod's csi volume: the volume's files are managed by the driver")
 	}
 	spec, err := volume.ParseInline(attributes, defaults)
 	if err == nil {
@@ -124,8 +124,8 @@ func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, vol
 	return v, spec, err
 }
 
-// publish mounts a volume and writes its files. If a previous driver process has already mounted it, the existing files stay
-// until newer ones are available.
+// publish mounts a volume and writes its files. If a previous driver process has already mounted the volume, the existing
+// files stay until newer ones are available.
 func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Spec) (err error) {
 	token := func(context.Context) (string, error) {
 		if token, _ := v.tokens.Get(spec.Audience); token != "" {

@@ -11,12 +11,12 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/volume"
 )
 
-// dataLink is the symbolic link to the directory with the current files, as in Kubernetes Secret volumes. Applications watch it
-// for changes.
+// dataLink is the symbolic link to the directory with the current files, as in Kubernetes Secret volumes. Applications watch
+// the link for changes.
 const dataLink = "..data"
 
 // replace atomically replaces the content of dir with files, so a reader sees either all old or all new files. The files belong
-// to group, or to root's group if it is -1.
+// to group, or to root's group if group is -1.
 func replace(dir string, files []volume.File, group int) error {
 	newDir, err := os.MkdirTemp(dir, "..")
 	if err != nil {
@@ -61,8 +61,8 @@ func write(to string, f volume.File, group int) error {
 	return os.Chmod(to, f.Mode)
 }
 
-// syncLinks links each of names in dir to the current file. It removes everything else, except dataLink and the current
-// directory.
+// syncLinks creates a link in dir for each of names, pointing to the current file of that name. It removes everything
+// else from dir, except dataLink and the directory named current.
 func syncLinks(dir string, names map[string]bool, current string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

@@ -54,7 +54,8 @@ func (w *TokenStore) Put(text string) error {
 	return nil
 }
 
-// Get returns the token for an audience, or "" if there is none. fresh reports whether this is the first Get for it since Put.
+// Get returns the token for an audience, or "" if there is none. fresh reports whether this is the first Get for that audience
+// since Put.
 func (w *TokenStore) Get(audience string) (token string, fresh bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -14,8 +14,9 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/volume"
 )
 
-// BenchmarkVolumes fills the volumes of 500 pods concurrently, as when a node starts. It reports the time until the last is
-// ready, and the memory per volume. For volumes that watch events, it also reports how long a change takes to reach all of them.
+// BenchmarkVolumes fills the volumes of 500 pods concurrently, as when a node starts. It reports the time until the last volume
+// is ready, and the memory per volume. For volumes that watch events, it also reports how long a change takes to reach all of
+// them.
 func BenchmarkVolumes(b *testing.B) {
 	w := newTestEnv(b)
 	for name, follow := range map[string]bool{"provider": false, "driver": true} {

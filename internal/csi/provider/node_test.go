@@ -71,7 +71,7 @@ func (w *testEnv) requestCount(b *testing.B) (count int) {
 	return count
 }
 
-// anonymousMemory returns the resident memory of a process that is not backed by a file, in MiB.
+// anonymousMemory returns how much of a process's resident memory is not backed by a file, in MiB.
 func anonymousMemory(b *testing.B, pid int) float64 {
 	b.Helper()
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))

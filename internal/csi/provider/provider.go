@@ -26,20 +26,20 @@ import (
 const (
 	// mountTimeout limits one Mount request. The driver then retries.
 	mountTimeout = 20 * time.Second
-	// eventTimeout bounds how long a mount waits for its event.
+	// eventTimeout bounds how long a mount waits for its Kubernetes event to be recorded.
 	eventTimeout = 5 * time.Second
 	// sweepInterval is how often to check for deleted pods.
 	sweepInterval = 30 * time.Second
-	// never effectively disables periodic reads. The driver's requests trigger them instead.
+	// never is an interval so long that it disables periodic reads. The driver's requests trigger the reads instead.
 	never = 24 * 365 * time.Hour
 )
 
 // Options configures a Provider.
 type Options struct {
 	Defaults   volume.Spec
-	Version    string       // of this binary
+	Version    string       // version of this binary
 	Kube       *kube.Client // creates service account tokens; if nil, the driver must send them
-	MaxVolumes int          // how many volumes keep their login; the leases of others are left to expire
+	MaxVolumes int          // how many volumes keep their login; the leases of additional volumes are left to expire
 	Versioner  *Versioner
 	Logger     hclog.Logger
 }
@@ -51,7 +51,7 @@ type Provider struct {
 
 	pool    volume.Pool
 	mu      sync.Mutex
-	volumes map[string]*cachedVolume // by their path on the node
+	volumes map[string]*cachedVolume // keyed by the volume's path on the node
 }
 
 // cachedVolume is a volume whose login is kept between requests.
@@ -132,7 +132,7 @@ func (p *Provider) tokenSource(r request, tokenStore *pod.TokenStore) volume.Tok
 			return token, nil
 		}
 		if p.Kube == nil {
-			return "", fmt.Errorf("the driver sends no token for the audience %q: add it to tokenRequests in its CSIDriver object", r.spec.Audience)
+			return "", fmt.Errorf("the driver sends no token for the audience %q: add it to tokenRequests in the driver's CSIDriver object", r.spec.Audience)
 		}
 		return p.Kube.CreateToken(ctx, r.pod, r.spec.Audience)
 	}
@@ -187,7 +187,8 @@ func (v *cachedVolume) refresh(ctx context.Context, tokens string) ([]volume.Fil
 	return v.Files(ctx)
 }
 
-// cacheVolume stores v as the volume at path until path is deleted. Leases of the volume that it replaces are not revoked.
+// cacheVolume stores v as the volume at path until path is deleted. If v replaces another volume, that volume's leases are
+// not revoked.
 func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger) {
 	_, err := os.Stat(path)
 	p.mu.Lock()
@@ -210,7 +211,7 @@ func (p *Provider) closeVolume(v *cachedVolume, revoke bool) {
 	}
 }
 
-// Run revokes the leases of deleted pods until ctx is done. The leases of all other pods are then left to expire.
+// Run revokes the leases of deleted pods until ctx is done. After that, the leases of the remaining pods are left to expire.
 func (p *Provider) Run(ctx context.Context) {
 	ticker := time.NewTicker(sweepInterval)
 	defer ticker.Stop()
@@ -245,7 +246,7 @@ func (p *Provider) sweep() {
 	}
 }
 
-// mountResponse returns the files, each with a version that reveals nothing about its content.
+// mountResponse returns the files. Each file has a version that reveals nothing about the file's content.
 func (p *Provider) mountResponse(ctx context.Context, files []volume.File) *v1alpha1.MountResponse {
 	r := &v1alpha1.MountResponse{}
 	for _, f := range files {

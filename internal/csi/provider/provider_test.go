@@ -208,7 +208,7 @@ func testFollows(t *testing.T, w *testEnv) {
 	}
 }
 
-// Only secretPath pins a version. objectVersion gives the latest one, as with Vault's provider.
+// With objectVersion, the pod still gets the latest version, as with Vault's provider. Only secretPath can pin a version.
 func testVersions(t *testing.T, w *testEnv) {
 	w.write(t, "secret/data/app", map[string]any{"data": map[string]any{"password": "latest"}})
 	files, _, err := w.mount(t, t.TempDir(), map[string]string{"objects": `

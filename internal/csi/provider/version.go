@@ -18,9 +18,9 @@ import (
 
 const keyName = "key"
 
-// Versioner computes the versions of files. The driver stores versions in the cluster, so they must not let a reader guess the
-// content. They are therefore HMACs. All providers share the key through a Secret, so that versions do not change when a provider
-// restarts.
+// Versioner computes the versions of files. The driver stores versions in the cluster, so a version must not let a reader guess
+// the file's content. Versions are therefore HMACs. All providers share the key through a Secret, so that versions do not change
+// when a provider restarts.
 type Versioner struct {
 	Kube   *kube.Client // if nil, each process generates its own key
 	Secret string       // name of the Secret, in the provider's own namespace

@@ -62,7 +62,7 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 	data := secretData(secret)
 	if o.Name != "" && o.Key == "" {
 		response := *secret
-		response.RequestID = "" // it differs for every read, even if the secret has not changed
+		response.RequestID = "" // the ID differs for every read, even if the secret has not changed
 		text, err := json.Marshal(response)
 		return []File{{o.Name, mode, text}}, err
 	}
@@ -71,7 +71,7 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 		names = map[string]string{}
 		for key := range data {
 			if err := checkName(key); err != nil {
-				return nil, fmt.Errorf("cannot use a key of the secret as a file name: %w; list the key in objects with an objectName", err)
+				return nil, fmt.Errorf("cannot use a key of the secret as a file name: %w; add the key to objects, and give it an objectName", err)
 			}
 			names[key] = key
 		}

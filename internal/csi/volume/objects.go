@@ -17,7 +17,7 @@ func objectFields() []string {
 }
 
 // parseObjects parses the objects parameter. It returns warnings for unknown fields. Vault's provider ignores such fields, and
-// manifests contain some from its first releases and from other providers.
+// existing manifests contain fields from that provider's first releases and from other providers.
 func parseObjects(text string) (list []Object, warnings []string, err error) {
 	var fields []map[string]any
 	// Read the names literally: the other decoder turns the key `on` into "true", and `1.10` into "1.1".
@@ -52,7 +52,7 @@ func checkField(field string, value any) (warning string, err error) {
 		return "", nil
 	}
 	if field == "objectVersion" {
-		// Applying it would hand an old password to a pod that has run with the current one.
+		// Honouring objectVersion would give an old password to a pod that has been using the current password.
 		if version := fmt.Sprint(value); value != nil && !slices.Contains([]string{"", "0", "latest"}, version) {
 			return fmt.Sprintf("objectVersion does not pin a version: to pin one, add ?version=%s to secretPath", version), nil
 		}

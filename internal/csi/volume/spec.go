@@ -21,7 +21,7 @@ type Spec struct {
 	Server    config.Server
 	Mount     string // path of the auth method, such as auth/kubernetes
 	Role      string
-	Audience  string      // of the service account token; empty means the API server's audience
+	Audience  string      // audience of the service account token; empty means the API server's audience
 	Mode      os.FileMode // for files without filePermission; 0 means DefaultMode
 	Objects   []Object
 	CertStamp string // set by Pool.Join
@@ -91,7 +91,7 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 		}
 	}
 	if parameters["vaultCADirectory"] != "" && parameters["vaultCACertPath"] == "" {
-		s.Server.CACert = "" // it would take precedence over the directory
+		s.Server.CACert = "" // a default CA file would take precedence over the directory
 	}
 	if value := parameters[skipVerify]; value != "" {
 		if s.Server.SkipVerify, err = strconv.ParseBool(value); err != nil {
@@ -129,7 +129,7 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	if len(unrecognized) > 0 {
 		return s, errors.New(unrecognized[0] + fmt.Sprintf(": the supported parameters are %s, %s, %s, %s and %s", roleName, secretPath, objects, authMount, namespace))
 	}
-	// Manifests written for Vault have no such volumes, so unknown fields need not be tolerated.
+	// Manifests written for Vault have no inline volumes for this driver, so unknown fields need not be tolerated.
 	ignored, err := s.parseCommon(attributes)
 	if err == nil && len(ignored) > 0 {
 		err = errors.New(ignored[0])

@@ -57,7 +57,7 @@ func TestClass(t *testing.T) {
 	}
 }
 
-// An invalid parameter is rejected by name, and no file can escape the volume.
+// The error for an invalid parameter names that parameter, and no file can escape the volume.
 func TestClassRefuses(t *testing.T) {
 	object := func(text string) map[string]string {
 		return map[string]string{"roleName": "app", "objects": "- {secretPath: p, " + text + "}"}
@@ -91,7 +91,7 @@ func TestClassRefuses(t *testing.T) {
 	}
 }
 
-// Fields that Vault's provider ignores are ignored here too. Those that appear to have an effect get a warning.
+// Fields that Vault's provider ignores are ignored here too. A field gets a warning if a user might expect it to have an effect.
 func TestIgnoredFields(t *testing.T) {
 	for fields, want := range map[string]string{
 		`objectVersion: ""`:     "",
@@ -165,7 +165,7 @@ func TestFiles(t *testing.T) {
 		{Object{Path: "s", Name: "k", Key: "user", Encoding: "hex"}, versioned, `error: s: the value of "user" is not valid hex: check the encoding field`},
 		{Object{Path: "s", Name: "k", Key: "pass"}, versioned, `error: s: the secret has no key "pass": its keys are key, port, user`},
 		{Object{Path: "s"}, &api.Secret{Data: map[string]any{"../x": "y"}}, `error: s: cannot use a key of the secret as a file name: "../x" is not a valid file name: ` +
-			`it must be a relative path without . or .. elements; list the key in objects with an objectName`},
+			`it must be a relative path without . or .. elements; add the key to objects, and give it an objectName`},
 		{Object{Path: "s", Name: "all"}, &api.Secret{RequestID: "r", Data: map[string]any{"a": "b"}},
 			`all="{\"request_id\":\"\",\"lease_id\":\"\",\"lease_duration\":0,\"renewable\":false,\"data\":{\"a\":\"b\"},\"warnings\":null}"`},
 	} {

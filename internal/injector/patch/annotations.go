@@ -23,8 +23,8 @@ func Defaults() map[string]string {
 	}
 }
 
-// annotationSet holds the annotations of one pod, keyed by name without the prefix. It tracks which ones are read, so that check
-// can report the rest as unknown.
+// annotationSet holds the annotations of one pod, keyed by name without the prefix. It tracks which annotations are read, so
+// that check can report the unread ones as unknown.
 type annotationSet struct {
 	explicit map[string]string // set by the pod
 	defaults map[string]string // set by the injector
@@ -49,7 +49,7 @@ func (n *annotationSet) fail(name, format string, args ...any) {
 	n.errs = append(n.errs, fmt.Errorf("%s%s: %w", Prefix, name, fmt.Errorf(format, args...)))
 }
 
-// warn records a warning about an annotation, if the pod has it.
+// warn records a warning about an annotation, if the pod sets that annotation.
 func (n *annotationSet) warn(name, format string, args ...any) {
 	if n.explicit[name] != "" {
 		n.warnings = append(n.warnings, Prefix+name+" "+fmt.Sprintf(format, args...))

@@ -18,7 +18,7 @@ const (
 // configs returns the agent configurations for the init container, which exits once all files are written, and for the sidecar.
 func (d *builder) configs() (initConfig, sidecarConfig object) {
 	n := d.annotations
-	d.secretDir("secret-volume-path")         // mount it even if nothing is written to it
+	d.secretDir("secret-volume-path")         // mount this directory even if nothing is written to it
 	render := object{"revoke_on_exit": false} // revokeScript handles revocation
 	for key, annotation := range map[string]string{
 		"exit_on_retry_failure": "template-config-exit-on-retry-failure", "static_secret_render_interval": "template-static-secret-render-interval",
@@ -54,7 +54,7 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 }
 
 // cache returns the block for the persistent cache, or nil. The cache lets an agent keep the init container's token and leases,
-// or its own after a restart.
+// and keep its own token and leases across a restart.
 func (d *builder) cache() object {
 	const annotation = "agent-cache-exit-on-err"
 	n := d.annotations

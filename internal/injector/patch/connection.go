@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// setting maps an annotation for the agent's connection or process to its environment variable and configuration key.
+// setting maps an annotation to the corresponding environment variable and configuration key. The annotation configures
+// the agent's connection or process.
 type setting struct{ annotation, variable, block, key string }
 
 func settings() []setting {

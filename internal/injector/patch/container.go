@@ -16,8 +16,8 @@ const (
 	writeConfig = `printf %s "$VAULT_CONFIG" | base64 -d > ` + home + `/config.json`
 	agentLine   = `vault agent -config=` + home + `/config.json`
 	startScript = writeConfig + ` && exec ` + agentLine
-	// The output of readyScript becomes a pod event. It quotes the last warning or error in the agent's log, which may span
-	// several lines.
+	// The output of readyScript becomes a pod event. It quotes the last warning or error in the agent's log. That entry may
+	// span several lines.
 	readyScript = `for file; do
   test -e "$file" && continue
   echo "$file does not exist yet."
@@ -30,8 +30,8 @@ done`
 )
 
 // revokeScript runs the agent and then revokes its token, because the agent does not revoke a token that is in a sink. A preStop
-// hook would be too early: it runs while the application is still shutting down. If the application has the token, it stays valid
-// when the agent fails.
+// hook would be too early: it runs while the application is still shutting down. If the token is shared with the application and
+// the agent fails, the token is not revoked.
 func revokeScript(shared bool) string {
 	script := writeConfig + `
 rm -f ` + tokenFile + ` # the init container's token is not this agent's to revoke
@@ -54,7 +54,7 @@ func (d *builder) commands() (initContainer, sidecar object) {
 	connection, variables := d.connection()
 	run := func(script, config string) object {
 		variable := object{"name": "VAULT_CONFIG", "value": base64.StdEncoding.EncodeToString([]byte(config))}
-		position := 0 // JSON patches address variables by index, so these must not move
+		position := 0 // JSON patches address variables by index, so the order of the variables must not change
 		if d.annotations.get("agent-configmap") != "" {
 			position = len(variables)
 		}
@@ -104,8 +104,8 @@ func (d *builder) warnOfConfigMapConflicts() {
 	}
 }
 
-// container completes c with the fields that both agent containers share. It then applies the JSON patch in the annotation named
-// patch.
+// container completes c with the fields that both agent containers share. It then applies the JSON patch from the annotation
+// that the patch argument names.
 func (d *builder) container(name string, c object, patch string) any {
 	n := d.annotations
 	c["name"], c["image"], c["volumeMounts"] = name, n.get("agent-image"), d.mounts
@@ -155,7 +155,8 @@ func (d *builder) securityContext() object {
 	number := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
 	user, group := parseAnnotation(n, "agent-run-as-user", number, "a numeric user ID"), parseAnnotation(n, "agent-run-as-group", number, "a numeric group ID")
 	same := n.getBool("agent-run-as-same-user")
-	// A pod that specifies a user overrides the injector's default for agent-set-security-context, but not its own annotation.
+	// A pod that specifies a user overrides the injector's default for agent-set-security-context, but not the pod's own
+	// annotation of that name.
 	users := []string{"agent-run-as-user", "agent-run-as-group", "agent-run-as-same-user"}
 	named := n.explicit[users[0]]+n.explicit[users[1]] != "" || same && n.explicit[users[2]] != ""
 	if !n.getBool("agent-set-security-context") && (!named || n.explicit["agent-set-security-context"] != "") {
@@ -170,7 +171,7 @@ func (d *builder) securityContext() object {
 		case first.SecurityContext.RunAsUser == nil:
 			n.fail(annotation, "the container %s has no securityContext.runAsUser: add it", first.Name)
 		case *first.SecurityContext.RunAsUser == 0:
-			n.fail(annotation, "the container %s runs as root, and the agent must not: set %sagent-run-as-user", first.Name, Prefix)
+			n.fail(annotation, "the container %s runs as root, but the agent must not run as root: set %sagent-run-as-user", first.Name, Prefix)
 		default:
 			user = *first.SecurityContext.RunAsUser
 		}

@@ -19,8 +19,8 @@ type documented struct {
 	needs        annotations // other annotations that it depends on
 }
 
-// documentedAnnotations lists https://developer.hashicorp.com/vault/docs/platform/k8s/injector/annotations as of Vault 1.21, and two
-// that the page omits. TestUntouched has agent-inject and agent-inject-status.
+// documentedAnnotations lists https://developer.hashicorp.com/vault/docs/platform/k8s/injector/annotations as of Vault 1.21, and
+// two annotations that the page omits. TestUntouched covers agent-inject and agent-inject-status.
 func documentedAnnotations() []documented {
 	cache, template := annotations{"agent-cache-enable": "true"}, annotations{"agent-inject-template-DB": "text"}
 	return []documented{
@@ -157,7 +157,7 @@ func TestDocumentedAnnotations(t *testing.T) {
 	}
 }
 
-// An annotation that another one cancels is named in a warning.
+// If one annotation cancels the effect of another, a warning names the annotation that has no effect.
 func TestCancelledAnnotationsWarn(t *testing.T) {
 	for want, a := range map[string]annotations{
 		"agent-cache-exit-on-err has no effect: agent-revoke-on-shutdown": {"agent-cache-exit-on-err": "true", "agent-revoke-on-shutdown": "true"},
@@ -188,7 +188,8 @@ func withSpec(t *testing.T, fields string, a annotations) []byte {
 	return []byte(strings.Replace(string(all.pod(t)), `"spec": {`, `"spec": {`+fields+",", 1))
 }
 
-// With hostNetwork, the whole node can reach the listener on 127.0.0.1. It offers the token only if the pod opts in.
+// With hostNetwork, the whole node can reach the listener on 127.0.0.1. The listener adds the agent's token to requests
+// only if the pod opts in.
 func TestHostNetworkKeepsTheToken(t *testing.T) {
 	for explicit, uses := range map[string]bool{omitted: false, "true": true} {
 		pod, change := apply(t, cluster(true), withSpec(t, `"hostNetwork": true`, annotations{"agent-cache-enable": "true", "agent-cache-use-auto-auth-token": explicit}))

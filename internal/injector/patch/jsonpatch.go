@@ -44,7 +44,8 @@ func runsScript(container []byte) bool {
 	return strings.HasPrefix(last, "-") && strings.HasSuffix(last, "c") && !strings.Contains(last, "=") && !strings.HasPrefix(c.Args[0], "-")
 }
 
-// withoutArgs returns the container with everything in command. With a ConfigMap, that is the agent itself, without a shell.
+// withoutArgs returns the container with its whole command line in the command field. With a ConfigMap, that command line
+// runs the agent directly, without a shell.
 func withoutArgs(c object) object {
 	script := c["args"].([]string)[0]
 	c = maps.Clone(c)

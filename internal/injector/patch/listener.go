@@ -34,15 +34,16 @@ func listener(n *annotationSet, p *pod) object {
 	return blocks
 }
 
-// useAutoAuthToken returns the value of use_auto_auth_token, or "" to leave it unset. When it is enabled, any client of the
-// listener acts with the pod's role. With hostNetwork that includes every process on the node, so such a pod must opt in.
+// useAutoAuthToken returns the value of use_auto_auth_token, or "" to leave it unset. When that setting is enabled, any
+// client of the listener acts with the pod's role. With hostNetwork that includes every process on the node, so such a pod
+// must opt in.
 func useAutoAuthToken(n *annotationSet, p *pod, cache bool) string {
 	const annotation = "agent-cache-use-auto-auth-token"
 	if value := n.get(annotation); value != "" || !cache {
 		return value
 	}
 	if p.Spec.HostNetwork {
-		n.warn("agent-cache-enable", "does not use the agent's token: with hostNetwork, every process on the node could use it. Set %s to true or false", annotation)
+		n.warn("agent-cache-enable", "does not use the agent's token for forwarded requests: with hostNetwork, every process on the node could use that token. Set %s to true or false", annotation)
 		return ""
 	}
 	if len(n.getList("agent-inject-containers")) > 0 {

@@ -68,7 +68,7 @@ func (d *builder) steps() (steps []operation, kind string) {
 	n, spec := d.annotations, d.pod.Spec
 	prePopulate, initOnly, native := n.getBool("agent-pre-populate"), n.getBool("agent-pre-populate-only"), n.getBool("agent-native-sidecar") && d.cluster.Native
 	if initOnly && !prePopulate {
-		n.fail("agent-pre-populate-only", "agent-pre-populate is false, so no agent would run: remove one of them")
+		n.fail("agent-pre-populate-only", "agent-pre-populate is false, so no agent would run: remove one of the two annotations")
 	}
 	d.addAgentVolumes()
 	initContainer, sidecarBase := d.commands()
@@ -130,7 +130,8 @@ func warnOfMissingContainer(n *annotationSet, init, onlyInit bool) {
 	}
 }
 
-// shareProcesses sets shareProcessNamespace. A pod that turns it off keeps its containers apart on purpose.
+// shareProcesses sets shareProcessNamespace. It does not override a pod that sets the field to false, because that pod
+// isolates its containers on purpose.
 func shareProcesses(n *annotationSet, p *pod) []operation {
 	const annotation = "agent-share-process-namespace"
 	if n.get(annotation) == "" {
@@ -138,7 +139,7 @@ func shareProcesses(n *annotationSet, p *pod) []operation {
 	}
 	share := n.getBool(annotation)
 	if set := p.Spec.ShareProcessNamespace; share && set != nil && !*set {
-		n.fail(annotation, "the pod sets shareProcessNamespace: false: remove one of them")
+		n.fail(annotation, "the pod sets shareProcessNamespace: false: remove that field or this annotation")
 	}
 	return []operation{{"add", "/spec/shareProcessNamespace", share}}
 }

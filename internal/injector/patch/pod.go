@@ -48,7 +48,7 @@ func (p *pod) allContainers() []container {
 	return append(append([]container(nil), p.Spec.InitContainers...), p.Spec.Containers...)
 }
 
-// findMount returns the first volume mount in any container whose field key equals value, or nil.
+// findMount returns the first volume mount in which the field named key equals value, or nil. It searches all containers.
 func (p *pod) findMount(key, value string) object {
 	for _, c := range p.allContainers() {
 		for _, m := range c.VolumeMounts {

@@ -15,7 +15,7 @@ import (
 func (d *builder) templates() (blocks []object) {
 	n := d.annotations
 	paths, texts, sources, names := n.withPrefix("agent-inject-secret"), n.withPrefix("agent-inject-template"), n.withPrefix("agent-inject-template-file"), map[string]bool{}
-	n.read["agent-inject-default-template"], n.read["preserve-secret-case"] = true, true // valid even if no secret needs them
+	n.read["agent-inject-default-template"], n.read["preserve-secret-case"] = true, true // these annotations are valid even if no secret needs them
 	for name := range texts {
 		if strings.HasPrefix(name, "file-") { // this is agent-inject-template-file-NAME, not a secret named file-NAME
 			delete(texts, name)
@@ -31,7 +31,7 @@ func (d *builder) templates() (blocks []object) {
 		left, right := n.get(n.keyFor("agent-template-left-delim", name)), n.get(n.keyFor("agent-template-right-delim", name))
 		switch {
 		case sources[name] != "" && texts[name] != "":
-			n.fail("agent-inject-template-file-"+name, "agent-inject-template-%s already sets the template: remove one of them", name)
+			n.fail("agent-inject-template-file-"+name, "agent-inject-template-%s already sets the template: remove one of the two annotations", name)
 		case sources[name] != "":
 			block["source"] = sources[name]
 		case texts[name] != "":
@@ -103,7 +103,7 @@ func (d *builder) destination(name string) string {
 	return file
 }
 
-// secretDir returns the directory that an annotation specifies for secrets, and records that it needs an in-memory volume.
+// secretDir returns the directory that an annotation specifies for secrets, and records that the directory needs an in-memory volume.
 func (d *builder) secretDir(annotation string) string {
 	text := d.annotations.get(annotation)
 	dir := path.Clean(text)

@@ -52,7 +52,7 @@ func (d *builder) copyMounts() {
 		}
 		for _, m := range c.VolumeMounts {
 			if m["subPathExpr"] != nil {
-				d.annotations.fail(annotation, "a mount of %s has a subPathExpr, which needs the environment of that container", name)
+				d.annotations.fail(annotation, "a mount of %s has a subPathExpr, which cannot be copied because it depends on that container's environment", name)
 			}
 			if m["mountPath"] != serviceAccountDir {
 				d.mounts = appendMount(d.mounts, m)

@@ -16,12 +16,13 @@ import (
 
 const usage = `Usage: strongroom tls ensure -secret=NAME [options]
 
-  Creates and renews a TLS certificate for servers in Kubernetes, signed by its own CA. It changes nothing while the certificate is valid:
+  Creates and renews a TLS certificate for servers in Kubernetes, and the CA that signs it. The command changes nothing while the
+  certificate is valid:
 
       $ strongroom tls ensure -secret=vault-tls -namespace=vault -dns-name=vault.vault.svc \
             -dns-name='*.vault-internal' -ip-address=127.0.0.1
 
-  The Secret NAME, of type kubernetes.io/tls, contains tls.crt, tls.key and ca.crt, the CAs that clients must trust. The Secret NAME-ca
+  The Secret NAME, of type kubernetes.io/tls, contains tls.crt, tls.key and ca.crt. Clients must trust the CAs in ca.crt. The Secret NAME-ca
   contains the CA and its key, which only this command needs. Servers load a new certificate from the mounted Secret.
 
   A new certificate is created when the old one expires within -renew-before, when the names change, or when you pass -force. The CA is
@@ -64,7 +65,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 func parseFlags(args []string, help io.Writer) (r Request, kubeconfig string, err error) {
 	flags := flag.NewFlagSet("tls ensure", flag.ContinueOnError)
 	flags.SetOutput(io.Discard) // the error goes to the caller alone
-	flags.StringVar(&r.Name, "secret", "", "`name` of the Secret; its CA is stored in NAME-ca")
+	flags.StringVar(&r.Name, "secret", "", "`name` of the certificate's Secret; the CA is stored in the Secret NAME-ca")
 	flags.StringVar(&r.Namespace, "namespace", "", "`namespace` of the Secrets; defaults to the namespace of the pod or the kubeconfig")
 	flags.Func("dns-name", "DNS `name` for the certificate, or a comma-separated list; may be repeated", func(s string) error {
 		for name := range strings.SplitSeq(s, ",") {
@@ -141,7 +142,7 @@ func (got Result) text(r Request) string {
 	text := fmt.Sprintf("The certificate in Secret %s/%s %s. It expires on %s and covers %s.", r.Namespace, r.Name, done,
 		got.Cert.NotAfter.UTC().Format(time.RFC3339), strings.Join(append(append([]string(nil), got.Cert.DNSNames...), ips(got.Cert.IPAddresses)...), ", "))
 	if got.Trusted > 1 {
-		text += fmt.Sprintf(" Its ca.crt contains %d CAs, because the CA is being rotated. Both the old and the new CA are trusted.", got.Trusted)
+		text += fmt.Sprintf(" The Secret's ca.crt contains %d CAs, because the CA is being rotated. Both the old and the new CA are trusted.", got.Trusted)
 	}
 	return text
 }

@@ -187,7 +187,7 @@ func TestWhatWasLostIsMadeAgain(t *testing.T) {
 	_, bundle := at(t, client, r, now)
 	delete(a.objects, "vault-tls-ca")
 	out, both := at(t, client, r, now)
-	if out.Reason != "its CA no longer exists" || out.Trusted != 2 || !bytes.Contains(both, bytes.TrimSpace(bundle)) {
+	if out.Reason != "the old certificate's CA no longer exists" || out.Trusted != 2 || !bytes.Contains(both, bytes.TrimSpace(bundle)) {
 		t.Errorf("without the authority: %+v", out)
 	}
 	delete(a.objects, "vault-tls")

@@ -225,8 +225,8 @@ func TestSettings(t *testing.T) {
 		{"http", "uri=https://logs.example.com/x", "", false},
 		{"http", "uri=ftp://x", "uri must be", false},
 		{"http", "uri=http://x|headers={", "headers must be", false},
-		{"http", "uri=env://HOME", "uri refers to the server's env", false},
-		{"http", `uri=http://x|headers={"A":["file:///etc/passwd"]}`, "headers refers to the server's file", false},
+		{"http", "uri=env://HOME", "uri uses env://", false},
+		{"http", `uri=http://x|headers={"A":["file:///etc/passwd"]}`, "headers uses file://", false},
 		{"carrier-pigeon", "", "unknown audit device type", false},
 	} {
 		options := map[string]string{}

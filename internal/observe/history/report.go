@@ -22,7 +22,7 @@ const (
 type Report struct {
 	Start        int64        `json:"start" help:"End of the first interval, in Unix seconds."`
 	Interval     int64        `json:"interval" help:"Seconds."`
-	Requests     []*uint64    `json:"requests" help:"Requests that finished in the interval, on all nodes that have data for it."`
+	Requests     []*uint64    `json:"requests" help:"Requests that finished in the interval, summed over all nodes that have data for that interval."`
 	Denied       []*uint64    `json:"denied" help:"Responses with status 403."`
 	ClientErrors []*uint64    `json:"client_errors" help:"Other 4xx responses, and requests that the client cancelled."`
 	ServerErrors []*uint64    `json:"server_errors" help:"5xx responses."`
@@ -38,7 +38,7 @@ type NodeReport struct {
 	ID       string    `json:"node_id"`
 	State    string    `json:"state" enum:"active,standby,sealed,unreachable,unsupported" help:"The current state. An unsupported node runs a release that keeps no history."`
 	Requests []*uint64 `json:"requests" help:"Requests that clients sent to this node."`
-	Lag      []*uint64 `json:"lag" help:"Number of committed Raft entries that this node was behind. Null while it was active or unreachable."`
+	Lag      []*uint64 `json:"lag" help:"Number of committed Raft entries that this node was behind. Null while the node was active or unreachable."`
 }
 
 // Node is a member and the history that it sent, if any.
