@@ -14,12 +14,13 @@ type Destination struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	Name string `json:"name"`
-	// Create makes the operator create and own the Secret, which is deleted with the resource. Otherwise the Secret must already
-	// exist, and only its data is written.
+	// Create makes the operator create and own the Secret, which is deleted with the resource. If create is false, the Secret
+	// must already exist, and only its data is written.
 	// +optional
 	// +kubebuilder:default=false
 	Create bool `json:"create,omitempty"`
-	// Overwrite takes over an existing Secret of that name if it has no controller. Requires create.
+	// Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller. Requires
+	// create.
 	// +optional
 	// +kubebuilder:default=false
 	Overwrite bool `json:"overwrite,omitempty"`
@@ -56,8 +57,8 @@ const (
 
 // Transformation defines the data of a Secret. Templates add keys, and filters select keys from the source.
 type Transformation struct {
-	// Templates maps keys of the Secret to templates. They are always rendered, and take precedence over the templates of a
-	// SecretTransformation.
+	// Templates maps keys of the Secret to templates. These templates are always rendered, and take precedence over the
+	// templates of a SecretTransformation.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=512
 	Templates map[string]Template `json:"templates,omitempty"`
@@ -65,12 +66,13 @@ type Transformation struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	TransformationRefs []TransformationRef `json:"transformationRefs,omitempty"`
-	// Includes are regular expressions. Only source keys that match one are kept. They are applied after excludes, and do not
-	// affect keys from templates.
+	// Includes are regular expressions. A source key is kept only if it matches one of them. Includes are applied after
+	// excludes, and do not affect keys from templates.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions. Source keys that match one are dropped. Use ".*" to keep only the keys from templates.
+	// Excludes are regular expressions. A source key is dropped if it matches one of them. Use ".*" to keep only the keys from
+	// templates.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Excludes []string `json:"excludes,omitempty"`
@@ -110,7 +112,7 @@ type TransformationRef struct {
 
 // TemplateRef selects a template of a SecretTransformation.
 type TemplateRef struct {
-	// Name of the template: its key in spec.templates, or its name.
+	// Name of the template: either its key in the SecretTransformation's spec.templates, or the value of its name field.
 	// +kubebuilder:validation:MinLength=1
 	Name string `json:"name"`
 	// KeyOverride is the key of the Secret that receives the result. Default: the template's key.
@@ -118,7 +120,8 @@ type TemplateRef struct {
 	KeyOverride string `json:"keyOverride,omitempty"`
 }
 
-// RolloutRestartTarget is a workload to restart, as `kubectl rollout restart` does, when the Secret's data changes.
+// RolloutRestartTarget is a workload to restart when the Secret's data changes. The restart works like `kubectl rollout
+// restart`.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.name) != has(self.selector)",message="set exactly one of name and selector"
 type RolloutRestartTarget struct {
@@ -142,7 +145,8 @@ type RestartPolicy struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=512
 	Keys []string `json:"keys,omitempty"`
-	// MinInterval is the minimum time between two restarts. Changes during the interval cause a single restart when it ends.
+	// MinInterval is the minimum time between two restarts. Changes during the interval cause a single restart at the end of the
+	// interval.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))+$`
 	MinInterval string `json:"minInterval,omitempty"`
@@ -162,7 +166,7 @@ type SyncStatus struct {
 	// every five minutes, to reduce load on the API server.
 	// +optional
 	LastSyncTime *metav1.Time `json:"lastSyncTime,omitempty"`
-	// NextSyncTime is when the source will be checked next. It is set only if that is more than a minute away.
+	// NextSyncTime is when the source will be checked next. It is set only if the next check is more than a minute away.
 	// +optional
 	NextSyncTime *metav1.Time `json:"nextSyncTime,omitempty"`
 	// Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
@@ -172,15 +176,15 @@ type SyncStatus struct {
 	// SecretVersion is the version of the secret in the target. It is empty if the engine has no versions.
 	// +optional
 	SecretVersion string `json:"secretVersion,omitempty"`
-	// SourcePath is the path on the server's API that was read, such as secret/data/longhorn-r2.
+	// SourcePath is the API path that the operator read on the server, such as secret/data/longhorn-r2.
 	// +optional
 	SourcePath string `json:"sourcePath,omitempty"`
 	// SyncedGeneration is the generation of the spec that was last synced to the target.
 	// +optional
 	SyncedGeneration int64 `json:"syncedGeneration,omitempty"`
-	// Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. It covers
-	// the resource's namespace and the namespaces with copies. The operator deletes only objects in this list, regardless of
-	// their labels.
+	// Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. The list
+	// applies to the resource's namespace and to each namespace that has a copy. The operator never deletes an object that is
+	// not in this list, whatever labels the object has.
 	// +optional
 	Targets []string `json:"targets,omitempty"`
 	// TargetResourceVersion is the resourceVersion of the target after the last sync.
@@ -190,10 +194,11 @@ type SyncStatus struct {
 	// HMAC key is stored in the target.
 	// +optional
 	SecretMAC string `json:"secretMAC,omitempty"`
-	// LastSyncRequest is the last value of the annotation secrets.hashicorp.com/sync-now that the operator has handled.
+	// LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now had when the operator last handled it.
 	// +optional
 	LastSyncRequest string `json:"lastSyncRequest,omitempty"`
-	// RestartedMAC is an HMAC-SHA-256 of the watched keys at the last restart of rolloutRestartTargets.
+	// RestartedMAC is an HMAC-SHA-256 of the Secret's data at the last restart of rolloutRestartTargets. It covers only the keys
+	// that trigger a restart.
 	// +optional
 	RestartedMAC string `json:"restartedMAC,omitempty"`
 	// RestartingMAC is the HMAC for a restart that has not reached all workloads yet. The restart is retried with the same

@@ -13,17 +13,18 @@ const (
 //
 // +kubebuilder:validation:XValidation:rule="has(self.__namespace__) ? has(oldSelf.__namespace__) && self.__namespace__ == oldSelf.__namespace__ : !has(oldSelf.__namespace__)",message="namespace cannot be changed: create another resource instead"
 type ManagedSpec struct {
-	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
-	// the VaultAuth named default in the operator's namespace.
+	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
+	// must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace of the login. It
-	// cannot be changed.
+	// Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace set in the
+	// VaultAuth. This field cannot be changed.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Namespace string `json:"namespace,omitempty"`
-	// Adopt takes over a path that already exists on the server. Without it, the status is AlreadyExists and nothing is written.
+	// Adopt takes over a path that already exists on the server. If the path exists and adopt is false, the status is
+	// AlreadyExists and nothing is written.
 	// +optional
 	Adopt bool `json:"adopt,omitempty"`
 	// DeletionPolicy specifies whether deleting this resource deletes its path on the server. Default: Delete for policies and
@@ -44,7 +45,7 @@ type SecretField struct {
 	Field string `json:"field"`
 	// SecretKeyRef selects a key of a Secret in this namespace.
 	SecretKeyRef SecretKeyRef `json:"secretKeyRef"`
-	// CreateOnly sends the value only when the path is created. Set it for a password that is rotated on the server.
+	// CreateOnly sends the value only when the path is created. Use createOnly for a password that the server rotates.
 	// +optional
 	CreateOnly bool `json:"createOnly,omitempty"`
 }
@@ -67,10 +68,11 @@ type ManagedStatus struct {
 	// minutes.
 	// +optional
 	LastSyncTime *metav1.Time `json:"lastSyncTime,omitempty"`
-	// LastSyncRequest is the last value of the annotation sync-now that the operator has handled.
+	// LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now had when the operator last handled it.
 	// +optional
 	LastSyncRequest string `json:"lastSyncRequest,omitempty"`
-	// Claim is the path that this resource claims. It is set only if the login is allowed to write to that path.
+	// Claim is the path on the server that this resource manages or wants to manage. It is set only if the login is allowed to
+	// write to that path.
 	// +optional
 	Claim *PathClaim `json:"claim,omitempty"`
 	// Applied describes the last successful write.
@@ -90,10 +92,11 @@ type PathClaim struct {
 	Namespace string `json:"namespace,omitempty"`
 	// Path of the API, without /v1/.
 	Path string `json:"path"`
-	// Owned means that this resource created or adopted the path. It is stored before the first write.
+	// Owned means that this resource created or adopted the path. The operator sets this field before it first writes to the
+	// path.
 	// +optional
 	Owned bool `json:"owned,omitempty"`
-	// AccessRule means that the path is a policy or a role, which is deleted with the resource by default.
+	// AccessRule means that the path is a policy or a role. By default, policies and roles are deleted with the resource.
 	// +optional
 	AccessRule bool `json:"accessRule,omitempty"`
 }
@@ -112,7 +115,8 @@ type AppliedWrite struct {
 	// WriteOnlyFields are fields of the spec that the server does not return. Changes to them cannot be detected.
 	// +optional
 	WriteOnlyFields []string `json:"writeOnlyFields,omitempty"`
-	// ServerFields contains a hash of each field that the spec omits and that has a non-default value on the server.
+	// ServerFields contains hashes of the server's values for the fields that the spec omits. Fields that have their default
+	// value are left out.
 	// +optional
 	ServerFields map[string]string `json:"serverFields,omitempty"`
 }

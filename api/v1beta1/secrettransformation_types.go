@@ -12,16 +12,16 @@ type SecretTransformationSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	SourceTemplates []SourceTemplate `json:"sourceTemplates,omitempty"`
-	// Includes are regular expressions. Only source keys that match one are kept.
+	// Includes are regular expressions. A source key is kept only if it matches one of them.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions. Source keys that match one are dropped.
+	// Excludes are regular expressions. A source key is dropped if it matches one of them.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Excludes []string `json:"excludes,omitempty"`
 	// AllowedNamespaces lists the namespaces whose resources may refer to this SecretTransformation; "*" allows all. Default:
-	// only its own namespace.
+	// only the SecretTransformation's own namespace.
 	// +optional
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
 }

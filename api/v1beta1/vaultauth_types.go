@@ -14,8 +14,9 @@ const (
 // VaultAuthSpec specifies how to log in. If vaultAuthGlobalRef is set, omitted fields are inherited from that
 // VaultAuthGlobal.
 type VaultAuthSpec struct {
-	// VaultConnectionRef names a VaultConnection in this namespace. Use NAMESPACE/NAME for one in another namespace that allows
-	// it. Default: the VaultAuthGlobal's connection, or else the one named default in the operator's namespace.
+	// VaultConnectionRef names a VaultConnection in this namespace. Use NAMESPACE/NAME for a VaultConnection in another
+	// namespace; that VaultConnection must allow this namespace. Default: the VaultAuthGlobal's connection, or else the
+	// VaultConnection named default in the operator's namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	VaultConnectionRef string `json:"vaultConnectionRef,omitempty"`
@@ -39,12 +40,12 @@ type VaultAuthSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Params map[string]string `json:"params,omitempty"`
-	// Headers are sent with every request, in addition to the connection's.
+	// Headers are sent with every request, in addition to the VaultConnection's headers.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Headers map[string]string `json:"headers,omitempty"`
-	// AllowedNamespaces lists the Kubernetes namespaces whose resources may refer to this VaultAuth as
-	// NAMESPACE/NAME; "*" allows all. Its own namespace and the operator's are always allowed.
+	// AllowedNamespaces lists the Kubernetes namespaces whose resources may refer to this VaultAuth as NAMESPACE/NAME; "*"
+	// allows all. The VaultAuth's own namespace and the operator's namespace are always allowed.
 	// +optional
 	// +kubebuilder:validation:MaxItems=256
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
@@ -74,7 +75,8 @@ type KubernetesAuth struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Role string `json:"role,omitempty"`
-	// ServiceAccount to log in as, in the namespace of the resource that uses this VaultAuth. Default: default.
+	// ServiceAccount to log in as, in the namespace of the resource that uses this VaultAuth. Default: the service account named
+	// default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
@@ -99,8 +101,8 @@ type JWTAuth struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	SecretRef string `json:"secretRef,omitempty"`
-	// ServiceAccount to log in as if secretRef is empty. It must be in the namespace of the resource that uses this VaultAuth.
-	// Default: default.
+	// ServiceAccount is the service account that logs in when secretRef is empty. It must be in the namespace of the resource
+	// that uses this VaultAuth. Default: the service account named default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
@@ -120,8 +122,8 @@ type AppRoleAuth struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	RoleID string `json:"roleId,omitempty"`
-	// SecretIDPath is not supported, and setting it causes an error in the status. This operator does not read files that a
-	// resource names. Store the secret ID in a Secret and set secretRef instead.
+	// SecretIDPath is not supported, and setting it causes an error in the status. This operator does not read files from paths
+	// given in a resource. Store the secret ID in a Secret and set secretRef instead.
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	SecretIDPath string `json:"secretIDPath,omitempty"`

@@ -15,16 +15,17 @@ type VaultAuthGlobalRef struct {
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([a-z0-9.-]{1,253})$`
 	Name string `json:"name,omitempty"`
-	// Namespace of the VaultAuthGlobal, which must allow the VaultAuth's namespace. Default: the VaultAuth's namespace.
+	// Namespace of the VaultAuthGlobal. The VaultAuthGlobal must allow the VaultAuth's namespace. Default: the VaultAuth's
+	// namespace.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([a-z0-9-]{1,63})$`
 	Namespace string `json:"namespace,omitempty"`
 	// MergeStrategy specifies how headers and params are merged.
 	// +optional
 	MergeStrategy *MergeStrategy `json:"mergeStrategy,omitempty"`
-	// AllowDefault uses the VaultAuthGlobal named default if name is empty. The operator looks for it in namespace, if that is
-	// set. Otherwise it looks in the VaultAuth's namespace and then in its own. Requires the operator option
-	// --global-vault-auth-options=allow-default-globals.
+	// AllowDefault uses the VaultAuthGlobal named default if name is empty. If the namespace field is set, the operator looks
+	// only there. Otherwise it looks in the VaultAuth's namespace and then in the operator's namespace. Requires the operator
+	// option --global-vault-auth-options=allow-default-globals.
 	// +optional
 	AllowDefault *bool `json:"allowDefault,omitempty"`
 }
@@ -42,15 +43,16 @@ type MergeStrategy struct {
 }
 
 // VaultAuthGlobalSpec contains the settings that VaultAuths inherit. A VaultAuth's own settings take precedence, followed by
-// the settings for its method, and then the defaults.
+// the VaultAuthGlobal's settings for the auth method, and then the VaultAuthGlobal's defaults.
 type VaultAuthGlobalSpec struct {
-	// AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultAuthGlobal; "*" allows
-	// all. Its own namespace and the operator's are always allowed.
+	// AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultAuthGlobal; "*" allows all. The
+	// VaultAuthGlobal's own namespace and the operator's namespace are always allowed.
 	// +optional
 	// +kubebuilder:validation:MaxItems=256
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
-	// VaultConnectionRef names a VaultConnection in this namespace, or NAMESPACE/NAME. It applies to VaultAuths that do not name
-	// a connection. The VaultConnection must also allow their namespaces.
+	// VaultConnectionRef names a VaultConnection in this namespace. Use NAMESPACE/NAME for a VaultConnection in another
+	// namespace. This field applies to VaultAuths that do not name a connection. The VaultConnection must also allow the
+	// namespaces of those VaultAuths.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	VaultConnectionRef string `json:"vaultConnectionRef,omitempty"`

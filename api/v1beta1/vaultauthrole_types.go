@@ -5,22 +5,22 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// VaultAuthRoleSpec describes one role of an auth method. Parameters that it omits are reset to their defaults.
+// VaultAuthRoleSpec describes one role of an auth method. Parameters that the spec omits are reset to their defaults.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.name) ? has(oldSelf.name) && self.name == oldSelf.name : !has(oldSelf.name)",message="name cannot be changed: create another resource instead"
 // +kubebuilder:validation:XValidation:rule="has(self.mount) ? has(oldSelf.mount) && self.mount == oldSelf.mount : !has(oldSelf.mount)",message="mount cannot be changed: create another resource instead"
 // +kubebuilder:validation:XValidation:rule="has(self.method) ? has(oldSelf.method) && self.method == oldSelf.method : !has(oldSelf.method)",message="method cannot be changed: create another resource instead"
 type VaultAuthRoleSpec struct {
 	ManagedSpec `json:",inline"`
-	// Name of the role on the server. Default: the name of the resource. It cannot be changed.
+	// Name of the role on the server. Default: the name of the resource. This field cannot be changed.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Name string `json:"name,omitempty"`
-	// Method is the type of the auth method, such as jwt, approle or cert. Default: kubernetes. It cannot be changed.
+	// Method is the type of the auth method, such as jwt, approle or cert. Default: kubernetes. This field cannot be changed.
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	Method string `json:"method,omitempty"`
-	// Mount of the auth method, without auth/. Default: the method. It cannot be changed.
+	// Mount of the auth method, without auth/. Default: the name of the method. This field cannot be changed.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Mount string `json:"mount,omitempty"`
@@ -33,7 +33,8 @@ type VaultAuthRoleSpec struct {
 	// ServiceAccounts that may log in, for the method kubernetes.
 	// +optional
 	ServiceAccounts []string `json:"serviceAccounts,omitempty"`
-	// ServiceAccountNamespaces are the namespaces of these service accounts. Default: the namespace of the resource.
+	// ServiceAccountNamespaces are the Kubernetes namespaces of the accounts in serviceAccounts. Default: the namespace of the
+	// resource.
 	// +optional
 	ServiceAccountNamespaces []string `json:"serviceAccountNamespaces,omitempty"`
 	// Data contains additional parameters of the role, named as in the server's API.

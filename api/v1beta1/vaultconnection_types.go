@@ -15,12 +15,12 @@ type VaultConnectionSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	CACertSecretRef string `json:"caCertSecretRef,omitempty"`
-	// CACertPath is not supported, and setting it causes an error in the status. This operator does not read files that a
-	// resource names. Store the certificates in a Secret and set caCertSecretRef instead.
+	// CACertPath is not supported, and setting it causes an error in the status. This operator does not read files from paths
+	// given in a resource. Store the certificates in a Secret and set caCertSecretRef instead.
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	CACertPath string `json:"caCertPath,omitempty"`
-	// TLSServerName is the name to expect in the server's certificate, if it differs from the address.
+	// TLSServerName is the name to expect in the server's certificate, if that name differs from the host in address.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	TLSServerName string `json:"tlsServerName,omitempty"`
@@ -33,8 +33,8 @@ type VaultConnectionSpec struct {
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	Timeout string `json:"timeout,omitempty"`
 	// AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultConnection as NAMESPACE/NAME;
-	// "*" allows all. Its own namespace and the operator's are always allowed. For the VaultConnection named default in the
-	// operator's namespace, an empty list allows all namespaces.
+	// "*" allows all. The VaultConnection's own namespace and the operator's namespace are always allowed. For the
+	// VaultConnection named default in the operator's namespace, an empty list allows all namespaces.
 	// +optional
 	// +kubebuilder:validation:MaxItems=256
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`

@@ -4,8 +4,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // VaultDynamicSecretSpec specifies which dynamic credentials to request and which Secret to write them to.
 type VaultDynamicSecretSpec struct {
-	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
-	// the VaultAuth named default in the operator's namespace.
+	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
+	// must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
 	// +optional
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
 	// Namespace of the engine on the server. Default: the namespace set in the VaultAuth.
@@ -21,7 +21,7 @@ type VaultDynamicSecretSpec struct {
 	// Path of the credentials within the engine, such as creds/app.
 	// +kubebuilder:validation:MinLength=1
 	Path string `json:"path"`
-	// Params are sent with the request. Setting them changes the method to PUT.
+	// Params are sent with the request. Setting them changes the HTTP method to PUT.
 	// +optional
 	Params map[string]string `json:"params,omitempty"`
 	// RenewalPercent is the percentage of the lease duration after which the lease is renewed. A small random jitter is added.
@@ -45,7 +45,8 @@ type VaultDynamicSecretSpec struct {
 	RestartPolicy *RestartPolicy `json:"restartPolicy,omitempty"`
 	// Destination is the Secret to write to.
 	Destination Destination `json:"destination"`
-	// RefreshAfter is how often credentials without a lease are read again. If there is a lease, its duration takes precedence.
+	// RefreshAfter is the interval between reads of credentials that have no lease. If there is a lease, the lease duration
+	// takes precedence.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
@@ -76,7 +77,8 @@ type VaultClientMeta struct {
 	// ID changes when the operator logs in again. Leases from the previous login have then expired or are about to.
 	// +optional
 	ID string `json:"id,omitempty"`
-	// Accessor is the token accessor, used to renew the token after the operator restarts. It grants no other access.
+	// Accessor is the token accessor. The operator uses it to renew the token after a restart. The accessor grants no other
+	// access.
 	// +optional
 	Accessor string `json:"accessor,omitempty"`
 }
@@ -92,7 +94,7 @@ type VaultStaticCredsMetaData struct {
 	// RotationSchedule is a cron expression.
 	// +optional
 	RotationSchedule string `json:"rotationSchedule,omitempty"`
-	// TTL is the number of seconds that remained until the next rotation when the credentials were read.
+	// TTL is the number of seconds from when the credentials were read until their next rotation.
 	// +optional
 	TTL int64 `json:"ttl"`
 }
@@ -112,7 +114,8 @@ type VaultDynamicSecretStatus struct {
 	// VaultClientMeta identifies the login that owns the lease.
 	// +optional
 	VaultClientMeta VaultClientMeta `json:"vaultClientMeta,omitempty"`
-	// MadeLease is a lease whose credentials have not been written to the destination yet. It is revoked if they never are.
+	// MadeLease is a lease whose credentials have not been written to the destination yet. If the credentials are never written,
+	// the lease is revoked.
 	// +optional
 	MadeLease string `json:"madeLease,omitempty"`
 	// FormerLeases are leases that were replaced and are left to expire. If revoke is set, they are revoked when the resource is

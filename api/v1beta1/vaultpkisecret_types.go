@@ -4,8 +4,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // VaultPKISecretSpec specifies which certificate to request from a PKI engine and which Secret to write it to.
 type VaultPKISecretSpec struct {
-	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
-	// the VaultAuth named default in the operator's namespace.
+	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
+	// must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
 	// +optional
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
 	// Namespace of the engine on the server. Default: the namespace set in the VaultAuth.
@@ -20,14 +20,16 @@ type VaultPKISecretSpec struct {
 	// Revoke the certificate when the resource is deleted.
 	// +optional
 	Revoke bool `json:"revoke,omitempty"`
-	// Clear empties the Secret when the resource is deleted, if the Secret itself is kept.
+	// Clear removes the Secret's data when the resource is deleted. It applies only if the Secret is not deleted with the
+	// resource.
 	// +optional
 	Clear bool `json:"clear,omitempty"`
-	// ExpiryOffset is how long before its expiry the certificate is replaced. Default: a tenth of its lifetime.
+	// ExpiryOffset makes the operator replace the certificate this long before it expires. Default: a tenth of the certificate's
+	// lifetime.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))$`
 	ExpiryOffset string `json:"expiryOffset,omitempty"`
-	// IssuerRef selects the issuer by ID or name, or is default.
+	// IssuerRef is the ID or name of the issuer, or "default" for the default issuer.
 	// +optional
 	IssuerRef string `json:"issuerRef,omitempty"`
 	// RolloutRestartTargets lists the workloads to restart when the data changes.
@@ -36,22 +38,22 @@ type VaultPKISecretSpec struct {
 	// RestartPolicy controls when rolloutRestartTargets are restarted.
 	// +optional
 	RestartPolicy *RestartPolicy `json:"restartPolicy,omitempty"`
-	// Destination is the Secret to write to. With type kubernetes.io/tls, it contains tls.key and tls.crt, which has the
-	// certificate and its chain.
+	// Destination is the Secret to write to. A Secret of type kubernetes.io/tls contains tls.key and tls.crt. The key tls.crt
+	// holds the certificate and its chain.
 	Destination Destination `json:"destination"`
 	// CommonName of the certificate.
 	// +optional
 	CommonName string `json:"commonName,omitempty"`
-	// AltNames are DNS names and e-mail addresses.
+	// AltNames are the DNS names and email addresses to request as subject alternative names.
 	// +optional
 	AltNames []string `json:"altNames,omitempty"`
-	// IPSans are IP addresses.
+	// IPSans are the IP addresses to request as subject alternative names.
 	// +optional
 	IPSans []string `json:"ipSans,omitempty"`
-	// URISans are URIs.
+	// URISans are the URIs to request as subject alternative names.
 	// +optional
 	URISans []string `json:"uriSans,omitempty"`
-	// OtherSans are of the form OID;TYPE:VALUE.
+	// OtherSans are custom subject alternative names, in the form OID;TYPE:VALUE.
 	// +optional
 	OtherSans []string `json:"otherSans,omitempty"`
 	// UserIDs are added to the subject (OID 0.9.2342.19200300.100.1.1).

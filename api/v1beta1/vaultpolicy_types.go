@@ -8,7 +8,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:validation:XValidation:rule="has(self.name) ? has(oldSelf.name) && self.name == oldSelf.name : !has(oldSelf.name)",message="name cannot be changed: create another resource instead"
 type VaultPolicySpec struct {
 	ManagedSpec `json:",inline"`
-	// Name of the policy on the server. Default: the name of the resource. It cannot be changed.
+	// Name of the policy on the server. Default: the name of the resource. This field cannot be changed.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Name string `json:"name,omitempty"`
@@ -24,7 +24,8 @@ type VaultPolicySpec struct {
 
 // PolicyRule is one path block of a policy.
 type PolicyRule struct {
-	// Path in the API, which can contain policy wildcards and templates. KV version 2 stores its values under MOUNT/data/.
+	// Path is the API path that the rule applies to. It can contain policy wildcards and templates. KV version 2 stores its
+	// values under MOUNT/data/.
 	// +kubebuilder:validation:MinLength=1
 	Path string `json:"path"`
 	// Capabilities on the path, such as read, list or deny.

@@ -6,17 +6,18 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 //
 // +kubebuilder:validation:XValidation:rule="self.type != 'kv-v1' || (has(self.overwrite) && self.overwrite)",message="KV v1 cannot record who owns a path: set overwrite: true to confirm that only this resource writes it"
 type VaultPushSecretSpec struct {
-	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
-	// the VaultAuth named default in the operator's namespace.
+	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
+	// must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// ServiceAccount in this namespace to log in as. Default: the service account set for the login, or else the one named
-	// default.
+	// ServiceAccount in this namespace to log in as. Default: the service account in the login settings, or else the service
+	// account named default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
-	// Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace of the login.
+	// Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace set in the
+	// VaultAuth.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Namespace string `json:"namespace,omitempty"`
@@ -35,11 +36,13 @@ type VaultPushSecretSpec struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
 	Path string `json:"path"`
-	// Includes are regular expressions; only keys of the Secret that match one are pushed. Applied before rewrite.
+	// Includes are regular expressions. A key of the Secret is pushed only if it matches one of them. They are applied before
+	// rewrite.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions; keys of the Secret that match one are not pushed. Applied before rewrite.
+	// Excludes are regular expressions. A key of the Secret is not pushed if it matches one of them. They are applied before
+	// rewrite.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Excludes []string `json:"excludes,omitempty"`
@@ -52,16 +55,16 @@ type VaultPushSecretSpec struct {
 	// +kubebuilder:validation:Enum=Text;Base64
 	Encoding string `json:"encoding,omitempty"`
 	// RefreshAfter is the interval between checks of the server, with 10% jitter. The minimum is 1s. Default: 1m, or 1h while
-	// the server sends events for all changes.
+	// the operator receives an event from the server for every change.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
-	// Overwrite takes over an existing secret at the path that this resource did not write. Otherwise that secret is left
-	// unchanged.
+	// Overwrite lets this resource take over an existing secret at the path, even though this resource did not write it. If
+	// overwrite is false, that secret is left unchanged.
 	// +optional
 	Overwrite bool `json:"overwrite,omitempty"`
 	// DriftPolicy specifies what happens when someone else writes to the path. Restore writes the Secret's values again. Report
-	// keeps the other values and reports the drift in the status. Default: Restore.
+	// keeps the values on the server and reports the drift in the status. Default: Restore.
 	// +optional
 	// +kubebuilder:validation:Enum=Restore;Report
 	DriftPolicy string `json:"driftPolicy,omitempty"`
@@ -102,13 +105,14 @@ type VaultPushSecretStatus struct {
 	// Pushed is the location that this resource pushes to. It is recorded before the first write.
 	// +optional
 	Pushed *PushedPlace `json:"pushed,omitempty"`
-	// Former lists previous locations that have not been released yet according to deletionPolicy.
+	// Former lists the locations that this resource pushed to earlier. A location stays in the list until the operator has
+	// applied deletionPolicy to it.
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	Former []PushedPlace `json:"former,omitempty"`
 }
 
-// PushedPlace is a location on a server and the login used to reach it, as given in the spec.
+// PushedPlace records a location on a server and the login for that location, as the spec gave them.
 type PushedPlace struct {
 	// Address of the server.
 	Address string `json:"address"`
@@ -122,8 +126,8 @@ type PushedPlace struct {
 	// +optional
 	Type string `json:"type,omitempty"`
 	Path string `json:"path"`
-	// Claim is an HMAC-SHA-256 of the data that is about to be written to this location for the first time. The HMAC key is
-	// stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
+	// Claim is an HMAC-SHA-256 of the data in the pending first write to this location. The HMAC key is stored on the server, in
+	// the secret's custom_metadata. Claim is empty if no first write is pending.
 	// +optional
 	Claim string `json:"claim,omitempty"`
 }

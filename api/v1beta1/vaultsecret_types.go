@@ -13,18 +13,19 @@ type VaultSecretSpec struct {
 	// Vault defines the server and the login inline.
 	// +optional
 	Vault *VaultSecretServer `json:"vault,omitempty"`
-	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it.
+	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
+	// must allow this namespace.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=317
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// ServiceAccount in this namespace to log in as. Default: the service account set for the login, or else the one named
-	// default.
+	// ServiceAccount in this namespace to log in as. Default: the service account in the login settings, or else the service
+	// account named default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
 	// RefreshAfter is the interval between reads of the source, with 10% jitter. The minimum is 1s. Default: 30s, or 1h while
-	// the server sends events for all changes.
+	// the operator receives an event from the server for every change.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
@@ -32,7 +33,7 @@ type VaultSecretSpec struct {
 	// +optional
 	Source *VaultSecretSource `json:"source,omitempty"`
 	// Sources combines several sources in one Secret. It is an error if two sources provide the same key; use rewrite to rename
-	// one.
+	// one of the keys.
 	// +optional
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
@@ -74,7 +75,8 @@ type VaultSecretAuth struct {
 	Kubernetes VaultSecretKubernetesAuth `json:"kubernetes"`
 }
 
-// VaultSecretKubernetesAuth logs in with a short-lived token of a service account of the VaultSecret's namespace.
+// VaultSecretKubernetesAuth logs in with a short-lived service account token. The service account must be in the
+// VaultSecret's namespace.
 type VaultSecretKubernetesAuth struct {
 	// Role on the server.
 	// +kubebuilder:validation:MinLength=1
@@ -85,7 +87,7 @@ type VaultSecretKubernetesAuth struct {
 	// +kubebuilder:default=kubernetes
 	// +kubebuilder:validation:MaxLength=512
 	MountPath string `json:"mountPath,omitempty"`
-	// ServiceAccount to log in as. Default: default.
+	// ServiceAccount to log in as. Default: the service account named default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
@@ -99,7 +101,8 @@ type VaultSecretKubernetesAuth struct {
 type VaultSecretSource struct {
 	// KV is a secret of a KV engine.
 	KV KVSource `json:"kv"`
-	// Generate lists keys of the kv secret that get a random value if they have never had one. It requires KV version 2.
+	// Generate lists keys of the secret named in kv. Each key gets a random value, unless the key has ever had a value. Generate
+	// requires KV version 2.
 	// +optional
 	// +kubebuilder:validation:MaxItems=32
 	// +listType=map
@@ -107,7 +110,8 @@ type VaultSecretSource struct {
 	Generate []GeneratedKey `json:"generate,omitempty"`
 }
 
-// GeneratedKey is a key of a KV secret whose first value comes from a password policy. An existing value is never replaced.
+// GeneratedKey is a key of a KV secret. The key's first value is generated from a password policy. An existing value is
+// never replaced.
 type GeneratedKey struct {
 	// Key in the secret on the server, before any rewrite or template.
 	// +kubebuilder:validation:Pattern=`^[-._a-zA-Z0-9]+$`
@@ -145,7 +149,8 @@ type VaultSecretPart struct {
 	// KV is a secret of a KV engine.
 	// +optional
 	KV *KVSource `json:"kv,omitempty"`
-	// Generate lists keys of the kv secret that get a random value if they have never had one. It requires KV version 2.
+	// Generate lists keys of the secret named in kv. Each key gets a random value, unless the key has ever had a value. Generate
+	// requires KV version 2.
 	// +optional
 	// +kubebuilder:validation:MaxItems=32
 	// +listType=map
@@ -154,16 +159,16 @@ type VaultSecretPart struct {
 	// Find reads all secrets under a prefix of a KV engine.
 	// +optional
 	Find *FindSource `json:"find,omitempty"`
-	// Path is an API path of any engine to read with GET, such as pki/cert/ca or identity/oidc/.well-known/keys.
+	// Path is an API path to read with GET. It can belong to any engine, such as pki/cert/ca or identity/oidc/.well-known/keys.
 	// +optional
 	// +kubebuilder:validation:MinLength=3
 	// +kubebuilder:validation:MaxLength=1024
 	Path string `json:"path,omitempty"`
-	// Includes are regular expressions. Only keys that match one are kept. Applied before rewrite.
+	// Includes are regular expressions. A key is kept only if it matches one of them. They are applied before rewrite.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions. Keys that match one are dropped. Applied before rewrite.
+	// Excludes are regular expressions. A key is dropped if it matches one of them. They are applied before rewrite.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Excludes []string `json:"excludes,omitempty"`
@@ -173,8 +178,8 @@ type VaultSecretPart struct {
 	Rewrite []KeyRewrite `json:"rewrite,omitempty"`
 }
 
-// FindSource selects all secrets under a prefix of a KV engine. Each key is named PATH_KEY, where PATH is relative to the
-// prefix. Characters that are invalid in a Secret key are replaced with _.
+// FindSource selects all secrets under a prefix of a KV engine. Each resulting key is named PATH_KEY, where PATH is the
+// secret's path below the prefix. Characters that are invalid in a Secret key are replaced with _.
 type FindSource struct {
 	// Path is the mount and the prefix, such as secret/teams/red.
 	// +kubebuilder:validation:MinLength=1
@@ -209,8 +214,9 @@ type VaultSecretTarget struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	Name string `json:"name"`
-	// Overwrite takes over an existing Secret of that name if it has no controller. Otherwise that Secret is left unchanged.
-	// Overwrite applies only in the namespace of the VaultSecret, and never to copies.
+	// Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller. If
+	// overwrite is false, that Secret is left unchanged. Overwrite applies only in the namespace of the VaultSecret, and never
+	// to copies.
 	// +optional
 	Overwrite bool `json:"overwrite,omitempty"`
 	// Kind of the target: Secret, or ConfigMap for data that is not secret. Default: Secret.
@@ -227,19 +233,21 @@ type VaultSecretTarget struct {
 	// secrets.hashicorp.com/accept-from: NAMESPACE, where NAMESPACE is the namespace of the VaultSecret.
 	// +optional
 	NamespaceSelector *metav1.LabelSelector `json:"namespaceSelector,omitempty"`
-	// Template defines the contents of the Secret. Without it, every key of the source becomes a key of the Secret. Strings are
-	// copied unchanged, and other values are encoded as JSON.
+	// Template defines the contents of the Secret. Without a template, every key of the source becomes a key of the Secret.
+	// Strings are copied unchanged, and other values are encoded as JSON.
 	// +optional
 	Template *SecretTemplate `json:"template,omitempty"`
 }
 
 // SecretTemplate defines the contents of the target Secret.
 type SecretTemplate struct {
-	// Type of the Secret. Default: Opaque. Changing it replaces the Secret, because Kubernetes does not allow editing the type.
+	// Type of the Secret. Default: Opaque. Changing the type replaces the Secret, because Kubernetes does not allow editing the
+	// type.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	Type string `json:"type,omitempty"`
-	// StringData maps keys of the Secret to Go templates over the source: {{ .KEY }} or {{ .Secrets.KEY }}.
+	// StringData maps keys of the Secret to Go templates. A template reads a key of the source with {{ .KEY }} or {{
+	// .Secrets.KEY }}.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=512
 	StringData map[string]string `json:"stringData,omitempty"`
@@ -250,10 +258,10 @@ type SecretTemplate struct {
 	// Metadata holds labels and annotations of the Secret.
 	// +optional
 	Metadata SecretTemplateMetadata `json:"metadata,omitempty"`
-	// Labels is the same as metadata.labels. If both set a key, metadata takes precedence.
+	// Labels is the same as metadata.labels. If both fields set the same key, the value in metadata takes precedence.
 	// +optional
 	Labels map[string]string `json:"labels,omitempty"`
-	// Annotations is the same as metadata.annotations. If both set a key, metadata takes precedence.
+	// Annotations is the same as metadata.annotations. If both fields set the same key, the value in metadata takes precedence.
 	// +optional
 	Annotations map[string]string `json:"annotations,omitempty"`
 }
@@ -275,13 +283,13 @@ type VaultSecretStatus struct {
 	// Generated lists the keys in generate that have had a value. They are never generated again.
 	// +optional
 	Generated []GeneratedStatus `json:"generated,omitempty"`
-	// StaticRoles contains the rotation fields of each source that is a static role, by path. The ttl in the target does not
-	// change until the next rotation.
+	// StaticRoles maps the path of each static role among the sources to the role's rotation fields. The ttl in the target does
+	// not change until the next rotation.
 	// +optional
 	StaticRoles map[string]VaultStaticCredsMetaData `json:"staticRoles,omitempty"`
 }
 
-// GeneratedStatus records which version of a secret last supplied the keys of generate. It holds no value.
+// GeneratedStatus records which version of a secret last supplied the keys listed in generate. It contains no secret values.
 type GeneratedStatus struct {
 	// Path of the secret, as in `vault kv get`.
 	Path string `json:"path"`

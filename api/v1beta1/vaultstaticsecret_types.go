@@ -4,8 +4,8 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // VaultStaticSecretSpec specifies which KV secret to read and which Secret to write it to.
 type VaultStaticSecretSpec struct {
-	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
-	// the VaultAuth named default in the operator's namespace.
+	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
+	// must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
 	// +optional
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
 	// Namespace of the engine on the server. Default: the namespace set in the VaultAuth.
@@ -24,13 +24,13 @@ type VaultStaticSecretSpec struct {
 	// Type of the engine.
 	// +kubebuilder:validation:Enum=kv-v1;kv-v2
 	Type string `json:"type"`
-	// RefreshAfter is the interval between reads of the source, such as 30s, 1m or 24h. Default: 1m, or 1h while the server
-	// sends events for all changes.
+	// RefreshAfter is the interval between reads of the source, such as 30s, 1m or 24h. Default: 1m, or 1h while the operator
+	// receives an event from the server for every change.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
-	// HMACSecretData stores an HMAC of the data in the status, to detect drift and changes. If it is false, workloads are not
-	// restarted.
+	// HMACSecretData stores an HMAC of the data in the status, to detect drift and changes. If hmacSecretData is false,
+	// workloads are not restarted.
 	// +optional
 	// +kubebuilder:default=true
 	HMACSecretData *bool `json:"hmacSecretData,omitempty"`
