@@ -220,7 +220,7 @@ func testSharedConnection(t *testing.T, w *world) {
 		w.apply(t, resource("VaultAuth", broughtNamespace, name, spec+login))
 		w.apply(t, resource("VaultSecret", broughtNamespace, name, "{vaultAuthRef: "+name+", source: {kv: {path: secret/app}}, target: {name: "+name+"}}"))
 	}
-	const refusal = "VaultConnection brought-platform/second does not allow namespace brought: add it to its spec.allowedNamespaces, or create one in brought"
+	const refusal = "VaultConnection brought-platform/second does not allow namespace brought: add the namespace to the VaultConnection's spec.allowedNamespaces, or create a VaultConnection in brought"
 	for _, step := range []struct {
 		allowed, status, explains string
 		code                      int

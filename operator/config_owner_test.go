@@ -130,7 +130,7 @@ func (w configWorld) testEarlyHandover(t *testing.T) {
 	w.server.write(t, "handover/kept", map[string]any{"a": "1"})
 	w.apply(t, resource("VaultConfig", platform, "handover-new", "{vaultAuthRef: handover, adopt: true, "+spec+"}"))
 	w.leave(t, &v1beta1.VaultConfig{}, platform, "handover-old")
-	w.status(t, &v1beta1.VaultConfig{}, platform, "handover-old", "PathConflict", "platform/handover-new is set to adopt it")
+	w.status(t, &v1beta1.VaultConfig{}, platform, "handover-old", "PathConflict", "platform/handover-new is set to adopt the path")
 	w.addLogin(t, platform, "handover", "http://"+serverName)
 	w.status(t, &v1beta1.VaultConfig{}, platform, "handover-new", "Valid")
 	w.wantField(t, "handover/kept", "a", "1")
@@ -158,7 +158,7 @@ func (w configWorld) testTenantClaims(t *testing.T) {
 	w.status(t, &v1beta1.VaultPolicy{}, tenant, "imitation", "Valid")
 
 	w.manage(t, "VaultPolicy", "guarded", "hcl: '"+rule("guarded")+"'")
-	w.status(t, &v1beta1.VaultPolicy{}, platform, "guarded", "Valid", "config-shop/imitation also claims it")
+	w.status(t, &v1beta1.VaultPolicy{}, platform, "guarded", "Valid", "config-shop/imitation also claims this path")
 	w.remove(t, &v1beta1.VaultPolicy{}, tenant, "guarded", "imitation")
 	w.wantField(t, path, "policy", rule("guarded"))
 	w.wantField(t, "sys/policies/acl/borrowed", "policy", "absent")

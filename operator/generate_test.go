@@ -335,7 +335,7 @@ func (l *generateLab) testEmptied(t *testing.T) {
 	password := l.password(t, "emptied", "gen/emptied", 1)
 	want := map[string]string{"url": "pg://app:" + password + "@db"}
 	l.deletePath(t, "secret/metadata/gen/emptied")
-	l.secretStatus(t, generateNamespace, "emptied", "GenerateRefused", "it had a value in version 1")
+	l.secretStatus(t, generateNamespace, "emptied", "GenerateRefused", "the key had a value in version 1")
 	l.wantPlugin(t, 1, "STOP path GenerateRefused", "explain", "emptied")
 	l.wantPlugin(t, 1, "Key password, listed in generate, is missing from secret/gen/emptied", "diff", "emptied")
 
@@ -350,7 +350,7 @@ func (l *generateLab) testEmptied(t *testing.T) {
 	l.deletePath(t, "secret/metadata/gen/emptied")
 	l.secretStatus(t, generateNamespace, "emptied", "GenerateRefused")
 	l.remove(t, &corev1.Secret{}, generateNamespace, "emptied")
-	l.secretStatus(t, generateNamespace, "emptied", "GenerateRefused", "it had a value in version 1", "Secret emptied was deleted and will be recreated")
+	l.secretStatus(t, generateNamespace, "emptied", "GenerateRefused", "the key had a value in version 1", "Secret emptied was deleted and will be recreated")
 	l.stored(t, "gen/emptied", 0)
 }
 
@@ -366,7 +366,7 @@ func (l *generateLab) testRestored(t *testing.T) {
 		if code, out := runPlugin(t, nil, "sync", "restored", "--kubeconfig", l.cp.Kubeconfig, "-n", generateNamespace); code != 1 {
 			t.Errorf("version %d is synced: %s", version, out)
 		}
-		l.secretStatus(t, generateNamespace, "restored", "ValueConflict", "delete Secret restored to accept the server's")
+		l.secretStatus(t, generateNamespace, "restored", "ValueConflict", "delete Secret restored to accept the server's value")
 		l.holds(t, generateNamespace, "restored", map[string]string{"password": canary + "in use"})
 	}
 	l.remove(t, &corev1.Secret{}, generateNamespace, "restored")

@@ -104,7 +104,7 @@ spec: {templates: {hers: {text: her-text}}}
 		{"approle", "vaultConnectionRef: conn, method: appRole, appRole: {roleId: victim, secretRef: ../victim/credentials}", "InvalidSpec", "must be the name of a Secret in the namespace"},
 		{"jwt-account", "vaultConnectionRef: conn, method: jwt, jwt: {role: victim, serviceAccount: victim/default}", "InvalidSpec", "in other namespaces cannot be used"},
 		{"parent", "vaultConnectionRef: conn, method: jwt, jwt: {role: victim, secretRef: ..}", "InvalidSpec", "must be the name of a Secret in the namespace"},
-		{"absent", "vaultConnectionRef: conn, method: appRole, appRole: {roleId: victim, secretRef: credentials}", "CredentialNotFound", "key id of Secret credentials, which is missing in namespace mallory"},
+		{"absent", "vaultConnectionRef: conn, method: appRole, appRole: {roleId: victim, secretRef: credentials}", "CredentialNotFound", "key id of Secret credentials, but the Secret or the key is missing in namespace mallory"},
 	} {
 		auth(attempt.name, attempt.auth)
 		w.status(t, &v1beta1.VaultAuth{}, "mallory", attempt.name, attempt.reason, attempt.says)

@@ -331,7 +331,7 @@ func testOutages(t *testing.T, w *world) {
 	w.setDown(true)
 	w.secretStatus(t, "outage", "target", "ServerUnreachable")
 	w.remove(t, &corev1.Secret{}, "outage", "target")
-	w.secretStatus(t, "outage", "target", "ServerUnreachable", "; Secret target was deleted and will be recreated when this is fixed")
+	w.secretStatus(t, "outage", "target", "ServerUnreachable", "; Secret target was deleted and will be recreated when this problem is fixed")
 	w.setDown(false)
 	w.vault.KV.Put("secret/outage", map[string]any{"A": canary + "3"})
 	w.holds(t, "outage", "target", map[string]string{"A": canary + "3"})

@@ -92,7 +92,7 @@ func Open(ctx context.Context, client *http.Client, address string, header http.
 		return nil, fmt.Errorf("%w (HTTP %d)", ErrNone, response.StatusCode)
 	}
 	if denied {
-		return nil, fmt.Errorf("%w: its policies lack read on sys/events/subscribe/%s", ErrNone, onlyKV2)
+		return nil, fmt.Errorf("%w: the login's policies lack read on sys/events/subscribe/%s", ErrNone, onlyKV2)
 	}
 	return nil, ErrNone
 }

@@ -33,7 +33,7 @@ func diff(ctx context.Context, c *call) error {
 	case "VaultDynamicSecret", "VaultPKISecret":
 		return fmt.Errorf("each read of a %s generates a new credential, so there is nothing to compare", object.GetKind())
 	case "VaultPolicy", "VaultAuthRole", "VaultConfig":
-		return fmt.Errorf("a %s has no Secret to compare: its status and events name the fields that differ", object.GetKind())
+		return fmt.Errorf("a %s has no Secret to compare: the resource's status and events name the fields that differ", object.GetKind())
 	}
 	client, end, err := c.reader(ctx, object)
 	if err != nil {

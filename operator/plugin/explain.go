@@ -80,7 +80,7 @@ func explain(ctx context.Context, c *call) error {
 	fmt.Fprintln(c.Stdout, called(object))
 	switch {
 	case reason == "":
-		w.stop, w.message = atSpec, "the operator has not processed it yet: "+unservedHint(object)
+		w.stop, w.message = atSpec, "the operator has not processed this resource yet: "+unservedHint(object)
 	case !current:
 		w.note(fmt.Sprintf("the spec has changed since the operator last processed it, so this report may be out of date; run: kubectl strongroom sync %s", object.GetName()))
 	case !known:
@@ -246,7 +246,7 @@ func (c *call) account(ctx context.Context, object *unstructured.Unstructured) (
 	}
 	namespace, name := object.GetNamespace(), text(spec, "vaultAuthRef")
 	if name == "" {
-		at.auth = "VaultAuth default in the operator's namespace"
+		at.auth = "the VaultAuth named default in the operator's namespace"
 		at.server = "defined by that VaultAuth"
 		return at, nil
 	}
@@ -318,7 +318,7 @@ func (c *call) follow(ctx context.Context, at *account, auth *unstructured.Unstr
 // reach notes where the server is.
 func (c *call) reach(ctx context.Context, at *account, namespace, name string) error {
 	if name == "" {
-		at.server = "VaultConnection default in the operator's namespace"
+		at.server = "the VaultConnection named default in the operator's namespace"
 		return nil
 	}
 	if other, rest, ok := strings.Cut(name, "/"); ok {

@@ -45,7 +45,7 @@ func exportableFields(method string) []string {
 func (e *exporter) roles(ctx context.Context, method, mount string) error {
 	prefix := "auth/" + mount + "/"
 	if exportableFields(method) == nil {
-		e.omit(prefix, "export cannot determine which fields of the auth method %q are secret; write its roles by hand", method)
+		e.omit(prefix, "export cannot determine which fields of the auth method %q are secret; write the manifests for its roles by hand", method)
 		return nil
 	}
 	collection := prefix + serverconfig.RoleCollection(method) + "/"
@@ -99,7 +99,7 @@ func roleFields(method string, data object) (object, error) {
 		}
 	}
 	if len(unknown) > 0 {
-		return nil, fmt.Errorf("export cannot determine whether %s is secret; write this role by hand", strings.Join(unknown, ", "))
+		return nil, fmt.Errorf("export cannot determine whether %s is secret; write the manifest for this role by hand", strings.Join(unknown, ", "))
 	}
 	return fields, nil
 }

@@ -51,8 +51,8 @@ func TestExportNamesWhatItOmits(t *testing.T) {
 	const omitted = `NOT EXPORTED: sys/policies/acl/../../raw/x: the operator cannot manage this name: "sys/policies/acl/../../raw/x" has a segment that is empty, . or .., or has a space at its start or end
 NOT EXPORTED: sys/policies/acl/a�kind: Pod: the operator cannot manage this name: "sys/policies/acl/a\nkind: Pod" must not contain ?, #, %, \ or a control character
 NOT EXPORTED: sys/policies/acl/gone: the path was not found
-NOT EXPORTED: auth/approle/role/new: export cannot determine whether role_id is secret; write this role by hand
-NOT EXPORTED: auth/aws/: export cannot determine which fields of the auth method "aws" are secret; write its roles by hand
+NOT EXPORTED: auth/approle/role/new: export cannot determine whether role_id is secret; write the manifest for this role by hand
+NOT EXPORTED: auth/aws/: export cannot determine which fields of the auth method "aws" are secret; write the manifests for its roles by hand
 NOT EXPORTED: auth/cert/certs/bundle: its field certificate contains a private key; remove the key on the server
 `
 	want := "# ACL policies and roles of auth methods. Mounts, their configuration, passwords and role IDs are not included.\n" +

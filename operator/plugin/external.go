@@ -143,10 +143,10 @@ func odd(entry, remote object) []string {
 	comments := lost("data", entry, "secretKey", "remoteRef")
 	where := text(remote, "key")
 	if strings.Contains(text(remote, "property"), ".") {
-		comments = append(comments, fmt.Sprintf("CHECK property %s of %s: a dot is part of a key's name here; for a value within JSON use a template: '{{ dig … (fromJson .KEY) }}'", text(remote, "property"), where))
+		comments = append(comments, fmt.Sprintf("CHECK property %s of %s: a VaultSecret treats a dot as part of the key's name; to read a value within JSON, use a template: '{{ dig … (fromJson .KEY) }}'", text(remote, "property"), where))
 	}
 	if version := text(remote, "version"); version != "" {
-		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: version %s of %s: a VaultSecret reads the latest version; use a VaultStaticSecret to pin one", version, where))
+		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: version %s of %s: a VaultSecret reads the latest version; use a VaultStaticSecret to pin a version", version, where))
 	}
 	if strategy := text(remote, "decodingStrategy"); strategy != "" && strategy != "None" {
 		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: decodingStrategy %s of %s: use a template: '{{ .KEY | b64dec }}'", strategy, where))
@@ -229,9 +229,9 @@ func aim(spec object, name string) (object, []string) {
 	}
 	if data, _, _ := unstructured.NestedMap(template, "data"); len(data) > 0 {
 		shape["stringData"] = data
-		comments = append(comments, "CHECK the functions in spec.target.template: docs/guides/operator-templates.md lists the supported ones")
+		comments = append(comments, "CHECK the functions in spec.target.template: docs/guides/operator-templates.md lists the supported functions")
 		if text(template, "mergePolicy") == "Merge" {
-			comments = append(comments, "NOT CARRIED OVER: mergePolicy Merge: with templates the Secret has only the keys that the templates define")
+			comments = append(comments, "NOT CARRIED OVER: mergePolicy Merge: if templates are set, the Secret has only the keys that the templates define")
 		}
 	}
 	if len(shape) > 0 {

@@ -22,7 +22,7 @@ func isConfigKind(kind string) bool {
 
 // unservedHint names the reasons why the operator may ignore a resource.
 func unservedHint(object *unstructured.Unstructured) string {
-	hint := fmt.Sprintf("is it running, and does it watch namespace %s (watchNamespaces)?", object.GetNamespace())
+	hint := fmt.Sprintf("is the operator running, and does it watch namespace %s (watchNamespaces)?", object.GetNamespace())
 	if isConfigKind(object.GetKind()) {
 		hint += " A " + object.GetKind() + " also needs the chart value configResources.enabled."
 	}

@@ -217,7 +217,7 @@ func (m *migration) sealed(each object) {
 	if data, _, _ := unstructured.NestedStringMap(template, "data"); len(data) > 0 {
 		shape["stringData"] = data
 		target["template"] = shape
-		comments = append(comments, "CHECK spec.target.template: with templates the Secret has only the keys that the templates define")
+		comments = append(comments, "CHECK spec.target.template: if templates are set, the Secret has only the keys that the templates define")
 	}
 	m.print(made("VaultSecret", namespace, name, object{"vaultAuthRef": "default", "source": object{"kv": object{"path": path}}, "target": target}), comments...)
 }

@@ -138,7 +138,7 @@ func (c *call) clusterFlags(flags *flag.FlagSet) {
 		flags.StringVar(&c.address, "address", "", "`URL` at which this machine reaches the server (default: the resource's address)")
 	}
 	if c.command == "explain" {
-		flags.BoolVar(&c.login, "login", false, "test the resource's login against the server; requires permission to create tokens for its service account")
+		flags.BoolVar(&c.login, "login", false, "test the resource's login against the server; requires permission to create tokens for the login's service account")
 	}
 }
 

@@ -40,7 +40,7 @@ func (m *migration) store(each object) {
 		if text(provider, "type") == "Secret" && text(provider, "key") == "ca.crt" {
 			spec["caCertSecretRef"] = text(provider, "name")
 		} else {
-			comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: caProvider: put key %s of %s %s into a Secret as key ca.crt, and name it in caCertSecretRef",
+			comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: caProvider: put key %s of %s %s into a Secret as key ca.crt, and name that Secret in caCertSecretRef",
 				text(provider, "key"), text(provider, "type"), text(provider, "name")))
 		}
 	}
@@ -99,7 +99,7 @@ func settings(all object, audiences any) object {
 
 func elsewhere(account object) []string {
 	if namespace := text(account, "namespace"); namespace != "" {
-		return []string{fmt.Sprintf("NOT CARRIED OVER: service account of namespace %s: each resource logs in with a service account in its own namespace; bind those to the server's role", namespace)}
+		return []string{fmt.Sprintf("NOT CARRIED OVER: service account of namespace %s: each resource logs in with a service account in its own namespace; bind those service accounts to the role on the server", namespace)}
 	}
 	return nil
 }

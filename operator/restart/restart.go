@@ -200,7 +200,7 @@ func failed(kind, name string, err error) error {
 	case meta.IsNoMatchError(err):
 		why, cure = "the cluster has no workloads of this kind", "correct rolloutRestartTargets, or install the CRD for this kind"
 	case apierrors.IsNotFound(err):
-		cure = "correct rolloutRestartTargets, or create it"
+		cure = "correct rolloutRestartTargets, or create the workload"
 	}
 	return condition.Problemf(v1beta1.ReasonRestartFailed, "cannot restart %s %s: %s (%s)", kind, name, why, cure)
 }

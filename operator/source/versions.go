@@ -165,7 +165,7 @@ func (r *Reader) AddKeys(ctx context.Context, login vaultclient.Login, latest *V
 	if now, err := r.ReadVersion(ctx, login, latest.kv, 0); err == nil && now.Number > 0 {
 		return ErrChanged
 	}
-	problem.Message += `; if the secret already has metadata, it needs "update" instead`
+	problem.Message += `; if the secret already has metadata, the policy needs "update" instead`
 	return problem
 }
 

@@ -88,7 +88,7 @@ func (r *syncRun) copy(ctx context.Context, namespace string) error {
 func (r *syncRun) accepting(ctx context.Context) ([]string, error) {
 	if len(r.Namespaces) > 0 {
 		return nil, condition.Problemf(v1beta1.ReasonNamespaceNotAllowed,
-			"target.namespaceSelector needs an operator that watches all namespaces, but this one watches only some: remove the selector or unset watchNamespaces")
+			"target.namespaceSelector needs an operator that watches all namespaces, but this operator watches only some: remove the selector or unset watchNamespaces")
 	}
 	selector, err := metav1.LabelSelectorAsSelector(r.spec.Copies)
 	if err != nil {

@@ -71,7 +71,7 @@ func (r *syncRun) kept() string {
 	case status.TargetResourceVersion == "" || want.DataOnly:
 		return ""
 	case r.known.asked && live == nil && r.known.held == nil:
-		return fmt.Sprintf("; %s was deleted and will be recreated when this is fixed", want.Called())
+		return fmt.Sprintf("; %s was deleted and will be recreated when this problem is fixed", want.Called())
 	case r.known.asked && live != nil:
 		if !target.Owned(live, r.resource.GetUID()) {
 			return ""
@@ -84,7 +84,7 @@ func (r *syncRun) kept() string {
 	}
 	switch {
 	case version != status.TargetResourceVersion:
-		return fmt.Sprintf("; %s was edited and will be restored when this is fixed", want.Called())
+		return fmt.Sprintf("; %s was edited and will be restored when this problem is fixed", want.Called())
 	case status.SecretVersion != "":
 		return fmt.Sprintf("; %s keeps version %s", want.Called(), status.SecretVersion)
 	}

@@ -111,7 +111,7 @@ func Conflict(live metav1.Object, want Want) error {
 		return condition.Problemf(v1beta1.ReasonTargetConflict, "%s %s is managed by %s: choose another %s, or %s",
 			want.kind(), want.Name, from, want.spelled("name"), want.takeover(managed))
 	}
-	return condition.Problemf(v1beta1.ReasonTargetConflict, "%s %s exists and was not created by a %s: choose another %s, delete it, or %s",
+	return condition.Problemf(v1beta1.ReasonTargetConflict, "%s %s exists and was not created by a %s: choose another %s, delete the existing object, or %s",
 		want.kind(), want.Name, want.Owner.Kind, want.spelled("name"), want.takeover(managed))
 }
 

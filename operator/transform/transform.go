@@ -84,7 +84,7 @@ func (l Library) Resolve(ctx context.Context, namespace string, spec v1beta1.Tra
 			return nil, err
 		case name.Namespace != namespace && (!found || !l.Permits(shared.Spec.AllowedNamespaces, name.Namespace, namespace)):
 			return nil, condition.Problemf(v1beta1.ReasonNamespaceNotAllowed,
-				"SecretTransformation %s does not allow namespace %s: add it to its spec.allowedNamespaces", name, namespace)
+				"SecretTransformation %s does not allow namespace %s: add the namespace to the SecretTransformation's spec.allowedNamespaces", name, namespace)
 		case !found:
 			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "there is no SecretTransformation %s in namespace %s: create it, or name another", name.Name, name.Namespace)
 		}

@@ -84,7 +84,7 @@ func (r Resolver) resolve(ctx context.Context, namespace, ref, account string, n
 	case name.Namespace != namespace && (!found || !Allowed(auth.Spec.AllowedNamespaces, name.Namespace, namespace, r.OperatorNamespace)):
 		// The same words whether it exists or not: who may not use it learns nothing of it.
 		return vaultclient.Login{}, condition.Problemf(v1beta1.ReasonNamespaceNotAllowed,
-			"VaultAuth %s does not allow namespace %s: add it to its spec.allowedNamespaces%s", name, namespace, unnamed(ref))
+			"VaultAuth %s does not allow namespace %s: add the namespace to the VaultAuth's spec.allowedNamespaces%s", name, namespace, unnamed(ref))
 	case !found:
 		return vaultclient.Login{}, condition.Problemf(v1beta1.ReasonAuthNotFound,
 			"there is no VaultAuth %s in namespace %s: create it, or name another", name.Name, name.Namespace)
@@ -180,7 +180,7 @@ func (r Resolver) global(ctx context.Context, auth *v1beta1.VaultAuth) (*v1beta1
 		}
 		if name.Namespace != auth.Namespace && (!found || !Allowed(global.Spec.AllowedNamespaces, name.Namespace, auth.Namespace, r.OperatorNamespace)) {
 			return nil, condition.Problemf(v1beta1.ReasonNamespaceNotAllowed,
-				"VaultAuthGlobal %s does not allow namespace %s: add it to its spec.allowedNamespaces", name, auth.Namespace)
+				"VaultAuthGlobal %s does not allow namespace %s: add the namespace to the VaultAuthGlobal's spec.allowedNamespaces", name, auth.Namespace)
 		}
 		if found {
 			return global, nil
@@ -200,7 +200,7 @@ func (r Resolver) connection(ctx context.Context, name types.NamespacedName, nam
 		allowed = []string{"*"} // as documented: it is there for all
 		if err == nil && !found {
 			return nil, condition.Problemf(v1beta1.ReasonConnectionNotFound,
-				"there is no VaultConnection default in the operator's namespace %s: create it, or set spec.vaultConnectionRef", name.Namespace)
+				"there is no VaultConnection named default in the operator's namespace %s: create it, or set spec.vaultConnectionRef", name.Namespace)
 		}
 	}
 	switch {
@@ -208,10 +208,10 @@ func (r Resolver) connection(ctx context.Context, name types.NamespacedName, nam
 		return nil, err
 	case !r.watches(name.Namespace):
 		return nil, condition.Problemf(v1beta1.ReasonNamespaceNotAllowed,
-			"VaultConnection %s is in a namespace that the operator does not watch: add %s to watchNamespaces, or create one in %s", name, name.Namespace, namespace)
+			"VaultConnection %s is in a namespace that the operator does not watch: add %s to watchNamespaces, or create a VaultConnection in %s", name, name.Namespace, namespace)
 	case name.Namespace != namespace && (!found || !Allowed(allowed, name.Namespace, namespace, r.OperatorNamespace)):
 		return nil, condition.Problemf(v1beta1.ReasonNamespaceNotAllowed,
-			"VaultConnection %s does not allow namespace %s: add it to its spec.allowedNamespaces, or create one in %s", name, namespace, namespace)
+			"VaultConnection %s does not allow namespace %s: add the namespace to the VaultConnection's spec.allowedNamespaces, or create a VaultConnection in %s", name, namespace, namespace)
 	case !found:
 		return nil, condition.Problemf(v1beta1.ReasonConnectionNotFound,
 			"there is no VaultConnection %s in namespace %s: create it, or name another", name.Name, name.Namespace)
@@ -303,7 +303,7 @@ func credential(spec v1beta1.VaultAuthSpec, namespace, account string) (vaultcli
 			return login, needs("roleId")
 		}
 		if own.SecretIDPath != "" {
-			return login, errors.New("sets spec.appRole.secretIDPath, but this operator does not read files that a resource names: store the secret ID in a Secret under the key id, and set secretRef")
+			return login, errors.New("sets spec.appRole.secretIDPath, but this operator does not read files from paths given in a resource: store the secret ID in a Secret under the key id, and set secretRef")
 		}
 		login.Role = own.RoleID
 		if own.SecretRef != "" {

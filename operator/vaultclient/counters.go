@@ -54,7 +54,7 @@ func (p *Pool) Collectors() []prometheus.Collector {
 			Name: "strongroom_operator_sessions", Help: "Number of cached logins.",
 		}, func() float64 { return float64(p.sessions.count()) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "strongroom_operator_servers_out", Help: "Servers that are sealed or unreachable. They are probed a few times a minute and get no other requests.",
+			Name: "strongroom_operator_servers_out", Help: "Number of servers that are sealed or unreachable. They are probed a few times a minute and get no other requests.",
 		}, func() float64 { return float64(p.breakers.countOut()) }),
 	}
 }

@@ -100,15 +100,15 @@ func arbitrate(object resource, rivals []rival, exists bool) (mayWrite bool, con
 	for _, other := range rivals {
 		ownsInstead := claimOf(other).Owned && (other.verified && (!claim.Owned || compareAge(other, object) < 0) || !claim.Owned && exists)
 		if ownsInstead {
-			return false, condition.Problemf(v1beta1.ReasonPathConflict, "%s already manages %s, so this resource writes nothing: delete one of the two", other, claim.Path)
+			return false, condition.Problemf(v1beta1.ReasonPathConflict, "%s already manages %s, so this resource writes nothing: delete one of the two resources", other, claim.Path)
 		}
 	}
 	for _, other := range rivals {
 		switch {
 		case other.verified && claim.Owned:
-			return true, condition.Problemf(v1beta1.ReasonPathConflict, "%s also claims %s, which this resource still manages: delete one of the two", other, claim.Path)
+			return true, condition.Problemf(v1beta1.ReasonPathConflict, "%s also claims %s, which this resource still manages: delete one of the two resources", other, claim.Path)
 		case other.verified:
-			return false, condition.Problemf(v1beta1.ReasonPathConflict, "%s also claims %s, so neither writes it: delete one of the two", other, claim.Path)
+			return false, condition.Problemf(v1beta1.ReasonPathConflict, "%s also claims %s, so neither resource writes to the path: delete one of the two resources", other, claim.Path)
 		}
 	}
 	return true, nil

@@ -92,7 +92,7 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 			return err
 		}
 		if !sameServer(claim, now) || claimKey(claim) != claimKey(now) {
-			return condition.Problemf(v1beta1.ReasonInvalidSpec, "it is on %s, and the login now points to another server or namespace", claim.Address)
+			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the path is on %s, but the login now points to another server or namespace", claim.Address)
 		}
 		return server{client: client, login: login, namespace: now.Namespace, path: claim.Path}.delete(ctx)
 	})
@@ -111,7 +111,7 @@ func (s *syncRun) checkPendingAdoption(ctx context.Context) error {
 				continue
 			}
 			if want, err := desiredBy(other); err == nil && strings.EqualFold(want.Path, s.status.Claim.Path) {
-				return condition.Problemf(v1beta1.ReasonPathConflict, "%s is set to adopt it, but has not done so yet: see the status of that resource",
+				return condition.Problemf(v1beta1.ReasonPathConflict, "%s is set to adopt the path, but has not done so yet: see the status of that resource",
 					rival{resource: other, kind: each.name})
 			}
 		}

@@ -141,7 +141,7 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 		return "", conflict
 	}
 	if len(rivals) > 0 {
-		return fmt.Sprintf("%s matches the spec; %s also claims it, through another address", s.want.Path, rivals[0]), nil
+		return fmt.Sprintf("%s matches the spec; %s also claims this path, through another server address", s.want.Path, rivals[0]), nil
 	}
 	return s.want.Path + " matches the spec", nil
 }
@@ -265,7 +265,7 @@ func fingerprint(object *serverconfig.Object, state serverconfig.Values, fields 
 }
 
 func (s *syncRun) driftProblem(fields []string) error {
-	return condition.Problemf(v1beta1.ReasonDrift, "writing %s did not restore %s: set the value in the spec as `vault read %s` shows it, or correct it on the server",
+	return condition.Problemf(v1beta1.ReasonDrift, "writing %s did not restore %s: put the value that `vault read %s` shows into the spec, or correct the value on the server",
 		s.want.Path, strings.Join(fields, ", "), s.want.Path)
 }
 

@@ -46,7 +46,7 @@ func (r Resolver) Server(ctx context.Context, connection *v1beta1.VaultConnectio
 	}
 	if spec.CACertPath != "" {
 		return server, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"VaultConnection %s sets caCertPath, but this operator does not read files that a resource names: store the certificates in a Secret in namespace %s under the key %s, and set caCertSecretRef",
+			"VaultConnection %s sets caCertPath, but this operator does not read files from paths given in a resource: store the certificates in a Secret in namespace %s under the key %s, and set caCertSecretRef",
 			connection.Name, connection.Namespace, caKey)
 	}
 	if len(content.IsPathSegmentName(spec.CACertSecretRef)) > 0 {
@@ -64,7 +64,7 @@ func (r Resolver) Server(ctx context.Context, connection *v1beta1.VaultConnectio
 		server.CACert = string(secret.Data[caKey])
 		if server.CACert == "" {
 			return server, condition.Problemf(v1beta1.ReasonInvalidSpec,
-				"VaultConnection %s trusts the CA in key %s of Secret %s, which does not exist in namespace %s",
+				"VaultConnection %s trusts the CA in key %s of Secret %s, but the Secret or the key does not exist in namespace %s",
 				connection.Name, caKey, spec.CACertSecretRef, connection.Namespace)
 		}
 	}

@@ -167,7 +167,7 @@ func (r *Reconciler) release(ctx context.Context, push *v1beta1.VaultPushSecret,
 		return err
 	}
 	if from.Address != "" && login.Address != from.Address {
-		return condition.Problemf(v1beta1.ReasonInvalidSpec, "it is on %s, and the login now points to %s", from.Address, login.Address)
+		return condition.Problemf(v1beta1.ReasonInvalidSpec, "the secret is on %s, but the login now points to %s", from.Address, login.Address)
 	}
 	who := r.self(push, where)
 	where.login, who.claim = login, from.Claim

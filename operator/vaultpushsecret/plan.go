@@ -234,13 +234,13 @@ func shape(spec v1beta1.VaultPushSecretSpec, data map[string][]byte) (map[string
 		case spec.Encoding == v1beta1.EncodingBase64:
 			want[name] = base64.StdEncoding.EncodeToString(data[key])
 		case !utf8.Valid(data[key]):
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "the value of key %q is binary, but the server stores only strings: exclude it, or set encoding: Base64", key)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "the value of key %q is binary, but the server stores only strings: exclude the key, or set encoding: Base64", key)
 		default:
 			want[name] = string(data[key])
 		}
 	}
 	if len(want) == 0 {
-		return nil, condition.Problemf(v1beta1.ReasonSourceNotFound, "none of the %d keys of Secret %s passes includes and excludes: correct them, or add keys to the Secret; the secret on the server is unchanged", len(data), spec.SecretRef.Name)
+		return nil, condition.Problemf(v1beta1.ReasonSourceNotFound, "none of the %d keys of Secret %s passes includes and excludes: correct these filters, or add keys to the Secret; the secret on the server is unchanged", len(data), spec.SecretRef.Name)
 	}
 	return want, nil
 }

@@ -176,7 +176,7 @@ func (k *Kind) gather(ctx context.Context, login vaultclient.Login, vs *v1beta1.
 			for _, key := range slices.Sorted(maps.Keys(keys)) {
 				if other, taken := from[key]; taken {
 					return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
-						"%s and %s both provide key %q: rewrite or exclude it in one of them", other, secret.Name, key)
+						"%s and %s both provide key %q: rewrite or exclude the key in one of these sources", other, secret.Name, key)
 				}
 				from[key] = secret.Name
 				all.data[key], named[key] = keys[key], keys[key]
@@ -240,7 +240,7 @@ func (k *Kind) part(ctx context.Context, login vaultclient.Login, part v1beta1.V
 			secret.Data[asKey(each.Below+"_"+key)] = value
 		}
 		if len(secret.Data) != len(each.Data) {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "two keys of %s collide after characters that are invalid in a Secret key are replaced with _", each.Name)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "two keys of %s get the same name in the Secret, because invalid characters are replaced with _", each.Name)
 		}
 		secrets[i] = &secret
 	}

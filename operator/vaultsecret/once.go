@@ -58,7 +58,7 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 			return err
 		}
 		if i := slices.IndexFunc(missing, earlier.Has); i >= 0 {
-			return refuse(s, missing[i], "version %d has a value for it: read that value with `vault kv get -version=%[1]d -field=%s %s`, and write it with %s",
+			return refuse(s, missing[i], "version %d has a value for the key: read that value with `vault kv get -version=%[1]d -field=%s %s`, and write it with %s",
 				n, missing[i], latest.Name, writeCommand(latest, missing[i]))
 		}
 		if earlier.Number == 0 || latest.Number-n == maxHistory && n > 1 { // the server drops the oldest versions first
@@ -74,7 +74,7 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 	}
 	for _, key := range missing {
 		if record := g.recorded(s, key); record != nil {
-			return refuse(s, key, "it had a value in version %d: restore the server's data, or write the value that is in use with %s",
+			return refuse(s, key, "the key had a value in version %d: restore the server's data, or write the value that is in use with %s",
 				record.Version, writeCommand(latest, key))
 		}
 	}
@@ -138,9 +138,9 @@ func (g *generator) checkTarget(ctx context.Context) error {
 func (g *generator) conflict(s *generatedSecret, key string, lost []string) error {
 	holds := fmt.Sprintf("%s may hold the password that is in use (in %.200s)", g.targetName(), strings.Join(lost, ", "))
 	if !s.latest.Has(key) {
-		return refuse(s, key, "%s: write that value with %s, or delete %s to get a new one", holds, writeCommand(s.latest, key), g.targetName())
+		return refuse(s, key, "%s: write that value with %s, or delete %s to generate a new value", holds, writeCommand(s.latest, key), g.targetName())
 	}
-	return condition.Problemf(v1beta1.ReasonValueConflict, "%s, which differs from key %q of %s: write that value with %s, or delete %s to accept the server's",
+	return condition.Problemf(v1beta1.ReasonValueConflict, "%s, and that password differs from key %q of %s: write that password with %s, or delete %s to accept the server's value",
 		holds, key, s.latest.Name, writeCommand(s.latest, key), g.targetName())
 }
 

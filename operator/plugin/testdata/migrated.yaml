@@ -34,7 +34,7 @@ spec:
   vaultConnectionRef: vault
 ---
 # ClusterSecretStore shared. CHECK allowedNamespaces of the VaultAuth: list the namespaces that are allowed to use it
-# NOT CARRIED OVER: caProvider: put key root.pem of ConfigMap ca into a Secret as key ca.crt, and name it in caCertSecretRef
+# NOT CARRIED OVER: caProvider: put key root.pem of ConfigMap ca into a Secret as key ca.crt, and name that Secret in caCertSecretRef
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultConnection
 metadata:
@@ -62,14 +62,14 @@ spec:
 # SecretStore cloud was skipped: its provider is not vault
 ---
 # ExternalSecret app. Before you apply this, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret app -n shop --cascade=orphan
-# CHECK property pass.word of secret/data/shop/db: a dot is part of a key's name here; for a value within JSON use a template: '{{ dig … (fromJson .KEY) }}'
+# CHECK property pass.word of secret/data/shop/db: a VaultSecret treats a dot as part of the key's name; to read a value within JSON, use a template: '{{ dig … (fromJson .KEY) }}'
 # NOT CARRIED OVER: decodingStrategy Base64 of secret/data/shop/db: use a template: '{{ .KEY | b64dec }}'
 # NOT CARRIED OVER: key all, which held all of secret/shop/whole as JSON: add it as a template: '{{ toJson .Secrets }}'
-# NOT CARRIED OVER: version 3 of shop/more: a VaultSecret reads the latest version; use a VaultStaticSecret to pin one
+# NOT CARRIED OVER: version 3 of shop/more: a VaultSecret reads the latest version; use a VaultStaticSecret to pin a version
 # NOT CARRIED OVER: dataFrom.rewrite.merge
 # CHECK find in secret/shop/keys: each key of each secret becomes a key named PATH_KEY, instead of one JSON value per secret
 # NOT CARRIED OVER: find.tags
-# CHECK the functions in spec.target.template: docs/guides/operator-templates.md lists the supported ones
+# CHECK the functions in spec.target.template: docs/guides/operator-templates.md lists the supported functions
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultSecret
 metadata:
