@@ -140,7 +140,7 @@ export async function administration() {
   await page.getByRole('alert').filter({ hasText: 'Choose at least one method.' }).waitFor()
   await page.getByLabel('Codes: <i>Acme</i>').check()
   await page.getByRole('button', { name: 'Save' }).click()
-  await page.getByRole('alert').filter({ hasText: 'Choose who must use it' }).waitFor()
+  await page.getByRole('alert').filter({ hasText: 'Choose who the rule applies to' }).waitFor()
   const { name: called } = (await api('GET', `identity/entity/id/${entity}`)).data
   await page.getByLabel('Add to entities').selectOption(called)
   await both(page, 'second-factor-rule')

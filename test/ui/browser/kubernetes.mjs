@@ -48,7 +48,7 @@ export async function consumers(note) {
   await page.getByRole('searchbox').fill('app/web')
   await until('two are left', async () => await rows.count() === 2)
   await page.getByText('2 resources.').waitFor()
-  await page.getByText('Resources that have never signed in successfully are missing').waitFor()
+  await page.getByText('A resource is not listed until it has signed in successfully').waitFor()
   await both(page, 'kubernetes')
 
   await rows.filter({ hasText: 'late' }).getByRole('link', { name: 'secret/data/app/web' }).click()

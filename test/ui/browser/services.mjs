@@ -100,7 +100,7 @@ export async function ldapEngine() {
   await click(page, 'link', 'Configure')
   await fill(page, { URL: setting.ldap.url, Certificate: setting.ldap.ca, 'Bind DN': ldap.admin, 'Bind password': ldap.adminPassword, 'User DN': setting.ldap.people })
   await click(page, 'button', 'Save configuration')
-  await page.getByText('Leave it empty to keep it.').waitFor()
+  await page.getByText('Leave the field empty to keep the stored value.').waitFor()
   await page.getByText('Configuration saved.').waitFor()
   equal(await saveWithEmptySecret(page, 'Bind password', { 'User attribute': 'uid' }), { userattr: 'uid' }, 'the edit')
   await page.reload()

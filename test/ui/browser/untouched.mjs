@@ -228,7 +228,7 @@ export async function offered() {
   await api('POST', 'sys/policies/password/pins', { policy: 'length = 12\nrule "charset" { charset = "0123456789" }' })
   const page = await enter(keys.root, '/secrets/secret%2F/create/')
   await page.getByRole('button', { name: 'Generate a value for row 1' }).click()
-  await page.getByRole('menuitem', { name: 'Generate by the policy pins' }).click()
+  await page.getByRole('menuitem', { name: 'Generate with the policy pins' }).click()
   const value = page.getByLabel('Value 1')
   await value.and(page.locator(':not(:placeholder-shown)')).waitFor()
   check(/^[0-9]{12}$/.test(await value.inputValue()), 'the value is not of the policy')

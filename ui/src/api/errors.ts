@@ -45,7 +45,7 @@ export function explain(error: unknown): { what: string; next?: string } {
     case 403:
       return {
         what: `Permission denied${error.path ? ` (${error.path})` : ''}.`,
-        next: 'Ask an administrator to allow it in a policy, or sign in with another token.',
+        next: 'Ask an administrator to grant access in a policy, or sign in with another token.',
       }
     case 404:
       return { what: text || `There is nothing at ${error.path}.`, next: text ? undefined : 'It may have been deleted. Go back and reload the list.' }

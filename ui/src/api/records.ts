@@ -67,7 +67,7 @@ export async function create<T>(record: NewRecord, send: (checked: Checked) => P
   // Without "update", the server itself refuses to overwrite.
   return send(checked).catch((e) => {
     if (!isForbidden(e)) throw e
-    throw new Error(`This name is taken, or your policies do not allow this ${kind}. Nothing was changed. Choose another name, or ask an administrator.`)
+    throw new Error(`This name is taken, or you are not allowed to create this ${kind}. Nothing was changed. Choose another name, or ask an administrator.`)
   })
 }
 

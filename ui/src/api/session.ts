@@ -62,7 +62,7 @@ class Session {
 
   /** Fails all requests until the next `setNamespace`, so that an action of several requests cannot continue in another namespace. */
   cancelRequests() {
-    this.requests.abort(new Error('The action stopped because you left its namespace.'))
+    this.requests.abort(new Error('The action stopped because you switched to another namespace.'))
   }
 
   /** Pages do not call this: they navigate to a URL with `namespace`. */

@@ -58,7 +58,7 @@ export function ConfigForm({
     for (const field of lost)
       await guard.confirm({
         title: `Delete the stored ${field}?`,
-        text: `Saving replaces the whole configuration, and “${words(field)}” is empty. Sign-ins that need it will fail. To keep it, cancel and enter it again.`,
+        text: `Saving replaces the whole configuration, and “${words(field)}” is empty. Sign-ins that need this value will fail. To keep the value, cancel and enter it again.`,
         action: 'Save without it',
       })
     const answer = await writeFields(path, merges ? form.changes() : form.replacing(now), checked)
@@ -73,10 +73,10 @@ export function ConfigForm({
         {stored === null && <Note>This {of} is not configured yet.</Note>}
         {storedSecrets(schema, stored ?? {}).map((k) =>
           merges ? (
-            <Note key={k}>“{words(k)}” is never shown. Leave it empty to keep it.</Note>
+            <Note key={k}>“{words(k)}” is never shown. Leave the field empty to keep the stored value.</Note>
           ) : (
             <Note key={k} kind="warn">
-              “{words(k)}” is never shown. Enter it again when you save; otherwise it is deleted.
+              “{words(k)}” is never shown. Enter it again when you save; otherwise the stored value is deleted.
             </Note>
           ),
         )}

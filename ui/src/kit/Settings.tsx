@@ -36,7 +36,7 @@ export function Allowed({ path, what, to, below, children }: { path: string; wha
 function Lacks({ to, what, path }: { to: string; what: Capability; path: string }) {
   return (
     <Note>
-      Your token may {to}. This requires “{what}” at <code className="break">{path}</code>. Ask an administrator for it, or sign in with another token.
+      Your token may {to}. This requires “{what}” at <code className="break">{path}</code>. Ask an administrator for access, or sign in with another token.
     </Note>
   )
 }
@@ -171,7 +171,7 @@ export function Settings({
     </div>
   )
   const maybe = (
-    <Allowed path={`${under}new`} what="create" to={`not create a ${one} with every name`}>
+    <Allowed path={`${under}new`} what="create" to={`not create a ${one} with an arbitrary name`}>
       {null}
     </Allowed>
   )
@@ -256,7 +256,7 @@ function Form({
       >
         {!name && <TextField label="Name" value={called} onChange={setCalled} code required autoFocus />}
         {!name && may === false && (
-          <Lacks to={to ? `not create a ${one} with this name` : `not create a ${one} with every name`} what={what} path={to ? path : `${under}NAME`} />
+          <Lacks to={to ? `not create a ${one} with this name` : `not create a ${one} with an arbitrary name`} what={what} path={to ? path : `${under}NAME`} />
         )}
         {!name && checkName?.(to)}
         {above}

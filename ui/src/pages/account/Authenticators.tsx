@@ -38,7 +38,7 @@ export function Authenticators({ namespace }: { namespace: string }) {
             label="Authenticator apps"
             rows={apps}
             id={(app) => app.id}
-            empty={<p className="muted">You have none. An administrator can enable them under “Second factors”.</p>}
+            empty={<p className="muted">You have no authenticator app. An administrator can enable these apps under “Second factors”.</p>}
             columns={[
               { head: 'Name in the app', cell: (app) => <span className="break">{label(app)}</span> },
               { head: 'Status', cell: (app) => <Badge kind={app.enrolled ? 'good' : undefined}>{app.enrolled ? 'set up' : 'not set up'}</Badge> },
@@ -80,7 +80,7 @@ function Setup({ app, enrolment, current, namespace, onClose }: { app: App; enro
         {current && (
           <TextField
             label="Code from your current app"
-            hint={`The code of your existing entry for ${label(current)}. It confirms your identity.`}
+            hint={`The code that your app shows for ${label(current)}. This code confirms your identity.`}
             value={currentCode}
             onChange={setCurrentCode}
             inputMode="numeric"

@@ -72,7 +72,7 @@ export function Devices() {
               run={(confirmed) => remove(`sys/audit/${ending.path.replace(/\/$/, '')}`, confirmed).then(changed)}
               onClose={() => end(undefined)}
             >
-              New requests are no longer recorded there. Its hash key is deleted, so values can no longer be looked up in its old log.
+              New requests are no longer recorded there. The device’s hash key is deleted, so you can no longer look up values in its existing log.
             </Confirm>
           )}
         </div>
@@ -82,7 +82,7 @@ export function Devices() {
 }
 
 const first = {
-  file: { option: 'file_path', label: 'File', hint: 'Each node writes its own file. Make sure that it is rotated: a full disk blocks all requests.' },
+  file: { option: 'file_path', label: 'File', hint: 'Each node writes its own file. Set up log rotation: a full disk blocks all requests.' },
   socket: { option: 'address', label: 'Address', hint: 'Such as 10.0.0.5:9090.' },
   syslog: { option: 'facility', label: 'Facility', hint: 'Such as AUTH.' },
   http: { option: 'uri', label: 'URL', hint: 'Such as https://collector.example/audit.' },

@@ -32,7 +32,7 @@ export function Hash({ onFind }: { onFind?: (hash: string) => void }) {
               options={data.map((d) => ({ value: d.path, label: d.path }))}
             />
           ) : (
-            <TextField label="Device" hint="Its path in sys/audit." value={device} onChange={(d) => change(() => setDevice(d))} code />
+            <TextField label="Device" hint="The device’s path in sys/audit." value={device} onChange={(d) => change(() => setDevice(d))} code />
           )}
           <SecretField
             label="Value"

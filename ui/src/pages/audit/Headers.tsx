@@ -87,7 +87,7 @@ function Add({ onClose, onDone }: { onClose: () => void; onDone: () => Promise<v
         <Check checked={hmac} onChange={setHmac}>
           Record a keyed hash of the value
           <span className="muted small">
-            <br /> For headers that may contain secrets. Without it, the value is logged in plain text and can be searched.
+            <br /> For headers that may contain secrets. Without this option, the value is logged in plain text and can be searched.
           </span>
         </Check>
       </ActForm>

@@ -101,7 +101,7 @@ export function Log({ holds, onHolds }: { holds: string; onHolds: (text: string)
               label="Device"
               value={filter.device}
               onChange={(device) => set({ device })}
-              options={[{ value: '', label: 'The first' }, ...files.map((d) => ({ value: d.path, label: d.path }))]}
+              options={[{ value: '', label: 'First device' }, ...files.map((d) => ({ value: d.path, label: d.path }))]}
             />
           )}
           <TextField label="Contains" value={holds} onChange={onHolds} placeholder="Text or hash" code />
@@ -226,7 +226,7 @@ function From({ node, scanned }: { node: string; scanned: number }) {
   const { data = [] } = useQuery({ ...haStatus, refetchInterval: false })
   return (
     <span>
-      Log of node {node}, {bytes(scanned)} read{data.length > 1 && '; each node has its own'}
+      Log of node {node}, {bytes(scanned)} read{data.length > 1 && '; each node has its own log'}
     </span>
   )
 }

@@ -28,11 +28,11 @@ export function LoginTest({ at, type }: { at: string; type: string }) {
   return (
     <div className="card pad stack">
       <p className="muted">
-        This signs in and revokes the new token immediately.{' '}
+        This test signs in, and then immediately revokes the new token.{' '}
         {kubernetes
           ? 'It checks that the server can reach the Kubernetes API and create TokenReviews, and that the role accepts this service account.'
           : 'It checks that the server has the issuer’s keys and that the role accepts this token.'}{' '}
-        The audit log records it like any other sign-in.
+        The audit log records the test like any other sign-in.
       </p>
       <ActForm action="Test" disabled={!chosen || !jwt.trim()} onSubmit={test}>
         {roles && roles.length > 0 ? (

@@ -87,7 +87,7 @@ export const kinds: Record<string, Kind> = {
     items: [{ path: 'users', param: '{username}', one: 'user', many: 'users', first: ['password'], needs: ['password'], hints }],
   },
   ldap: {
-    about: 'People sign in with their directory password, such as OpenLDAP or Active Directory.',
+    about: 'People sign in with their password from a directory, such as OpenLDAP or Active Directory.',
     config: true,
     merges: true,
     settings: ['url', 'certificate', 'binddn', 'bindpass', 'userdn', 'userattr', 'groupdn', 'groupfilter', 'token_policies', 'token_ttl'],
@@ -99,7 +99,7 @@ export const kinds: Record<string, Kind> = {
         one: 'user',
         many: 'users',
         first: ['policies', 'groups'],
-        deleted: 'They can still sign in, with the policies of their directory groups only.',
+        deleted: 'The user can still sign in, with the policies of their directory groups only.',
       },
     ],
   },
@@ -114,7 +114,7 @@ export const kinds: Record<string, Kind> = {
         'The team’s slug, as in its URL on GitHub. “default” applies to every member of the organization.',
         'Its members can still sign in, without these policies.',
       ),
-      mapping('user', 'The username on GitHub.', 'They can still sign in, without these policies.'),
+      mapping('user', 'The username on GitHub.', 'The user can still sign in, without these policies.'),
     ],
   },
   cert: {

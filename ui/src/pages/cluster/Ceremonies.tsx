@@ -306,7 +306,7 @@ export function GenerateRoot() {
         done={async (a) => {
           if (!otp)
             throw new Error(
-              `The token was created, but the one-time password is in the session that started the operation. Decode it there: vault operator generate-root -decode=${a.encoded_token} -otp=…`,
+              `The token was created, but the one-time password is in the session that started the operation. Decode the token there: vault operator generate-root -decode=${a.encoded_token} -otp=…`,
             )
           const answer = await request<SysDecodedToken>('POST', 'sys/decode-token', { body: { encoded_token: a.encoded_token, otp }, token: '' })
           setToken(answer.data.token)
@@ -320,7 +320,7 @@ export function GenerateRoot() {
               await started()
             }}
           >
-            <Note>Only this page has the one-time password that decodes the token. Keep it open until all shares are entered.</Note>
+            <Note>Only this page has the one-time password that decodes the token. Keep this page open until all shares are entered.</Note>
           </ActForm>
         )}
       />

@@ -60,7 +60,7 @@ export function Metrics({ mayHistory }: { mayHistory: boolean }) {
           label="Leases by mount"
           rows={leases(data)}
           id={(r) => `${r.namespace} ${r.mount}`}
-          empty={<p className="card-body muted">There were none at the last count. Only the active node counts leases.</p>}
+          empty={<p className="card-body muted">There were no leases at the last count. Only the active node counts leases.</p>}
           columns={[
             { head: 'Mount', cell: (r) => <code>{r.mount}</code> },
             { head: 'Namespace', cell: (r) => r.namespace },
@@ -82,7 +82,7 @@ export function Metrics({ mayHistory }: { mayHistory: boolean }) {
         />
       </Card>
       <p className="small muted">
-        Metrics of this node at {data.Timestamp}.{gauge('token.count') === undefined && ' The leader counts leases and tokens.'} For Prometheus:{' '}
+        Metrics of this node at {data.Timestamp}.{gauge('token.count') === undefined && ' Only the active node counts leases and tokens.'} For Prometheus:{' '}
         <code>/v1/sys/metrics?format=prometheus</code>.
       </p>
     </div>

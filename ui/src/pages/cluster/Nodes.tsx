@@ -41,14 +41,14 @@ export function Nodes() {
                 All nodes are healthy.{' '}
                 {pilot.failure_tolerance === 0
                   ? 'The cluster cannot survive the loss of a node.'
-                  : `The cluster survives the loss of ${pilot.failure_tolerance}.`}
+                  : `The cluster can survive the loss of ${pilot.failure_tolerance} of them.`}
               </Note>
             ) : (
               <Note kind="warn">
                 Some nodes are unhealthy.{' '}
                 {pilot.failure_tolerance === 0
                   ? 'The cluster cannot survive the loss of another node.'
-                  : `The cluster survives the loss of ${pilot.failure_tolerance} more.`}
+                  : `The cluster can survive the loss of ${pilot.failure_tolerance} more.`}
               </Note>
             ))}
           {all.length === 1 && <Note>This cluster has one node. If it stops, no secrets are served. Three nodes survive the loss of one.</Note>}
@@ -129,7 +129,7 @@ export function Nodes() {
             />
           </div>
           {rows.some((n) => n.state === 'sealed') && (
-            <Note kind="warn">A sealed node stores data but serves no requests. Open its own address in the browser and enter the unseal keys.</Note>
+            <Note kind="warn">A sealed node stores data but serves no requests. Open that node’s address in the browser and enter the unseal keys.</Note>
           )}
           {typeof ask === 'object' && (
             <Confirm
@@ -176,7 +176,7 @@ function contact(text: string) {
 function Join({ leader, onClose }: { leader: string; onClose: () => void }) {
   return (
     <Dialog title="Add a node" onClose={onClose} wide>
-      <p>Configure and start the new node, then unseal it with the same keys. It becomes a voter once it has caught up.</p>
+      <p>Configure and start the new node, then unseal it with this cluster’s keys. It becomes a voter once it has caught up.</p>
       <Snippet
         title="In its configuration"
         text={`storage "raft" {\n  path    = "/var/lib/strongroom"\n  node_id = "node-4"\n  retry_join {\n    leader_api_addr = "${leader}"\n  }\n}`}

@@ -33,7 +33,7 @@ export function NotAllowed({ mount, name, connection, role }: { mount: string; n
               Allow this role
             </Button>
           ) : (
-            'An administrator can add it to the connection’s allowed roles.'
+            'An administrator can add the role to the connection’s allowed roles.'
           )}
         </p>
       </Note>

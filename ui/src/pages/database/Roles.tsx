@@ -46,7 +46,7 @@ export function Role({ mount, name }: { mount: string; name: string }) {
       toFields={toFields}
       form={{
         above: !name && (
-          <TypeSelect type={example} onChange={type ? undefined : choose} hint="Selects the example statements. It changes with the selected connection." />
+          <TypeSelect type={example} onChange={type ? undefined : choose} hint="Selects the example statements. The type follows the selected connection." />
         ),
         first: ['db_name', 'creation_statements', 'default_ttl', 'max_ttl'],
         needs: ['db_name', 'creation_statements'],

@@ -5,8 +5,8 @@ export const connections: Collection = {
   id: 'config',
   many: 'Connections',
   one: 'connection',
-  about: 'The address of a database and the account that manages its users.',
-  deleted: 'Without this connection, its database users cannot be deleted. Their leases remain until a connection with this name exists again.',
+  about: 'A database’s address, and the account that manages the database’s users.',
+  deleted: 'The server needs this connection to delete the database users that it created. Their leases remain until a connection with this name exists again.',
 }
 export const roles: Collection = {
   id: 'roles',

@@ -32,7 +32,7 @@ export function EnforcementForm({ rule, onClose }: { rule?: MfaapiEnforcementInf
         onSubmit={async (guard) => {
           if (lists.mfa_method_ids.length === 0) throw new Error('Choose at least one method.')
           if (fields.every((f) => f === 'mfa_method_ids' || lists[f].length === 0)) {
-            throw new Error('Choose who must use it: an auth method type, an auth method, a group or an entity.')
+            throw new Error('Choose who the rule applies to: an auth method type, an auth method, a group or an entity.')
           }
           await guard.save({ kind: 'rule', under: 'identity/mfa/login-enforcement/', name: name.trim(), isNew: !rule }, (checked) =>
             write(`identity/mfa/login-enforcement/${name.trim()}`, rule ? differing(lists, before) : lists, checked),

@@ -40,7 +40,7 @@ function Methods() {
       gone="Users can no longer sign in with this method. Their passkeys or secrets for it are deleted."
       columns={[
         { head: 'Kind', cell: (m) => kinds[m.type] ?? m.type },
-        { head: 'First use', cell: (m) => (m.enable_self_enrollment ? 'at the next sign-in' : 'by an administrator') },
+        { head: 'Enrollment', cell: (m) => (m.enable_self_enrollment ? 'at the next sign-in' : 'by an administrator') },
       ]}
       form={(m, close) => <MethodForm method={m} onClose={close} />}
     />

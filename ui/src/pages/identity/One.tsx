@@ -85,7 +85,7 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
         >
           {of === 'entity'
             ? 'Its policies and group memberships are removed immediately. The next sign-in creates a new entity without them.'
-            : 'Its members lose its policies on their next request.'}
+            : 'Members lose the group’s policies on their next request.'}
         </Confirm>
       )}
       {ask === 'merge' && !isGroup(it) && <Merge into={it} onClose={() => setAsk(undefined)} onDone={changed} />}
@@ -364,7 +364,7 @@ function Merge({ into, onClose, onDone }: { into: Entity; onClose: () => void; o
           onClose()
         }}
       >
-        <p className="muted">Their aliases and group memberships move to this entity, and the merged entities are deleted. Their policies are not copied.</p>
+        <p className="muted">The selected entities are deleted, and their aliases and group memberships move to this entity. Their policies are not copied.</p>
         <Pick label="Entities to merge" of="entity" value={from} onChange={setFrom} without={into.id} />
       </ActForm>
     </Dialog>

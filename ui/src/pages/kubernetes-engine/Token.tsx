@@ -21,7 +21,10 @@ function revocation(role?: Fields) {
   const deleted = 'The generated service account is deleted, and its token stops working.'
   const kept = 'A token for an existing service account cannot be revoked: it works until it expires.'
   if (role && !role.service_account_name) return { text: deleted, done: 'Revoked. The service account was deleted.' }
-  return { text: role ? `Only the lease is removed. ${kept}` : `A generated service account is deleted. ${kept}`, done: `The lease was revoked. ${kept}` }
+  return {
+    text: role ? `Only the lease is removed. ${kept}` : `If the service account was generated, it is deleted. ${kept}`,
+    done: `The lease was revoked. ${kept}`,
+  }
 }
 
 /** Generates a service account token. `stored` is the role, if the user may read it. */

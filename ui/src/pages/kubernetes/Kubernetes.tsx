@@ -91,7 +91,7 @@ function Recent({ since }: { since: string }) {
   if (now() - Date.parse(since) > settles) return null
   return (
     <Note>
-      The active node took over <When at={since} />. Reports are kept in memory only and are sent again within five minutes.
+      The active node took over <When at={since} />. Reports are kept only in memory, so some may be missing. The operators resend them within five minutes.
     </Note>
   )
 }
@@ -99,8 +99,8 @@ function Recent({ since }: { since: string }) {
 /** What cannot be here, so that nobody takes this page for all there is. */
 const Absent = () => (
   <p className="small muted">
-    Resources that have never signed in successfully are missing, because the operator reports each resource with that resource’s own token.{' '}
-    <code>kubectl get vault -A</code> lists them with their errors.
+    A resource is not listed until it has signed in successfully, because the operator needs the resource’s own token to report it.{' '}
+    <code>kubectl get vault -A</code> lists all resources with their errors.
   </p>
 )
 

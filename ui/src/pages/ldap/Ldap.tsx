@@ -31,7 +31,7 @@ function Config({ mount }: { mount: string }) {
   return (
     <ConfigPage
       mount={mount}
-      about="The address of the directory and the account that changes passwords."
+      about="The directory’s address, and the account that changes passwords."
       first={['url', 'certificate', 'binddn', 'bindpass', 'userdn', 'userattr', 'schema', 'password_policy']}
       actions={
         <RotateButton mount={mount} path="rotate-root" account="the bind account" rotate={(ok) => writeIn('ldap', mount, 'rotate-root', {}, ok)}>
@@ -50,7 +50,7 @@ function StaticRole({ mount, name }: { mount: string; name: string }) {
       of={staticRoles}
       name={name}
       form={{
-        above: !name && <Note kind="warn">Creating the role changes the password of the account immediately, unless the import rotation is skipped.</Note>,
+        above: !name && <Note kind="warn">Creating the role changes the account’s password immediately, unless “Skip import rotation” is in effect.</Note>,
         first: ['username', 'dn', 'rotation_period', 'skip_import_rotation'],
         needs: ['username', 'rotation_period'],
         skip: name ? ['name', 'skip_import_rotation'] : ['name'],

@@ -41,7 +41,7 @@ export default function Namespaces() {
         about={
           here ? (
             <>
-              Below <strong>{here}</strong>. Each has its own mounts, policies, identities and tokens.
+              Below <strong>{here}</strong>. Each namespace has its own mounts, policies, identities and tokens.
             </>
           ) : (
             'Isolated areas with their own mounts, policies, identities and tokens.'

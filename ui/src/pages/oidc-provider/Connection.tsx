@@ -28,7 +28,7 @@ export function Connection({ client }: { client: OidcapiClient }) {
       {client.redirect_uris.length === 0 && <Note kind="warn">Nobody can sign in: this client has no redirect URI.</Note>}
       {listed.data && !provider && (
         <Note kind="warn">
-          Nobody can sign in: no provider allows this client. Add it to{' '}
+          Nobody can sign in: no provider allows this client. Add the client to{' '}
           <Link to="/oidc" search={{ tab: 'provider' }}>
             a provider
           </Link>

@@ -18,13 +18,13 @@ function collection(kind: string, rest: Omit<Collection, 'id' | 'one' | 'links'>
 export const clients = collection('client', {
   many: 'Clients',
   about: 'A client is an application, such as Grafana, whose users sign in with this server.',
-  deleted: 'Nobody can sign in to the application any more. Its client ID and secret are lost: a new client gets different ones.',
+  deleted: 'Nobody can sign in to the application any more. Its client ID and secret are lost: a new client gets a different ID and secret.',
 })
 
 export const providers = collection('provider', {
   many: 'Providers',
   about: 'A provider is an issuer URL, with the clients and scopes that it supports.',
-  deleted: 'Nobody can sign in to the applications that use its issuer URL. Its access tokens stop working.',
+  deleted: 'Nobody can sign in to the applications that use this provider’s issuer URL. The provider’s access tokens stop working.',
   createNeeds: 'update',
   builtIn: 'default',
 })
@@ -38,7 +38,7 @@ export const assignments = collection('assignment', {
 
 export const scopes = collection('scope', {
   many: 'Scopes',
-  about: 'A scope adds claims, such as a name or groups, to ID tokens. Add it to a provider to use it.',
+  about: 'A scope adds claims, such as a name or groups, to ID tokens. To use a scope, add it to a provider.',
   deleted: 'Its template is lost. A scope that a provider uses cannot be deleted.',
 })
 

@@ -72,7 +72,7 @@ function Continue({ known }: { known: boolean }) {
     <Card>
       <h1>Continue to the application?</h1>
       <p className="break">
-        <b>{URL.parse(request.query.get('redirect_uri') ?? '')?.host || 'It'}</b> will learn that you are <b>{state.who.name}</b>.
+        <b>{URL.parse(request.query.get('redirect_uri') ?? '')?.host || 'The application'}</b> will learn that you are <b>{state.who.name}</b>.
       </p>
       <Button look="primary" wide onPress={() => setAgreed(true)}>
         Continue

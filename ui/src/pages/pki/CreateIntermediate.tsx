@@ -28,7 +28,7 @@ export function CreateIntermediate({ mount }: { mount: string }) {
       <div className="stack">
         {csr ? (
           <Card title="1. Generate a CSR">
-            <Note>The CSR is not shown again. To have it signed elsewhere, download it now and return with the certificate.</Note>
+            <Note>The CSR is not shown again. To have it signed elsewhere, download it now, and import the signed certificate here later.</Note>
             <Pem title="CSR" text={csr} file="intermediate.csr" onSave={() => setDownloaded(true)} />
             <Unsaved when={!downloaded && !signed}>The CSR is not shown again. Download it first if you want to have it signed elsewhere.</Unsaved>
           </Card>

@@ -16,7 +16,7 @@ import { acmeHeaders, allowAcmeHeaders } from './acme'
 import { acmeHints } from './configHints'
 import { issuers, useRefresh } from './pki'
 
-const about = 'certbot, Caddy, Traefik and cert-manager can get and renew certificates without a token. They prove that they control the names.'
+const about = 'certbot, Caddy, Traefik and cert-manager can get and renew certificates without a token. Instead, they prove control of the requested names.'
 const policies = { properties: { eab_policy: { default: 'not-required' }, default_directory_policy: { default: 'sign-verbatim' } } }
 const loopback = ['127.0.0.0/8', '::1']
 
@@ -55,7 +55,7 @@ function Form({ mount, config, storedUrl, roles, may }: Props) {
     const who = form.props.values.eab_policy === 'not-required' ? 'Anyone who can reach the server' : 'Anyone with an EAB key'
     await guard.confirm({
       title: 'Enable ACME?',
-      text: `${who} can get certificates for the names that they prove they control.`,
+      text: `${who} can get a certificate for a name by proving that they control it.`,
       action: 'Enable',
       look: 'primary',
     })

@@ -15,7 +15,7 @@ function confirmLostUsage(values: Values, stored: Fields): Question | undefined 
   const lost = usages.filter(([usage]) => (stored.usage as string[]).includes(usage) && !values.usage?.includes(usage))
   if (lost.length === 0) return undefined
   const what = new Intl.ListFormat('en', { type: 'disjunction' }).format(lost.map(([, label]) => label))
-  return { title: 'Restrict this issuer?', text: `It will no longer sign ${what}. Requests that need this will fail.`, action: 'Restrict' }
+  return { title: 'Restrict this issuer?', text: `It will no longer sign ${what}. Requests that need these signatures will fail.`, action: 'Restrict' }
 }
 
 /** `value` has one usage on each line. */

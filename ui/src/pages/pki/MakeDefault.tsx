@@ -23,7 +23,7 @@ export function MakeDefault({ mount, issuer, small }: { mount: string; issuer: I
       </Button>
       {asking && (
         <Confirm title={`Make ${issuer.label} the default issuer?`} action="Make default" look="primary" run={run} onClose={() => ask(false)}>
-          Roles that use the default issuer switch to it immediately. Clients that do not trust it will reject their new certificates.
+          Roles that use the default issuer switch to this issuer immediately. Clients that do not trust this issuer will reject new certificates.
         </Confirm>
       )}
     </>

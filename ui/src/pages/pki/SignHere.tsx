@@ -54,7 +54,7 @@ export function SignHere({ mount, csr, onSigned }: { mount: string; csr: string;
       <ActForm action="Sign and import" onSubmit={sign}>
         <div className="form-grid">
           <Select label="Sign with" value={signer.value} onChange={choose} options={signers} />
-          <TextField label="TTL" value={ttl} onChange={setTtl} code hint="Such as 43800h for five years. It cannot outlive its issuer." />
+          <TextField label="TTL" value={ttl} onChange={setTtl} code hint="Such as 43800h for five years. The intermediate cannot outlive its issuer." />
           {importing.mayName && <IssuerNameField value={name} onChange={setName} />}
         </div>
         <TtlLimit mount={signer.mount} ttl={ttl} />

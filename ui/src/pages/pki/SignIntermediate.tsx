@@ -34,7 +34,7 @@ export function SignIntermediate({ mount, issuer, path }: { mount: string; issue
   const send = async (body: Formed, guard: Guard) => {
     await guard.confirm({
       title: `Sign a CA with ${issuer.label}?`,
-      text: 'The owner of this CSR can then issue certificates that your clients trust. Roles do not restrict them; only name constraints do.',
+      text: 'The owner of this CSR can then issue certificates that your clients trust. Roles do not restrict those certificates; only name constraints do.',
       action: 'Sign',
     })
     setSigned(await signIntermediate(mount, path, body))

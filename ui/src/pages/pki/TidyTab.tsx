@@ -50,13 +50,13 @@ function RunTidy({ mount }: { mount: string }) {
   const send = async (body: Formed, guard: Guard) => {
     const what = selected(body)
     if (!what) throw new Error('Select what to delete.')
-    const confirmed = await guard.confirm({ title: `Delete expired ${what}?`, text: 'Valid ones are kept. This cannot be undone.', action: 'Tidy' })
+    const confirmed = await guard.confirm({ title: `Delete expired ${what}?`, text: 'Unexpired entries are kept. This cannot be undone.', action: 'Tidy' })
     const { warnings } = await writeIn('pki', mount, 'tidy', body, confirmed)
     await refresh()
     toast(warnings?.some((text) => text.includes('still running')) ? 'A tidy is already running, so no new one was started.' : 'Tidy started.')
   }
   return (
-    <Card title="Tidy now" about="Expired certificates stay in storage until a tidy deletes them. It runs in the background.">
+    <Card title="Tidy now" about="Expired certificates stay in storage until a tidy deletes them. A tidy runs in the background.">
       <RequestForm
         mount={mount}
         route="tidy"

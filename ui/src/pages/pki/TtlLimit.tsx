@@ -27,7 +27,7 @@ export function TtlLimit({ mount, ttl }: { mount: string; ttl: string }) {
   return (
     <Note kind="warn">
       <p>
-        This engine limits TTLs to {seconds(limit)}, so the certificate would expire after that.
+        This engine limits TTLs to {seconds(limit)}, so the certificate would be valid for only that long.
         {!may && ' Ask an administrator to raise the max lease TTL of the engine.'}
       </p>
       {act.problem !== undefined && <Problem error={act.problem} />}

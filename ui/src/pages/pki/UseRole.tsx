@@ -47,7 +47,7 @@ export function IssueCertificate({ mount, role }: Props) {
   )
 }
 
-const signHints = { ...leafHints, common_name: 'Needed only if the CSR has none, or if the role ignores it.' }
+const signHints = { ...leafHints, common_name: 'Needed only if the CSR has no common name, or if the role ignores the CSR’s common name.' }
 
 export function SignCsr({ mount, role }: Props) {
   const [issued, show] = useIssued(mount)

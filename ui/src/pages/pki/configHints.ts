@@ -11,8 +11,8 @@ export const urlHints: Hints = {
 }
 
 export const clusterHints: Hints = {
-  path: { title: 'Engine URL', description: 'The URL at which clients reach this engine. ACME and {{cluster_path}} use it.' },
-  aia_path: { title: 'Public URL', description: 'Where you publish issuers and CRLs, often over plain HTTP. {{cluster_aia_path}} uses it.' },
+  path: { title: 'Engine URL', description: 'The URL at which clients reach this engine. It is used for ACME and as the value of {{cluster_path}}.' },
+  aia_path: { title: 'Public URL', description: 'Where you publish issuers and CRLs, often over plain HTTP. This URL is the value of {{cluster_aia_path}}.' },
 }
 
 const outliving = { err: 'Refuse, except for CAs', always_enforce_err: 'Refuse, also for CAs', truncate: 'Shorten', permit: 'Issue anyway' }
@@ -33,7 +33,7 @@ export const issuerHints: Hints = {
 export const crlHints: Hints = {
   expiry: { title: 'CRL lifetime', description: 'How long clients may cache a CRL, such as 72h.' },
   auto_rebuild: { title: 'Rebuild only on a schedule', description: 'A revocation appears in the next scheduled CRL, not immediately. This suits large CAs.' },
-  auto_rebuild_grace_period: { title: 'Rebuild before expiry', description: 'How long before its expiry a CRL is replaced, such as 12h.' },
+  auto_rebuild_grace_period: { title: 'Rebuild before expiry', description: 'Replace a CRL this long before it expires, such as 12h.' },
   enable_delta: { title: 'Publish delta CRLs', description: 'Short lists of the latest revocations. They need “Rebuild only on a schedule”.' },
   delta_rebuild_interval: { title: 'Delta CRL interval', description: 'The maximum delay before a revocation appears in a delta CRL, such as 15m.' },
   max_crl_entries: { title: 'Max CRL entries', description: 'The maximum number of certificates that a CRL may list. -1 means no limit.' },
@@ -62,7 +62,7 @@ const eabPolicies = {
 /** `roles` are the roles that the default directory can use. */
 export function acmeHints(roles: string[]): Hints {
   const policies = {
-    'sign-verbatim': 'Any name that the client proves',
+    'sign-verbatim': 'Any name that passes a challenge',
     ...Object.fromEntries(roles.map((role) => [`role:${role}`, `What the role ${role} allows`])),
     forbid: 'Nothing: clients use a role’s directory',
   }

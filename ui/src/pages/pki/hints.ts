@@ -18,7 +18,7 @@ export const subjectHints: Hints = {
 
 export const keyHints: Hints = {
   key_type: { description: 'RSA works with the most clients. EC is smaller and faster.', labels: { rsa: 'RSA', ec: 'EC', ed25519: 'Ed25519' } },
-  key_bits: 'The default is 2048 for RSA and 256 for EC. RSA also allows 3072, 4096 and 8192, and EC 224, 384 and 521.',
+  key_bits: 'The default is 2048 for RSA and 256 for EC. RSA also allows 3072, 4096 and 8192. EC also allows 224, 384 and 521.',
   signature_bits: 'The hash size for an RSA issuer: 256, 384 or 512. The default is 256.',
   use_pss: { title: 'Use RSA-PSS', description: 'An RSA issuer signs with PSS instead of PKCS #1 v1.5.' },
 }
@@ -60,7 +60,7 @@ export const caHints: Hints = {
   use_csr_values: { title: 'Use the CSR’s values', description: 'Copies the subject, names and extensions from the CSR.' },
   skid: { title: 'Subject key ID', description: 'In hexadecimal. Leave empty to compute it from the key.' },
   enforce_leaf_not_after_behavior: {
-    title: 'Apply the issuer’s rule for long certificates',
+    title: 'Apply the issuer’s rule for certificates that would outlive it',
     description: 'Otherwise, a certificate that would outlive the issuer is shortened.',
   },
 }

@@ -19,7 +19,7 @@ const nameHints: Hints = {
   allowed_user_ids: 'UID attributes that a subject may contain. Use * as a wildcard.',
   enforce_hostnames: 'Accepts only valid host names and email addresses.',
   require_cn: { title: 'Require a common name', description: 'Turn this off for clients that send only SANs, such as cert-manager.' },
-  cn_validations: { title: 'Common name formats', description: 'Use hostname, email or both. To accept any string, use only disabled.' },
+  cn_validations: { title: 'Common name formats', description: 'Use hostname, email or both. To accept any string, enter “disabled” and nothing else.' },
   use_csr_common_name: { title: 'Use the CSR’s common name', description: 'Otherwise, the request must provide it separately.' },
   use_csr_sans: { title: 'Use the CSR’s SANs', description: 'Otherwise, the request must provide them separately.' },
   serial_number_source: {
@@ -46,8 +46,8 @@ const otherHints: Hints = {
   not_after: { title: 'Latest expiry date', description: 'No certificate is valid after this date, in UTC.', example: '2035-12-31T23:59:59Z' },
   not_before_duration: { title: 'Backdate by', description: 'Backdates certificates to allow for clock skew.', example: '30s or 5m' },
   key_type: { description: 'With “Any”, the role only signs CSRs.', labels: { rsa: 'RSA', ec: 'EC', ed25519: 'Ed25519', any: 'Any' } },
-  no_store: { title: 'Do not store certificates', description: 'Saves space, but you cannot list them or revoke them by serial number.' },
-  generate_lease: 'Each certificate gets a lease, and is revoked with it.',
+  no_store: { title: 'Do not store certificates', description: 'Saves space, but you cannot list the certificates or revoke them by serial number.' },
+  generate_lease: 'Each certificate gets a lease. Revoking the lease revokes the certificate.',
 }
 
 /** The issuers that a role can choose. A new choice is stored by ID, which survives a rename; `current` may be a name. */

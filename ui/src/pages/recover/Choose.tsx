@@ -96,7 +96,10 @@ function Listing({ name }: { name: string }) {
               { head: 'Taken', cell: (s) => <Moment at={s.created} /> },
               { head: 'Age', cell: (s) => <When at={s.created} /> },
               { head: 'Size', cell: (s) => bytes(s.size) },
-              { head: 'Written by', cell: (s) => (s.own ? 'this cluster' : <Badge kind="warn">another cluster or schedule, or before a restore</Badge>) },
+              {
+                head: 'Written by',
+                cell: (s) => (s.own ? 'this cluster' : <Badge kind="warn">another cluster or schedule, or this cluster before a restore</Badge>),
+              },
               {
                 head: 'Actions',
                 hideHead: true,

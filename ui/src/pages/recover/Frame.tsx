@@ -20,7 +20,7 @@ export function WithSnapshot({ children }: { children: (snapshot: LoadedSnapshot
       <PageHead title="Recover" />
       <Note>
         Your token is not allowed to see loaded snapshots. This requires “list” at <code>{loadPath}</code> and “read” at <code>{loadPath}/*</code>, in the root
-        namespace. Ask an administrator for it, or sign in with another token.
+        namespace. Ask an administrator for access, or sign in with another token.
       </Note>
     </div>
   )
@@ -139,7 +139,7 @@ export function Denied({ path, what }: { path: string; what: 'read' | 'list' }) 
   return (
     <Note>
       Your token is not allowed to {what} this in a snapshot. That requires “{what}” and “recover” at <code className="break">{path}</code>. If the mount was
-      disabled after the snapshot, it also requires “sudo”.
+      disabled after the snapshot was taken, your token also needs “sudo”.
     </Note>
   )
 }

@@ -160,7 +160,7 @@ function Effect(props: { source: Source; data: Data; version?: number; live?: Se
     <div className="stack-s">
       {!live ? (
         <p>
-          This {source.kind} does not exist now. It is created as it was on {time}
+          This {source.kind} does not exist now. It will be recreated as it was on {time}
           {source.v2 && !version && ', with its versions and metadata'}
           {source.v2 && !!version && `, with only the value of version ${version}. To recover all versions, choose the newest version instead`}.
         </p>

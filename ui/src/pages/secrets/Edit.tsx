@@ -69,7 +69,7 @@ function Writer({ kv, path: fixed, folder = '', base, version }: { kv: Kv; path?
       <div className="stack">
         {version < 0 && (
           <Note kind="warn">
-            You can write this secret but not read it. {kv.v2 ? 'An existing secret is replaced only after you confirm it.' : 'An existing secret is replaced.'}
+            You can write this secret but not read it. {kv.v2 ? 'An existing secret is replaced only after you confirm.' : 'An existing secret is replaced.'}
           </Note>
         )}
         {isNew && (

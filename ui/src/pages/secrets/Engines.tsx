@@ -114,7 +114,7 @@ export default function Engines() {
               .then(() => toast(`${ask.path}/ disabled.`))
           }
         >
-          All its data is deleted: secrets, keys, roles and configuration. Its leases are revoked, such as database users. This cannot be undone.
+          All its data is deleted: secrets, keys, roles and configuration. Its leases are revoked, including those of database users. This cannot be undone.
         </Confirm>
       )}
     </div>

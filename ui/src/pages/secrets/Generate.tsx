@@ -31,7 +31,7 @@ export function Generate({ label, onMake }: { label: string; onMake: (value: str
   }
   const entries = [
     { label: `Generate ${length} letters and digits`, icon: 'refresh' as const, run: () => onMake(random()) },
-    ...policies.map((p) => ({ label: `Generate by the policy ${p}`, icon: 'refresh' as const, run: () => void by(p) })),
+    ...policies.map((p) => ({ label: `Generate with the policy ${p}`, icon: 'refresh' as const, run: () => void by(p) })),
   ]
   return <Menu label={label} entries={entries} />
 }

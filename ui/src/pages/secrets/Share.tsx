@@ -27,7 +27,7 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
       {!wrapped ? (
         <>
           <p className="muted">
-            Creates a link that shows this version of the secret once, without signing in. If the link no longer works for the recipient, someone else has
+            Creates a link that shows this version of the secret once. The recipient does not need to sign in. If the link does not work, someone else has
             opened it or it has expired.
           </p>
           <Select
@@ -52,7 +52,8 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
       ) : (
         <>
           <Note kind="good">
-            The link works once, for {Math.round(wrapped.ttl / 60)} minutes. Send it over a trusted channel. The recipient must be able to reach this server.
+            The link works once, and expires in {Math.round(wrapped.ttl / 60)} minutes. Send it over a trusted channel. The recipient must be able to reach this
+            server.
           </Note>
           <div className="snippet whole">
             <pre tabIndex={0} role="group" aria-label="Link">

@@ -57,7 +57,7 @@ function readQuoted(take: Take): Value | undefined {
   for (let part = take(quotedPart); part; part = take(quotedPart)) {
     const [, single, double, apostrophe] = part
     const decoded = double?.replace(/\\([\s\S])/g, (all, c: string) => escapes[c] ?? all)
-    if (decoded !== double) read.warning = 'a backslash was read as an escape, such as \\n for a line break. To keep it, use single quotes.'
+    if (decoded !== double) read.warning = 'a backslash was read as an escape, such as \\n for a line break. To keep the backslash, use single quotes.'
     read.value += decoded ?? single ?? apostrophe
   }
   return take(blank) ? read : undefined
@@ -65,9 +65,9 @@ function readQuoted(take: Take): Value | undefined {
 
 function readBare(rest: string): Value {
   const value = rest.replace(/[ \t]#[\s\S]*/, '').replace(/^[ \t]+|[ \t\r]+$/g, '')
-  if (value.includes('#')) return { value, warning: '“#” was kept as part of the value. To start a comment, put a space before it.' }
-  if (/^`.*`$|^[“”„‘’].*[“”‘’]$/.test(value)) return { value, warning: 'the quotes were kept as part of the value. To quote it, use plain single quotes.' }
-  if (value !== value.trim()) return { value, warning: 'the value begins or ends with an invisible character, such as a no-break space. It was kept.' }
+  if (value.includes('#')) return { value, warning: '“#” was kept as part of the value. To start a comment, put a space before the “#”.' }
+  if (/^`.*`$|^[“”„‘’].*[“”‘’]$/.test(value)) return { value, warning: 'the quotes were kept as part of the value. To quote a value, use plain single quotes.' }
+  if (value !== value.trim()) return { value, warning: 'the value begins or ends with an invisible character, such as a no-break space. Nothing was removed.' }
   return { value }
 }
 

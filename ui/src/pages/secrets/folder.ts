@@ -43,7 +43,7 @@ export async function transferFolder(kv: Kv, from: string, to: string, move: Con
   })
   if (!move) return names.length
   await each('Deleting', async (source, target) => {
-    if (!(await isCopy(kv, source, target))) throw new Error(`${source} changed while it was copied, so it was kept. Compare it with ${target}.`)
+    if (!(await isCopy(kv, source, target))) throw new Error(`${source} changed while it was being copied, so it was not deleted. Compare it with ${target}.`)
     await removeAll(kv, source, move)
   })
   return names.length

@@ -22,9 +22,9 @@ E=a"b" # note
 F= # note`
   expect(read(text)).toEqual({ data: { A: 'x7\\Kq9', B: 'CORP\\tom', C: 'CORP\\nancy', D: 'CORP\\nancy', E: 'a"b"', F: '' }, warnings: [] })
   expect(read('A="CORP\\nancy"\nB=a#b\nB=`c`').warnings).toEqual([
-    'Line 1, A: a backslash was read as an escape, such as \\n for a line break. To keep it, use single quotes.',
-    'Line 2, B: “#” was kept as part of the value. To start a comment, put a space before it.',
-    'Line 3, B: the quotes were kept as part of the value. To quote it, use plain single quotes.',
+    'Line 1, A: a backslash was read as an escape, such as \\n for a line break. To keep the backslash, use single quotes.',
+    'Line 2, B: “#” was kept as part of the value. To start a comment, put a space before the “#”.',
+    'Line 3, B: the quotes were kept as part of the value. To quote a value, use plain single quotes.',
     'Line 3, B: it is set twice. The last value is used.',
   ])
   for (const wrong of ['"open', "'it's'", '"a" b', '"a\\"'])

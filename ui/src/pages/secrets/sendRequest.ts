@@ -19,14 +19,14 @@ export interface Target {
   stores: boolean
 }
 
-const totpKey = 'Its shared secret cannot be exported, so it is lost. Authenticator apps that were set up with it must be set up again.'
+const totpKey = 'Its shared secret cannot be exported, so it is lost. Authenticator apps that use this key must be set up again.'
 
 /** What a confirmation says is lost, by action, engine type and pattern. */
 const losses: Record<string, string> = {
   'Delete ssh config/ca':
-    'The private key of the CA is deleted. It cannot be exported, so only a snapshot can restore it. Hosts that trust this CA will refuse certificates from a new one.',
+    'The private key of the CA is deleted. It cannot be exported, so only a snapshot can restore it. Hosts that trust this CA will refuse certificates from a new CA.',
   'Replace ssh config/ca': 'A new key would replace the private key of the CA. The server refuses this until you delete the CA.',
-  'Delete ssh config/zeroaddress': 'Its roles are limited to their CIDR lists again.',
+  'Delete ssh config/zeroaddress': 'The zero-address roles are limited to their own CIDR lists again.',
   'Delete ssh roles/{role}': 'The role no longer signs keys or issues passwords. Certificates that it signed stay valid until they expire.',
   'Delete totp keys/{name}': totpKey,
   'Replace totp keys/{name}': totpKey,
@@ -34,7 +34,7 @@ const losses: Record<string, string> = {
 
 const general: Record<string, string> = {
   Delete: 'The data at this path is deleted.',
-  Replace: 'The fields that you changed are overwritten. Secrets that the server stores there but does not return are lost.',
+  Replace: 'The fields that you changed are overwritten. If the server stores secrets at this path that it never returns, they are lost.',
 }
 
 const nameOf = ({ pattern, path }: Target) => (pattern.endsWith('}') ? path.slice(path.lastIndexOf('/') + 1) : '')

@@ -22,7 +22,7 @@ export async function copySecret(kv: Kv, from: string, to: string) {
 export async function moveSecret(kv: Kv, from: string, to: string, confirmed: Confirmed) {
   await checkMovable(kv, from)
   await copySecret(kv, from, to)
-  if (!(await isCopy(kv, from, to))) throw new Error(`${from} changed while it was copied, so both secrets were kept. Compare them and delete one.`)
+  if (!(await isCopy(kv, from, to))) throw new Error(`${from} changed while it was being copied, so both secrets were kept. Compare them and delete one.`)
   await removeAll(kv, from, confirmed)
 }
 

@@ -54,7 +54,7 @@ function Where(props: Props) {
         )}
         {provider.regionHint && <TextField {...field('region')} label="Region" hint={provider.regionHint} />}
         <TextField {...field('bucket')} label="Bucket name" hint="Create the bucket first, and keep it private." required />
-        <TextField {...field('prefix')} label="Prefix" hint="The folder in the bucket. Use a different one for each cluster." />
+        <TextField {...field('prefix')} label="Prefix" hint="The folder in the bucket. Use a different folder for each cluster." />
       </div>
       {draft.provider === 'other' && (
         <Check checked={draft.pathStyle} onChange={(pathStyle) => set({ pathStyle })}>
@@ -62,7 +62,7 @@ function Where(props: Props) {
         </Check>
       )}
       {(draft.provider === 'minio' || draft.provider === 'other' || draft.ca !== '') && (
-        <TextArea {...field('ca')} label="CA certificate" hint="Only if a private CA signed the endpoint’s certificate. In PEM." rows={2} />
+        <TextArea {...field('ca')} label="CA certificate" hint="In PEM. Needed only if a private CA signed the endpoint’s certificate." rows={2} />
       )}
     </Card>
   )
@@ -72,7 +72,10 @@ function Credentials(props: Props) {
   const { draft, set, plan } = props
   const field = useField(props)
   const hints = {
-    keep: plan?.credentials_source === 'environment' ? 'They come from the server’s environment.' : 'The schedule has an access key, which is never shown.',
+    keep:
+      plan?.credentials_source === 'environment'
+        ? 'The credentials come from the server’s environment.'
+        : 'The schedule has an access key, which is never shown.',
     keys: 'The server stores the key encrypted, and never shows it again.',
     environment: 'Every node needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a pod identity.',
   }

@@ -127,8 +127,8 @@ function One({ name, plan, status }: Schedule) {
       )}
       {open === 'resume' && (
         <Confirm title={`Resume the schedule ${name}?`} action="Resume" onClose={close} run={() => write(`${auto}/resume/${name}`).then(changed)}>
-          This cluster was restored from a snapshot, and the original cluster wrote to the bucket afterwards. Resume only if that cluster is shut down. To keep
-          both, give this schedule another prefix.
+          This cluster was restored from a snapshot, and the original cluster wrote to the bucket afterwards. Resume only if the original cluster is shut down.
+          To keep both clusters, give this schedule another prefix.
         </Confirm>
       )}
     </section>
@@ -139,7 +139,7 @@ function retention(plan: Schedule['plan']) {
   const periods = { hourly: plan.retain_hourly, daily: plan.retain_daily, weekly: plan.retain_weekly }
   return [
     `the newest ${plan.retain}`,
-    ...(plan.retain_recent > 0 ? [`all of the last ${seconds(plan.retain_recent)}`] : []),
+    ...(plan.retain_recent > 0 ? [`all from the last ${seconds(plan.retain_recent)}`] : []),
     ...Object.entries(periods).flatMap(([period, count]) => (count > 0 ? [`${count} ${period}`] : [])),
   ].join(', ')
 }

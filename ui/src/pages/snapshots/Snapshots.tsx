@@ -45,7 +45,7 @@ function Take() {
         </Button>
       }
     >
-      <p className="muted">A snapshot contains all data, encrypted. Restoring it requires the unseal keys: store them in a different place.</p>
+      <p className="muted">A snapshot contains all data, encrypted. Restoring it requires the unseal keys: store the keys separately from the snapshot.</p>
       {act.problem !== undefined && <Problem error={act.problem} />}
     </Card>
   )

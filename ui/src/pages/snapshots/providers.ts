@@ -35,7 +35,7 @@ export const providers = {
   },
   minio: {
     label: 'MinIO or Garage',
-    endpoint: { label: 'Endpoint', hint: 'Such as https://s3.example.com:9000. It must run outside the cluster that it protects.' },
+    endpoint: { label: 'Endpoint', hint: 'Such as https://s3.example.com:9000. The service must run outside the cluster that you back up.' },
     regionHint: 'Usually us-east-1 for MinIO, and garage for Garage.',
     region: 'us-east-1',
     pathStyle: true,
@@ -43,7 +43,7 @@ export const providers = {
   },
   other: {
     label: 'Other S3-compatible service',
-    endpoint: { label: 'Endpoint', hint: 'The URL of its S3 API.' },
+    endpoint: { label: 'Endpoint', hint: 'The URL of the service’s S3 API.' },
     regionHint: 'Leave it empty if the service has no regions.',
     region: '',
     pathStyle: true,

@@ -42,7 +42,7 @@ export function CaSetup({ mount }: { mount: string }) {
     return (
       <div className="card">
         <Empty icon="key" title="No CA yet">
-          <p>An administrator must set it up before keys can be signed.</p>
+          <p>An administrator must set up the CA before keys can be signed.</p>
         </Empty>
       </div>
     )

@@ -68,7 +68,7 @@ function LoginCommand({ keyFile, isNewKey, user }: Files & { user?: string }) {
   return (
     <>
       <p className="break">
-        Save {isNewKey ? 'both files' : 'it'} in <code>~/.ssh/</code>. SSH finds <code>{keyFile}-cert.pub</code> next to the private key.
+        Save {isNewKey ? 'both files' : 'the certificate'} in <code>~/.ssh/</code>. SSH finds <code>{keyFile}-cert.pub</code> next to the private key.
       </p>
       <div className="form-grid">
         <TextField label="Host" hint="Used only to complete the command below." placeholder="host.example.com" value={host} onChange={setHost} code />
@@ -84,7 +84,7 @@ function HostSetup({ keyFile, isNewKey }: Files) {
   return (
     <>
       <p>
-        Save {isNewKey ? 'both files, with mode 600,' : 'it'} in <code>/etc/ssh/</code> on the host. Then add this, and reload sshd.
+        Save {isNewKey ? 'both files, with mode 600,' : 'the certificate'} in <code>/etc/ssh/</code> on the host. Then add this, and reload sshd.
       </p>
       <Snippet title="sshd_config" text={lines.join('\n')} />
     </>

@@ -28,7 +28,7 @@ export function useCertificateRequest(stored: Fields | undefined, more: Schema['
       valid_principals: { type: 'string', title: 'Principals', description: principalsHint((edits.cert_type ?? usualType) === 'host', stored) },
       ttl: { type: 'string', format: 'duration', description: 'Leave empty to use the role’s default.' },
       cert_type: { type: 'string', title: 'Certificate type', enum: ['user', 'host'], default: usualType },
-      key_id: { type: 'string', description: 'Hosts log it. Only some roles let you choose it.' },
+      key_id: { type: 'string', description: 'Hosts log this ID. Only some roles let you choose it.' },
       extensions: { type: 'object', description: 'Such as {"permit-pty": ""}. Leave empty to use the role’s defaults.' },
       critical_options: { type: 'object', description: 'Such as {"force-command": "uptime"}. Leave empty to use the role’s defaults.' },
       ...more,

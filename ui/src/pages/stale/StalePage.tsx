@@ -16,7 +16,7 @@ export default function StalePage() {
       <PageHead
         above={<Trail steps={[{ label: 'Secrets', link: { to: '/secrets' } }]} />}
         title="Stale secrets"
-        about="KV secrets that are expired, due for rotation or unread, or contain a certificate that expires soon."
+        about="KV secrets that are expired, due for rotation or unread. Secrets with a certificate that expires soon are listed too."
       />
       <div className="stack">
         <div className="card pad">

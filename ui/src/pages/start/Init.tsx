@@ -34,7 +34,7 @@ export default function Init({ onFounding }: { onFounding: (on: boolean) => void
     !Number.isInteger(t) || t < 1 || t > n
       ? `Between 1 and ${n}.`
       : n > 1 && t === 1
-        ? `With a threshold of 1, any single share ${auto && !status?.shares_unseal ? 'is enough' : 'unseals the server'}. Use at least 2, or a single share.`
+        ? `With a threshold of 1, any single share ${auto && !status?.shares_unseal ? 'is enough' : 'unseals the server'}. Use a threshold of at least 2, or create only one share.`
         : undefined
 
   const submit = async (e: FormEvent) => {
@@ -87,7 +87,7 @@ export default function Init({ onFounding }: { onFounding: (on: boolean) => void
               All data is encrypted. This server unseals automatically with its <b>{autoSeals(status)}</b> seal. The recovery key shares authorize operations
               such as creating a root token or changing the seal.{' '}
               {status.shares_unseal
-                ? 'They can also unseal a server whose seals fail, and decrypt every snapshot. Together, their owners can therefore read a stolen disk.'
+                ? 'They can also unseal a server whose seals fail, and decrypt every snapshot. If enough owners combine their shares, they can therefore decrypt a stolen disk.'
                 : status.type === 'multiseal'
                   ? 'They do not replace the seals: if the keys of all seals are lost, the data is lost.'
                   : 'They do not replace the seal: if its key is lost, the data is lost.'}

@@ -252,7 +252,7 @@ function Credentials({
         </>
       )
     case 'cert':
-      return <TextField {...field('role', { label: 'Role', hint: 'Leave empty for any role that accepts your certificate.' })} required={false} autoFocus />
+      return <TextField {...field('role', { label: 'Role', hint: 'Leave empty to use any role that accepts your certificate.' })} required={false} autoFocus />
     case 'oidc':
       return <TextField {...field('role', { label: 'Role', hint: 'Leave empty for the default role.' })} required={false} autoFocus />
   }
@@ -265,7 +265,7 @@ function refused(e: unknown, kind: Kind) {
     return new Error('Invalid token. It may have expired or been revoked, or belong to another namespace (see "More options") or server.')
   if (kind === 'cert' && e.status === 400)
     return new Error(
-      'No role accepts your browser’s certificate, or the browser sent none. Import a certificate that a role accepts, restart the browser, and choose it when asked.',
+      'No role accepts your browser’s certificate, or the browser sent none. Import a certificate that a role accepts, restart the browser, and choose that certificate when asked.',
     )
   if (e.status === 403 || e.status === 404) return new Error('Sign-in failed. Check your credentials, the mount path, and the namespace in "More options".')
   return e

@@ -24,7 +24,7 @@ export function Create() {
           setMade(auth ?? undefined)
         }}
       >
-        <p className="muted">The new token is a child of yours: it can have only policies that you have, and it is revoked together with yours.</p>
+        <p className="muted">The new token is a child of your token. It can have only policies that you have, and it is revoked together with your token.</p>
         <div className="form-grid">
           <TextField label="Name" hint="Shown in the audit log." value={values.name} onChange={set('name')} />
           <TextArea

@@ -17,7 +17,7 @@ const generate: Schema = {
   properties: {
     ...common,
     key_size: { type: 'integer', default: 20, description: 'In bytes, from 16 to 512.' },
-    exported: { type: 'boolean', title: 'Show the QR code', default: true, description: 'Without it, only this server can ever generate the codes.' },
+    exported: { type: 'boolean', title: 'Show the QR code', default: true, description: 'If this is off, only this server can ever generate the codes.' },
   },
 }
 

@@ -22,7 +22,7 @@ export const keyHints: Hints = {
   convergent_encryption: 'The same plaintext and context always produce the same ciphertext.',
   exportable: 'Tokens with the right policy can export the key. This cannot be undone.',
   allow_plaintext_backup: 'Tokens with the right policy can back up an exportable key unencrypted. This cannot be undone.',
-  deletion_allowed: { title: 'Allow deletion', description: 'A key cannot be deleted until you allow it.' },
+  deletion_allowed: { title: 'Allow deletion', description: 'A key cannot be deleted until you turn this on.' },
   min_decryption_version: 'Older versions no longer decrypt or verify.',
   min_encryption_version: 'Requests cannot encrypt or sign with an older version. 0 allows all.',
 }
