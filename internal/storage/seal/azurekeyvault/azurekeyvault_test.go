@@ -114,6 +114,17 @@ func TestIdentities(t *testing.T) {
 	}
 }
 
+func TestErrorsSayWhenTheManagedIdentityIsOnlyTheDefault(t *testing.T) {
+	for method, want := range map[string]string{
+		"":              "a managed identity, because no other credentials are set",
+		managedIdentity: "a managed identity",
+	} {
+		if id, err := (Credentials{Method: method}).identity("", ""); err != nil || id.Name != want {
+			t.Errorf("auth_method %q: %q, %v; want %q", method, id.Name, err, want)
+		}
+	}
+}
+
 func TestUnwrapForeignTakesBytesAndBase64(t *testing.T) {
 	_, c := start(t)
 	s, dataKey := open(t, c), secret.NewKey()

@@ -114,7 +114,10 @@ func (c Credentials) identity(resource, authority string) (restkms.Identity, err
 			missing = "AZURE_FEDERATED_TOKEN_FILE, which is set in pods that have the label azure.workload.identity/use"
 		}
 	case managedIdentity:
-		id = restkms.Identity{Name: "a managed identity, because no other credentials are set", Remedy: "Assign the identity to the machine. If the identity is user-assigned, set client_id"}
+		id = restkms.Identity{Name: "a managed identity", Remedy: "Assign the identity to the machine. If the identity is user-assigned, set client_id"}
+		if c.Method != managedIdentity {
+			id.Name += ", because no other credentials are set"
+		}
 	default:
 		return id, errors.New("auth_method must be client_secret, certificate, workload_identity, managed_identity, environment or default")
 	}
