@@ -119,7 +119,11 @@ func (f *oidcLogin) begin(ctx context.Context, role, redirect string) (where str
 		}
 	}
 	if where == "" {
-		return "", 0, answerf("The server does not allow the redirect to %s for role %q: add that address to the role's allowed_redirect_uris", redirect, role)
+		roleName := "the default role"
+		if role != "" {
+			roleName = fmt.Sprintf("role %q", role)
+		}
+		return "", 0, answerf("The server does not allow the redirect to %s for %s: add that address to the role's allowed_redirect_uris", redirect, roleName)
 	}
 	u, err := url.Parse(where)
 	if err != nil || (u.Scheme != "https" && u.Scheme != "http") {

@@ -94,6 +94,18 @@ func TestLoginOIDC(t *testing.T) {
 	}
 }
 
+func TestLoginOIDCNamesTheRoleThatRefusesTheRedirect(t *testing.T) {
+	address, _, _ := browserServer(t, "", nil)
+	for want, args := range map[string][]string{"for the default role: add": nil, `for role "dev": add`: {"role=dev"}} {
+		term := newTerminal(t, nil)
+		term.env["VAULT_ADDR"] = address
+		r := term.run(append([]string{"login", "-method=oidc", "-path=sso", "port=0", "skip_browser=true"}, args...)...)
+		if r.code != 2 || !strings.Contains(r.stderr, want) {
+			t.Errorf("%v: %d, %s", args, r.code, r.stderr)
+		}
+	}
+}
+
 func TestLoginOIDCRefuses(t *testing.T) {
 	for want, answerURL := range map[string]string{"does not allow the redirect": "", "not an HTTP or HTTPS URL": "file:///etc/passwd?state=s1"} {
 		address, _, _ := browserServer(t, answerURL, nil)
