@@ -68,7 +68,7 @@ export const nav: { section: string; entries: NavEntry[] }[] = [
         needs: 'read',
         orRead: 'sys/metrics/history',
         rootOnly: true,
-        tabs: { health: 'Health', nodes: 'Nodes', snapshots: 'Snapshots', seal: 'Seal', metrics: 'Metrics', browsers: 'CORS' },
+        tabs: { health: 'Health', nodes: 'Nodes', snapshots: 'Snapshots and backup', seal: 'Seal and keys', metrics: 'Metrics', browsers: 'CORS' },
       },
       { label: 'Recover', to: '/recover', icon: 'undo', key: 'r', path: 'sys/storage/raft/snapshot-load', needs: 'list' },
       { label: 'Kubernetes', to: '/kubernetes', icon: 'wheel', key: 'k', path: 'sys/kubernetes/consumers', needs: 'read' },
