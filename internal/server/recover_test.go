@@ -191,7 +191,7 @@ func TestLoadedSnapshotIsReadBesideTheLiveData(t *testing.T) {
 	r.has(dataOf(r.must(r.client.Logical().Unwrap(wrapped.WrapInfo.Token))), "old")
 
 	r.must(r.client.Sys().RaftForceUnloadSnapshot(r.id))
-	r.refused("load it again")(r.client.Logical().ReadFromSnapshot("kv/a", r.id))
+	r.refused("Load the snapshot again")(r.client.Logical().ReadFromSnapshot("kv/a", r.id))
 	r.has(r.live("sys/storage/raft/snapshot-load/"+r.id), "absent")
 }
 
@@ -463,7 +463,7 @@ func TestOnlyThisClustersSnapshotsAreLoaded(t *testing.T) {
 
 	// After the restore, the live keyring gets another second key than the snapshot's.
 	r.must(nil, r.client.Sys().RaftSnapshotRestore(bytes.NewReader(first), false))
-	r.refused("load it again")(r.client.Logical().ReadFromSnapshot("kv/a", r.id))
+	r.refused("Load the snapshot again")(r.client.Logical().ReadFromSnapshot("kv/a", r.id))
 	r.put("sys/rotate", `{}`)
 	r.load(rotated)
 	r.has(r.old("kv/a")+r.live("kv/a"), `{"v":"rotated"}{"v":"first"}`)

@@ -94,13 +94,13 @@ func TestChoosingASnapshot(t *testing.T) {
 	}
 	s.ok(snapshot+"verify -cluster-id=old -key-file=keys.txt "+url, `^Snapshot +`+regexp.QuoteMeta(second.URL), `^kv/ +kv-v1 +1 secret$`)
 
-	s.exits(2, snapshot+"restore -at=2019-01-01 "+url, `matches the time or cluster ID`)
+	s.exits(2, snapshot+"restore -at=2019-01-01 "+url, `matches the requested time or cluster ID`)
 	s.exits(1, snapshot+"restore -at=2999-01-01 "+url, `-at is in the future`)
 	s.exits(1, snapshot+"restore -at=0001-01-01T00:00:00Z -cluster-id=old "+url, `no snapshot is that old`)
 	s.exits(1, snapshot+"restore -at= "+url, `Invalid -at`)
 	s.exits(1, snapshot+"restore -cluster-id= "+url, `-cluster-id is empty`)
 	s.exits(1, snapshot+"restore -at=1h "+first.URL, `is a single snapshot`)
-	s.exits(2, snapshot+"list "+bucket.URL(""), `use the prefix that has them: "s3://backups/vault/"`)
+	s.exits(2, snapshot+"list "+bucket.URL(""), `use a prefix that does: "s3://backups/vault/"`)
 	s.with("AWS_SECRET_ACCESS_KEY=wrong").exits(2, snapshot+"list "+url, `secret access key`)
 	hasValue(s, "unchecked")
 }
@@ -194,7 +194,7 @@ func TestReasonForARefusedUpload(t *testing.T) {
 	}
 	s.ok("operator init")
 	for range 3 {
-		s.exits(2, snapshot+"restore -force large.snap", `Vault is sealed`, `unseal it first`)
+		s.exits(2, snapshot+"restore -force large.snap", `Vault is sealed`, `unseal the server first`)
 	}
 }
 

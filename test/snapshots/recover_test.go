@@ -107,7 +107,7 @@ func TestRecoverCommand(t *testing.T) {
 		t.Errorf("the audit log: %s", log)
 	}
 	unload(s, id)
-	s.exits(2, "kv get "+id+"secret/app", "load it again")
+	s.exits(2, "kv get "+id+"secret/app", "Load the snapshot again")
 }
 
 func TestLoadFromABucketOrASchedule(t *testing.T) {
@@ -163,6 +163,6 @@ func TestLoadedSnapshotInACluster(t *testing.T) {
 	for !strings.Contains(standby.run("status").stdout, " active\n") {
 		time.Sleep(100 * time.Millisecond)
 	}
-	root.exits(2, "kv get "+id+"kv/a", "change of the active node: load it again")
+	root.exits(2, "kv get "+id+"kv/a", "change of the active node. Load the snapshot again")
 	root.ok("kv get -field=v "+load(root, "saved.snap")+"kv/a", `\Aold\z`)
 }

@@ -115,7 +115,7 @@ func TestVerifyUnderStaticSeal(t *testing.T) {
 	verify := snapshot + "verify -config=" + s.cluster.Nodes[0].Config
 	s.ok(verify+" auto.snap", `^Seal +static$`, `^Success!`)
 	s.ok(verify+" -key-file=init.txt auto.snap", `^Success!`)
-	s.exits(1, snapshot+"verify -key-file=init.txt auto.snap", `protected by a static seal. Recovery keys cannot open it`, `-config=FILE`)
+	s.exits(1, snapshot+"verify -key-file=init.txt auto.snap", `protected by a static seal. Recovery keys cannot open the snapshot`, `-config=FILE`)
 	s.piping(strings.Repeat("1", 66), strings.Repeat("2", 66), strings.Repeat("3", 66)).exits(2, verify+" -key-file=- auto.snap", `These recovery keys do not match`)
 	s.write("other.hcl", staticSeal("b"))
 	s.exits(2, snapshot+"verify -config=other.hcl auto.snap", `^Error opening the snapshot's static seal`)
