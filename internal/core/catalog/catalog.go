@@ -174,7 +174,7 @@ func (c *Catalog) Resolve(ctx context.Context, r storage.Reader, id ID, version 
 // refuseDeclared keeps the API from changing what the configuration would override.
 func (c *Catalog) refuseDeclared(id ID, version string) error {
 	if _, ok := (Entry{Versions: c.Declared[id]}).Find(version); ok {
-		return engine.Invalidf("this version of the %s is registered by a plugin block in the server's configuration: change it there", id)
+		return engine.Invalidf("this version of the %s is registered by a plugin block in the server's configuration: edit that block instead", id)
 	}
 	return nil
 }

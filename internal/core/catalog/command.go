@@ -94,7 +94,7 @@ func (c *Catalog) locate(command string) (string, error) {
 		return "", errors.New("this node has no plugin_directory: set it in the server's configuration, and restart the node")
 	}
 	if !filepath.IsLocal(command) {
-		return "", fmt.Errorf("the command %q is not in plugin_directory: use the name of a file there", command)
+		return "", fmt.Errorf("the command %q is not in plugin_directory: use the name of a file in that directory", command)
 	}
 	dir, err := filepath.EvalSymlinks(c.Directory)
 	if err != nil {

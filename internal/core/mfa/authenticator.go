@@ -9,15 +9,15 @@ import (
 )
 
 // A signed-in user sets up or replaces an authenticator app in two requests. The first stores nothing, so the old app keeps
-// working if the setup is abandoned. The second verifies codes for both the new secret and an existing factor, and then atomically
-// stores the new secret and marks the codes as used.
+// working if the setup is abandoned. The second verifies a code for the new secret, and a code from an existing app if the user
+// has one. It then atomically stores the new secret and marks the codes as used.
 
 // Setup holds the parameters that complete the setup of an authenticator app.
 type Setup struct {
 	Secret string // base32, from ProposeSecret
 	Code   string // current code for Secret
-	// CurrentCode is a code from the app that the user already has for CurrentMethod. When an app is replaced, the code must come
-	// from that app.
+	// CurrentCode is a code from the user's existing app for CurrentMethod. When the user replaces an app, CurrentMethod is
+	// ignored, and the code must come from the app being replaced.
 	CurrentMethod, CurrentCode string
 	LoggedIn                   time.Time // when the caller's token was issued
 }
@@ -55,7 +55,7 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Method, setu
 	if err != nil || int64(len(key)) != m.TOTP.KeySize || encoding.EncodeToString(key) != setup.Secret {
 		return engine.Invalidf("secret must be %d bytes in base32: omit it to have one generated", m.TOTP.KeySize)
 	}
-	// The caller knows this secret, so a wrong code is a typo and not a guess.
+	// The caller knows this secret, so a wrong code is only a typo. It does not count towards the lockout.
 	s := m.TOTP.secretRecord(setup.Secret)
 	if s.LastStep = s.match(setup.Code, time.Now()); s.LastStep == 0 {
 		return engine.Invalidf("code is invalid or has expired: enter the code that the new app shows now")
@@ -75,7 +75,7 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Method, setu
 }
 
 // verifyCurrentCode checks the code from an existing app. Replacing an app requires a code from that same app, because two
-// enforcements may require two separate factors.
+// enforcements may require two separate factors. One factor must not be enough to replace the other.
 func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Method, setup Setup) (proved bool, _ error) {
 	factors, err := p.factors(ctx)
 	if err != nil {

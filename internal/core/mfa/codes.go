@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Codes maps a method's ID or name to the code that a client sent for it. For a passkey, the code is the browser's response.
+// Codes maps a method's ID or name to the code that a client sent for that method. For a passkey, the code is the browser's
+// response.
 type Codes map[string]string
 
 // Add adds a code, which clients may send as "passcode=123456".

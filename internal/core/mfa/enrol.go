@@ -7,8 +7,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// enroller describes the caller who wants to add a factor for a user. The zero value means that the caller uses the user's own
-// token, which may have been obtained with only the password.
+// enroller describes the caller who wants to add a factor for a user. The zero value means that the caller has the user's own
+// token. The password alone may have been enough to get that token.
 type enroller struct {
 	admin       bool         // a policy lets the caller enrol any entity
 	proved      bool         // the caller has just verified one of the user's factors
@@ -49,7 +49,7 @@ func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) erro
 }
 
 // enrol stores a factor with a new secret or passkey. It calls mayEnrol in the same transaction, so the decision cannot be stale.
-// An enrolment that was allowed when it started therefore fails if the user has enrolled in the meantime.
+// A first enrolment can therefore fail at this point, if the user has added another factor since the enrolment started.
 func (p Person) enrol(ctx context.Context, f *factor, requester enroller) error {
 	if err := p.mayEnrol(ctx, f.method, requester); err != nil {
 		return err

@@ -26,7 +26,7 @@ func ImportSecret(tx *storage.Tx, m Method, entity, encodedKey string, settings 
 		return err
 	}
 	if key, err := base32.StdEncoding.WithPadding(base32.NoPadding).DecodeString(strings.TrimRight(encodedKey, "=")); err != nil || len(key) == 0 {
-		return engine.Invalidf("its TOTP secret is missing or malformed")
+		return engine.Invalidf("the entity's TOTP secret is missing or malformed")
 	}
 	s := &secret{Key: encodedKey, Algorithm: settings.Algorithm, Digits: settings.Digits, Period: settings.Period, Skew: settings.Skew}
 	return (&factor{method: m, owner: entity, secret: s}).save(tx)

@@ -16,7 +16,8 @@ type Login struct {
 	Caller         *identity.Caller // nil if the auth method does not identify callers
 }
 
-// appliesTo reports whether l matches one of e's lists. An entity's ID still matches after a merge into another entity.
+// appliesTo reports whether l matches one of e's lists. A listed entity ID still matches if that entity has been merged into l's
+// entity.
 func (e *Enforcement) appliesTo(l Login) bool {
 	if slices.Contains(e.Accessors, l.Accessor) || slices.Contains(e.Types, l.Type) {
 		return true
@@ -139,9 +140,9 @@ func (p Person) constraint(ctx context.Context, ns string, e Enforcement) (Const
 	return n, nil
 }
 
-// Check returns nil if codes satisfy all constraints, which must come from Constraints in the same transaction. It marks accepted codes as
-// used, and completes the enrolments that those codes confirm. pending is nil if the codes were sent with the first factor. After
-// an error, the caller must discard the transaction.
+// Check returns nil if codes satisfy all constraints, which must come from Constraints in the same transaction. Check marks
+// accepted codes as used, and completes the enrolments that those codes confirm. pending is nil if the codes were sent with the
+// first factor. After an error, the caller must discard the transaction.
 func (g *Guard) Check(ctx context.Context, p Person, constraints []Constraint, codes Codes, pending *Pending) error {
 	pending = cmp.Or(pending, &Pending{})
 	passed := map[string]bool{}

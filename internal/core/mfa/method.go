@@ -22,7 +22,7 @@ type Method struct {
 	Name          string // logins may use the name instead of the ID
 	SelfEnrol     bool   // users may enrol while they log in
 
-	// One of these is set.
+	// Exactly one of the following fields is set.
 	TOTP     *TOTPConfig
 	Passkeys *PasskeyConfig
 }

@@ -20,7 +20,7 @@ import (
 type Enforcement struct {
 	ID        string   `json:"id" param:"-"`
 	Name      string   `json:"name" param:"-"`
-	Methods   []string `json:"mfa_method_ids" help:"IDs of the MFA methods. A login must pass one of them."`
+	Methods   []string `json:"mfa_method_ids" help:"IDs of the MFA methods. A login must be verified with one of these methods."`
 	Accessors []string `json:"auth_method_accessors" help:"Accessors of the auth methods whose logins require MFA."`
 	Types     []string `json:"auth_method_types" help:"Types of the auth methods whose logins require MFA."`
 	Groups    []string `json:"identity_group_ids" help:"IDs of the groups whose members must use MFA."`

@@ -73,11 +73,11 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, na
 		return p.issueAddChallenge(f, true)
 	}
 	f.ring.Keys[len(f.ring.Keys)-1].Name = name
-	// The registration challenge was sent only to the caller who used an existing passkey.
+	// The caller has already used an existing passkey, because only then is the registration challenge sent.
 	return nil, p.enrol(ctx, f, enroller{proved: true})
 }
 
-// issueAddChallenge returns a challenge to use a passkey or to create one, and stores the challenge in f.
+// issueAddChallenge returns a challenge to use or create a passkey, and stores the challenge in f.
 func (p Person) issueAddChallenge(f *factor, create bool) (*passkey.Options, error) {
 	options, challenge, err := f.newChallenge(p.Entity.Name, create)
 	if err != nil {

@@ -47,7 +47,8 @@ func (p Person) passkeys(ctx context.Context, m Method) (*factor, error) {
 	return cmp.Or(f, &factor{method: m, owner: p.Entity.ID, ring: new(keyring)}), err
 }
 
-// newChallenge returns a challenge to use one of f's passkeys, or to create one. name is the account name that the device shows.
+// newChallenge returns a challenge to use one of f's passkeys, or to create a passkey. name is the account name that the device
+// shows.
 func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *passkey.Challenge, error) {
 	user := passkey.User{ID: f.owner, Name: name, Keys: f.ring.Keys}
 	switch {
@@ -61,8 +62,8 @@ func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *pass
 	return f.method.Passkeys.BeginLogin(user)
 }
 
-// Challenge returns a challenge to use a passkey for method m, or to create one. It replaces the method's previous challenge in the
-// pending login. The caller must store the pending login.
+// Challenge returns a challenge to use or create a passkey for method m. The new challenge replaces the method's previous
+// challenge in the pending login. The caller must store the pending login.
 func (p Person) Challenge(ctx context.Context, m Method, constraints []Constraint, pending *Pending, create bool) (*passkey.Options, error) {
 	if create {
 		if err := p.mayBeginEnrolment(ctx, m, constraints...); err != nil {

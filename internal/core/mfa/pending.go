@@ -21,7 +21,7 @@ type Pending struct {
 	Expires int64        `json:"expires"` // Unix
 
 	// Challenges holds the latest challenge for each passkey method, by method ID. The challenges are deleted with the login, so
-	// each can be used successfully only once.
+	// each challenge can be used successfully only once.
 	Challenges map[string]passkey.Challenge `json:"asked,omitempty"`
 	// Secrets holds the TOTP secrets of the enrolments that this login started, by method ID. No other login can use these secrets,
 	// and they expire with this login.

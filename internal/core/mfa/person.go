@@ -70,7 +70,7 @@ func (f *factor) mergedFlag() *bool {
 }
 
 // factor returns the user's factor for m, or nil. A merged entity's record is valid only if its Merged flag is set. Earlier
-// releases left unflagged records behind, even after an administrator had reset the user.
+// releases left unflagged records behind, even after an administrator had reset the user's factors.
 func (p Person) factor(ctx context.Context, m Method) (*factor, error) {
 	for _, id := range p.ids() {
 		if f, err := loadFactor(ctx, p.Tx, m, id); err != nil || f != nil && (id == p.Entity.ID || *f.mergedFlag()) {
@@ -125,8 +125,8 @@ func (p Person) Reset(methods ...Method) {
 }
 
 // MergeFactors keeps at most one factor per method among p and the entities that this transaction merges into p. If several
-// entities have a factor for the same method, MergeFactors rejects the merge. With force, it instead keeps the first factor that it
-// finds, and it looks at p first.
+// entities have a factor for the same method, MergeFactors rejects the merge. With force, it instead keeps the first factor
+// found, and the search starts with p.
 func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force bool) error {
 	methods, err := Methods(ctx, p.Tx, p.Namespaces...)
 	if err != nil {

@@ -27,7 +27,7 @@ type TOTPConfig struct {
 	QRSize      int64  `json:"qr_size" default:"200" help:"Width of the QR code, in pixels. 0 omits the QR code."`
 	Algorithm   string `json:"algorithm" default:"SHA1" enum:"SHA1,SHA256,SHA512" help:"Hash algorithm. Some apps support only SHA1."`
 	Digits      int64  `json:"digits" default:"6" help:"Number of digits in a code: 6 or 8."`
-	Skew        int64  `json:"skew" default:"1" help:"Allowed clock skew, in periods. 1 also accepts the previous and the next code, and 0 accepts only the current one."`
+	Skew        int64  `json:"skew" default:"1" help:"Allowed clock skew, in periods. With 0, only the current code is accepted. With 1, the previous and the next code are accepted too."`
 	MaxAttempts int64  `json:"max_validation_attempts" default:"5" help:"Number of consecutive wrong codes that locks a user out for 15 minutes."`
 	SelfEnrol   bool   `json:"enable_self_enrollment,omitempty" param:"enable_self_enrollment" help:"Let users set up their own authenticator app when they log in, and replace the app later."`
 }
@@ -60,8 +60,8 @@ func (m *TOTPConfig) Validate() error {
 
 var algorithms = map[string]otp.Algorithm{"SHA1": otp.AlgorithmSHA1, "SHA256": otp.AlgorithmSHA256, "SHA512": otp.AlgorithmSHA512}
 
-// secret is the TOTP key that an entity shares with its app. It keeps the settings that the method had when the key was
-// generated.
+// secret is the TOTP key that an entity shares with its app. The record also holds the settings that the method had when the key
+// was generated.
 type secret struct {
 	Key         string `json:"secret"` // base32
 	Algorithm   string `json:"algorithm"`

@@ -49,7 +49,7 @@ type Config struct {
 	DefaultLeaseTTL           int64    `json:"default_lease_ttl" param:",seconds" zero:"system" help:"Default lifetime of leases and tokens. 0 uses the server's setting."`
 	MaxLeaseTTL               int64    `json:"max_lease_ttl" param:",seconds" zero:"system" help:"Maximum lifetime of leases and tokens. 0 uses the server's setting."`
 	ForceNoCache              bool     `json:"force_no_cache" help:"Kept for compatibility."`
-	ListingVisibility         string   `json:"listing_visibility,omitempty" enum:"unauth,hidden" help:"Set to unauth to show the mount on the sign-in page, or hidden to hide it."` // or ""
+	ListingVisibility         string   `json:"listing_visibility,omitempty" enum:"unauth,hidden" help:"Whether the sign-in page shows the mount: unauth shows it, and hidden does not."` // or ""
 	TokenType                 string   `json:"token_type,omitempty" help:"Type of the tokens an auth method issues."`
 	AuditNonHMACRequestKeys   []string `json:"audit_non_hmac_request_keys,omitempty" help:"Request keys that the audit log does not hash."`
 	AuditNonHMACResponseKeys  []string `json:"audit_non_hmac_response_keys,omitempty" help:"Response keys that the audit log does not hash."`

@@ -24,12 +24,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// DefaultKey is the name of the key that every namespace has. The key is stored on first use.
+// DefaultKey is the name of the key that every namespace has. That key is not written to storage until its first use.
 const DefaultKey = "default"
 
 const (
 	minRotationPeriod = time.Minute
-	// maxVerificationPeriods limits the verification TTL, in rotation periods. maxRetiredPairs limits a key's retired pairs.
+	// maxVerificationPeriods is the longest verification TTL, as a multiple of the rotation period. maxRetiredPairs limits the
+	// number of retired pairs per key.
 	maxVerificationPeriods = 10
 	maxRetiredPairs        = 100
 )
@@ -150,7 +151,7 @@ func generatePrivateKey(algorithm string) (crypto.Signer, error) {
 	return rsa.GenerateKey(rand.Reader, 2048)
 }
 
-// Rotated returns a copy of k that signs with the pair k.Next, and that will use the pair next after the following rotation. The
+// Rotated returns a copy of k in which k.Next is the signing pair. The argument next becomes the copy's Next pair. The
 // public key of the retired pair stays published for verificationTTL.
 func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (*Key, error) {
 	r := *k

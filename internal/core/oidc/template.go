@@ -100,8 +100,8 @@ func compile(node any) (any, error) {
 		if v := parseParam(name); v != nil {
 			return v, nil
 		}
-		return nil, engine.Invalidf("unknown template parameter {{%s}}; the supported parameters are identity.entity.id, .name, .metadata, .groups.ids, .groups.names, "+
-			".aliases.ACCESSOR.id, .name, .metadata and .custom_metadata, and time.now", name)
+		return nil, engine.Invalidf("unknown template parameter {{%s}}; the supported parameters are time.now and identity.entity.FIELD. FIELD is id, name, metadata, groups.ids, groups.names or "+
+			"aliases.ACCESSOR.ALIAS_FIELD. ALIAS_FIELD is id, name, metadata or custom_metadata", name)
 	case []any:
 		for i := range n {
 			var err error

@@ -18,7 +18,7 @@ import (
 	"github.com/go-webauthn/webauthn/webauthn"
 )
 
-// RelyingParty is the website that passkeys are bound to. A browser offers them only on that site's pages, which prevents
+// RelyingParty is the website that passkeys are bound to. A browser offers the passkeys only on that site's pages, which prevents
 // phishing.
 type RelyingParty struct {
 	ID      string   `json:"relying_party_id" help:"Domain that the passkeys are bound to: the host of the origins, or a parent domain. It cannot be changed later."`

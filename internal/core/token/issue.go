@@ -100,7 +100,7 @@ func (t *Token) setTimes(spec Spec, now time.Time) (warnings []string) {
 	}
 	if spec.ExplicitMaxTTL > 0 {
 		if spec.ExplicitMaxTTL > spec.Mount.MaxTTL && spec.Period == 0 {
-			warnings = append(warnings, fmt.Sprintf("explicit_max_ttl is %s, but the token expires after the mount's max_lease_ttl of %s: tune the auth mount to allow more", spec.ExplicitMaxTTL, spec.Mount.MaxTTL))
+			warnings = append(warnings, fmt.Sprintf("explicit_max_ttl is %s, but the mount's max_lease_ttl limits the token's lifetime to %s: tune the auth mount to allow more", spec.ExplicitMaxTTL, spec.Mount.MaxTTL))
 		}
 		limit = min(limit, spec.ExplicitMaxTTL)
 	}

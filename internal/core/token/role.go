@@ -27,7 +27,7 @@ type Role struct {
 	Orphan                 bool     `json:"orphan,omitempty" help:"Tokens have no parent."`
 	Renewable              bool     `json:"renewable" default:"true" help:"Tokens can be renewed."`
 	PathSuffix             string   `json:"path_suffix,omitempty" help:"Suffix of the tokens' creation path. You can revoke all tokens that share a suffix in one request."`
-	BoundCIDRs             []string `json:"bound_cidrs,omitempty" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks that may use the tokens, in CIDR notation. If empty, tokens inherit their creator's networks."`
+	BoundCIDRs             []string `json:"bound_cidrs,omitempty" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks that may use the tokens, in CIDR notation. If empty, a token inherits the bound CIDRs of the token that creates it."`
 	ExplicitMaxTTL         int64    `json:"explicit_max_ttl,omitempty" param:"token_explicit_max_ttl,seconds" old:"explicit_max_ttl" help:"Hard limit on a token's lifetime. 0 sets no limit."`
 	Period                 int64    `json:"period,omitempty" param:"token_period,seconds" old:"period" help:"Makes tokens periodic: each renewal resets the lifetime to this duration."`
 	NumUses                int64    `json:"num_uses,omitempty" param:"token_num_uses" help:"Number of requests that a token allows. 0 is unlimited."`

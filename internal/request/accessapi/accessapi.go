@@ -49,7 +49,7 @@ func Routes(decodePolicy func(string) string) []engine.Route {
 			Fields: []engine.Field{
 				{Name: "name", Type: engine.Name, Help: "Name of the policy."},
 				{Name: "policy", Help: "The new rules, in HCL or JSON."},
-				{Name: "secrets", Type: engine.Int, Default: int64(defaultSecrets), Help: "Maximum number of secrets to list for each action that a role, group, entity or token would gain or lose."},
+				{Name: "secrets", Type: engine.Int, Default: int64(defaultSecrets), Help: "Maximum number of secrets to list for each change. A change is one action that a role, group, entity or token would gain or lose."},
 				limit,
 			},
 			Answers: engine.Answers{engine.Update: accessreport.DryRun{}},

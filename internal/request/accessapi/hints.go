@@ -85,7 +85,7 @@ func (e *explainer) hintAtOtherWrite() {
 	switch r := e.set.acl.Deciding(engine.Update, e.path()); {
 	case r == nil || r.Allows(engine.Create) == r.Allows(engine.Update):
 	case e.target.Route.Exists != nil:
-		e.hint("create_and_update", nil, "The first write to this path needs create, and later writes need update. The rule has only one of them.")
+		e.hint("create_and_update", nil, "The first write to this path needs create, and later writes need update. The rule has only one of these capabilities.")
 	case r.Allows(engine.Create):
 		e.hint("create_and_update", nil, "Every write to this path needs update, even the first one.")
 	}
@@ -114,7 +114,7 @@ func (e *explainer) hintAtNearest(rules []policy.Rule, path string) {
 	advice := ""
 	switch written := nearest.Path; {
 	case written == path+"/*" || written == path+"/+":
-		advice = " It matches only what is below the requested path, not that path itself."
+		advice = " It matches only the paths below the requested path, not the requested path itself."
 	case strings.HasPrefix(path, strings.TrimSuffix(written, "/")+"/"):
 		advice = ` It needs "/*" at the end to match the paths below it.`
 	case hasLiteralStar(nearest):

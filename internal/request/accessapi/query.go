@@ -141,7 +141,7 @@ func (q *query) warnIfSecretName(ctx context.Context, tx *storage.Tx, name strin
 	}
 	for first, err := range lister.SecretNames(ctx, engineRequest(tx.Store(), q.place, q.mount), name) {
 		if err == nil && (first == name || strings.HasSuffix(name, "/")) {
-			q.warnings = append(q.warnings, fmt.Sprintf("This report is about the API path. %s also has a secret or folder named %q: to check that one, use -mount (path_type=kv).", q.mount.Entry.Path, name))
+			q.warnings = append(q.warnings, fmt.Sprintf("This report is about the API path. %s also has a secret or folder named %q: to check that secret or folder, use -mount (path_type=kv).", q.mount.Entry.Path, name))
 		}
 		return err
 	}

@@ -113,7 +113,7 @@ func (r *reviewer) checkHolder(h *holder) error {
 			if t.Expires != 0 {
 				expiry = "expires on " + t.ExpiresAt().UTC().Format(time.DateOnly)
 			}
-			r.add("root_token", h, "It was created on %s and %s. Revoke it once administrators have their own logins.", t.CreatedAt().UTC().Format(time.DateOnly), expiry)
+			r.add("root_token", h, "The root token was created on %s and %s. Revoke it once administrators have their own logins.", t.CreatedAt().UTC().Format(time.DateOnly), expiry)
 		}
 		return nil
 	}

@@ -30,7 +30,7 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 	}
 	report := whoReport{Who: accessreport.Who{Request: q.report, Open: q.needsNoPolicy(), Grants: []accessreport.Grant{}}, limit: limit, tokens: tokenGroups{}}
 	if q.Deniable() {
-		q.warnings = append(q.warnings, "This path is allowed without a policy, but a deny rule can block it. To check one token or role, use explain.")
+		q.warnings = append(q.warnings, "This path is allowed without a policy, but a deny rule can block access. To check one token or role, use explain.")
 	}
 	if caveat := q.caveat(); caveat != "" {
 		q.warnings = append(q.warnings, caveat)

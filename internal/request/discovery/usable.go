@@ -24,7 +24,7 @@ type UsableItem struct {
 
 // UsableItems is the response of sys/internal/ui/usable.
 type UsableItems struct {
-	Items     []UsableItem `json:"items" help:"Empty for a root token, which has no rules."`
+	Items     []UsableItem `json:"items" help:"Items that the token can use. The list is empty for a root token, because a root token has no policy rules."`
 	Truncated bool         `json:"truncated" help:"Whether the list was truncated because there are more than 5000 items."`
 }
 

@@ -58,7 +58,7 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 	}
 	switch {
 	case v.Mount == nil && req.Snapshot.ID != "":
-		return v, engine.Invalidf("nothing is mounted at %q. If the mount was moved, use its current path. If it was disabled, enable one of the same type at the same path", v.path)
+		return v, engine.Invalidf("nothing is mounted at %q. If the mount was moved, use its current path. If it was disabled, enable a new mount of the same type at the same path", v.path)
 	case v.Mount == nil:
 		return v, engine.Errorf(engine.NotFound, "no handler for route %q: nothing is mounted there. Check the path and the namespace", v.path)
 	case v.route == nil:

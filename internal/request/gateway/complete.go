@@ -48,7 +48,7 @@ func (l *lender) complete(ctx context.Context, resp *Response) error {
 			c.asked.Undo(undoing)
 		}
 		// The cause is not wrapped: after storage.ErrNotLeader the request would run again, although it has had an effect.
-		return engine.Errorf(engine.Unavailable, "the secret was created, but its response could not be stored (%v): request a new secret", err)
+		return engine.Errorf(engine.Unavailable, "the secret was created, but the response could not be stored (%v): request a new secret", err)
 	}
 	return nil
 }

@@ -64,7 +64,7 @@ func (v snapshotVisit) checkAccess() error {
 }
 
 // errConstrained: a recover has no parameters to which the constraints could be applied, so it would bypass them.
-var errConstrained = engine.Errorf(engine.Denied, "permission denied: the policy restricts parameters on this path, which a recover operation would bypass. "+
+var errConstrained = engine.Errorf(engine.Denied, "permission denied: the policy restricts parameters on this path, and a recover operation would bypass those restrictions. "+
 	"Read the value from the snapshot, and write it back instead")
 
 // recoverSource returns the path on the mount from which v recovers, and its parameters. It authorizes the source of a copy.

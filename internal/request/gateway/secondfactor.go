@@ -45,7 +45,7 @@ func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec t
 		return false, err
 	}
 	out.MFA, out.Empty = newMFARequirement(id, requirements), false
-	out.Warnings = append(out.Warnings, "This login needs a second factor: send its code to sys/mfa/validate.")
+	out.Warnings = append(out.Warnings, "This login needs a second factor: send the MFA code to sys/mfa/validate.")
 	return true, nil
 }
 

@@ -12,9 +12,9 @@ import (
 
 // groupInput has the parameters of a group, except its ID and name.
 type groupInput struct {
-	Type string `param:"type" help:"Group type: internal or external. An auth method reports the members of an external group. The type cannot be changed."`
+	Type string `param:"type" help:"Group type: internal or external. An external group gets its members from logins to an auth method. The type cannot be changed."`
 	traits
-	Groups   *[]string `param:"member_group_ids" help:"IDs of the groups that are members."`
+	Groups   *[]string `param:"member_group_ids" help:"IDs of the groups that are members of this group."`
 	Entities *[]string `param:"member_entity_ids" help:"IDs of the member entities. Only for internal groups."`
 }
 

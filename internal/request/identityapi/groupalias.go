@@ -22,7 +22,7 @@ type groupAliasInput struct {
 func groupAliasRoutes() []engine.Route {
 	fields := param.Fields[groupAliasInput]()
 	return []engine.Route{
-		{Path: "group-alias", Help: "Create or update the alias of an external group. Without canonical_id, a new alias gets a new group.", Fields: fields, Answers: engine.Answers{engine.Update: aliasMade{}}, Write: call.Handle(writeGroupAlias)},
+		{Path: "group-alias", Help: "Create or update the alias of an external group. If you create an alias without canonical_id, a new group is created for it.", Fields: fields, Answers: engine.Answers{engine.Update: aliasMade{}}, Write: call.Handle(writeGroupAlias)},
 		{Path: "group-alias/id", Help: "List the group aliases.", AnyNode: true, Answers: listed(entityAliasListed{}), Read: call.Handle(listGroupAliases), List: call.Handle(listGroupAliases)},
 		{Path: "group-alias/id/{id}", Help: "Read, update or delete a group alias.", Fields: fields, AnyNode: true,
 			Answers: engine.Answers{engine.Read: entityAlias{}, engine.Update: aliasMade{}, engine.Delete: engine.Nothing{}}, Read: call.Handle(readGroupAlias), Write: call.Handle(writeGroupAlias), Delete: call.Handle(deleteGroupAlias)},

@@ -38,7 +38,7 @@ func (a *API) authenticatorRoutes() []engine.Route {
 var errNoEntityHere = engine.Invalidf("the request's token has no entity in this namespace: log in with an auth method of this namespace")
 
 // hasEntityHere reports whether the caller has an entity in the request's namespace. The result is false in a descendant of the
-// token's namespace, because the caller's factors do not belong there.
+// token's namespace, because the caller's factors belong to the token's own namespace.
 func hasEntityHere(c *call.Call) bool { return c.Identity != nil && c.Home.Here == c.Here }
 
 func listAuthenticators(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
@@ -74,7 +74,7 @@ func (a *API) setUpAuthenticator(ctx context.Context, c *call.Call, req *engine.
 		return nil, errNoEntityHere
 	}
 	if strings.HasPrefix(c.Token.Path, "auth/token/") {
-		return nil, engine.Errorf(engine.Denied, "a token created by another token cannot set up an authenticator app: use the token of your own login")
+		return nil, engine.Errorf(engine.Denied, "a token created by another token cannot set up an authenticator app: use the token that your login returned")
 	}
 	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {

@@ -115,7 +115,8 @@ func TestFirstAuthenticator(t *testing.T) {
 	})
 }
 
-// A job's child token, or a token that leaks long after the login, must not be able to set up the user's second factor.
+// A child token, such as one given to a job, must not be able to set up the user's second factor. Neither must a token that
+// leaks long after the login.
 func TestFirstAuthenticatorNeedsARecentLogin(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		s, token := p.s, p.signIn()

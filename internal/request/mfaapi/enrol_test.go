@@ -39,7 +39,8 @@ func (p *person) storeSecret(entity, secret, more string) {
 	p.secret = secret
 }
 
-// Earlier releases stored unfinished enrolments with the user. Such a record is not a factor, and does not block enrolment.
+// Earlier releases stored an unfinished enrolment in the user's TOTP record. Such a record is not a factor, and does not block
+// enrolment.
 func TestStoredUnfinishedEnrolmentIsIgnored(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.storeSecret(p.entity, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", `,"unproved":true`)
@@ -51,8 +52,8 @@ func TestStoredUnfinishedEnrolmentIsIgnored(t *testing.T) {
 	})
 }
 
-// Earlier releases left a merged entity's factor in storage, and let the user enrol again. The newer factor takes precedence, and
-// a reset deletes both.
+// Earlier releases left a merged entity's factor in storage, and let the user enrol again. The newer factor takes precedence,
+// and a reset deletes both factors.
 func TestStoredFactorOfAMergedEntity(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		old := p.code(0)
@@ -71,7 +72,8 @@ func TestStoredFactorOfAMergedEntity(t *testing.T) {
 	})
 }
 
-// In earlier releases, a reset did not delete the record of a merged entity. That secret may be on a lost phone.
+// In earlier releases, a reset did not delete the record of a merged entity. The secret in that record must not work, because it
+// may be on a lost phone.
 func TestFactorLeftByAnEarlierMergeStaysInvalid(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		from, to := p.entity, p.create("identity/entity", `{}`, "id")

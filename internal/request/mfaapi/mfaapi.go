@@ -58,7 +58,8 @@ type methodMade struct {
 	ID string `json:"method_id"`
 }
 
-// unsupportedRoutes returns routes that reject unsupported method types. They cover the types that Vault documents.
+// unsupportedRoutes returns routes that reject Duo, Okta and PingID. Vault documents these method types, but Strongroom does not
+// support them.
 func unsupportedRoutes() (all []engine.Route) {
 	collectionResponses := engine.Answers{engine.Update: engine.Never{}, engine.List: engine.Never{}}
 	itemResponses := engine.Answers{engine.Read: engine.Never{}, engine.Update: engine.Never{}, engine.Delete: engine.Never{}}
@@ -145,8 +146,8 @@ func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.M
 // anyType is the method type for routes that accept every method.
 const anyType = ""
 
-// checkType rejects a method whose type does not match the route. Handlers rely on the type. So do policies, because the type is
-// part of the path that they match.
+// checkType rejects a method whose type does not match the route. Handlers assume that the method has the route's type. Policies
+// assume it too, because the type is part of the request path.
 func checkType(m *mfa.Method, methodType string) error {
 	if methodType != anyType && m.Type() != methodType {
 		return engine.Invalidf("there is no MFA method %q of type %s: its type is %s, so use the paths under identity/mfa/method/%[3]s", m.ID, methodType, m.Type())

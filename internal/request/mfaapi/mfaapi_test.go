@@ -318,7 +318,7 @@ func TestSelfEnrolment(t *testing.T) {
 	})
 }
 
-// A misspelled type or ID would leave logins without a second factor.
+// An enforcement with a misspelled type or ID is rejected, because it would leave logins without a second factor.
 func TestEnforcementTargetsMustExist(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		const at = "identity/mfa/login-enforcement/e"

@@ -61,7 +61,7 @@ func (w *world) prove(request string, c *credential) string {
 	return pick(w, c.devices).Use(w.t, options)
 }
 
-// beginEnrolment returns nil if the server refuses.
+// beginEnrolment starts an enrolment in m for a pending login. It returns nil if the server refuses.
 func (w *world) beginEnrolment(request string, m *method) *credential {
 	resp, err := w.do(w.namespace, "", engine.Update, m.path("self-enroll"), object{"mfa_request_id": request, "mfa_method_id": m.id})
 	if err != nil {
@@ -118,8 +118,8 @@ func (w *world) ownerLogsIn(a *account) {
 	}
 }
 
-// chooseMethods picks the first method of each constraint, as the web UI does. It skips enrolments that the other chosen methods
-// make unnecessary.
+// chooseMethods picks the first method of each constraint, as the web UI does. It skips an enrolment if another chosen method
+// already satisfies that constraint.
 func (w *world) chooseMethods(required *openapi.MFARequirement, factors map[*method]*credential) []*method {
 	constraints := slices.Collect(maps.Values(required.Constraints))
 	var chosen []*method
@@ -159,8 +159,8 @@ func (w *world) ownerAddsPasskey(token string, c *credential) {
 	w.reached["owner adds a passkey"]++
 }
 
-// thief is an attacker who knows all passwords and keeps everything obtained with them. The attacker never uses a user's current
-// factor.
+// thief is an attacker who knows all passwords and keeps every token and secret that the passwords give access to. The attacker
+// never uses a user's current factor.
 type thief struct {
 	logins []*stolenLogin
 	tokens []stolenToken
@@ -175,7 +175,7 @@ type stolenLogin struct {
 
 type stolenToken struct{ token, entity string }
 
-// thiefBegins logs in and tries to begin an enrolment in every method, whatever the response offers.
+// thiefBegins logs in and tries to begin an enrolment in every method, even in methods that the login response does not offer.
 func (w *world) thiefBegins() {
 	a := pick(w, w.accounts)
 	resp := w.login(a)
@@ -218,8 +218,8 @@ func (w *world) thiefFinishes() {
 	}
 }
 
-// thiefAttacks tries the attacker's codes and passkey responses against a user who has a factor. It sends each one separately. It
-// also sends those for this login's enrolments in one request.
+// thiefAttacks tries the attacker's codes and passkey responses against a user who has a factor. It sends each in a separate
+// request. One more request combines the codes and responses for all enrolments that this login began.
 func (w *world) thiefAttacks(l *stolenLogin) {
 	together := object{}
 	payloads := []object{together}

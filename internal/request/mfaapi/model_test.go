@@ -62,7 +62,7 @@ type entity struct {
 // account is a login name. Its password is an AppRole role ID, which is much cheaper to check than a bcrypt hash.
 type account struct {
 	mount, accessor, name string
-	entity                *entity // if nil, the next login creates one
+	entity                *entity // if nil, the next login creates an entity
 	alias                 string  // ID
 }
 
@@ -188,7 +188,8 @@ func (w *world) admin(namespace string, op engine.Operation, path string, body o
 	return w.must(w.do(namespace, w.s.Root, op, path, body))
 }
 
-// adminIf sends a request that has to succeed if allowed, and to fail otherwise. It returns allowed.
+// adminIf sends a request as the administrator. The request must succeed if allowed is true, and fail otherwise. adminIf returns
+// allowed.
 func (w *world) adminIf(allowed bool, namespace string, op engine.Operation, path string, body object) bool {
 	w.t.Helper()
 	if _, err := w.do(namespace, w.s.Root, op, path, body); allowed != (err == nil) {
@@ -207,7 +208,7 @@ func pick[T any](w *world, from []T) (one T) {
 
 func (w *world) coin() bool { return w.rand.IntN(2) == 0 }
 
-// applying returns the enforcements that apply when the account a logs in.
+// applying returns the enforcements that apply to logins of the given account.
 func (w *world) applying(a *account) []*enforcement {
 	return slices.DeleteFunc(slices.Clone(w.enforcements), func(e *enforcement) bool {
 		if e.entity != "" {

@@ -21,7 +21,7 @@ func (a *API) passkeyRoutes() []engine.Route {
 		{Path: "mfa/method/webauthn/{method_id}", Help: "A passkey (WebAuthn) method.", Fields: append([]engine.Field{methodField()}, settings...), AnyNode: true,
 			Answers: engine.Answers{engine.Read: methodInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(readMethod(mfa.WebAuthn)), Write: call.Handle(writePasskeyMethod), Delete: call.Handle(a.deleteMethod(mfa.WebAuthn))},
-		{Path: "mfa/method/webauthn/self-enroll", Help: "Get a challenge to create a user's first passkey during login. Send the browser's response to sys/mfa/validate.",
+		{Path: "mfa/method/webauthn/self-enroll", Help: "During a login, get a challenge to create the user's first passkey. Send the browser's response to sys/mfa/validate.",
 			Public: true, Answers: responses, Fields: loginFields, Write: call.Handle(a.challenge(true))},
 		{Path: "mfa/method/webauthn/challenge", Help: "Get a passkey challenge for a pending login. Send the browser's response to sys/mfa/validate.",
 			Public: true, Answers: responses, Fields: loginFields, Write: call.Handle(a.challenge(false))},
@@ -51,7 +51,7 @@ func writePasskeyMethod(ctx context.Context, c *call.Call, req *engine.Request) 
 	return saveMethod(ctx, c, req, m)
 }
 
-// challenge returns a handler that issues a challenge for a pending login, to use a passkey or to create one.
+// challenge returns a handler that gives a pending login a challenge to use or create a passkey.
 func (a *API) challenge(create bool) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		return a.updatePendingLogin(ctx, c, req, mfa.WebAuthn, func(w *loginState, m mfa.Method) (any, error) {

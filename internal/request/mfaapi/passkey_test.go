@@ -153,7 +153,7 @@ func TestPasskeyMethod(t *testing.T) {
 	})
 }
 
-// A signed-in user uses a passkey to add another, and can delete all but the last.
+// A signed-in user uses an existing passkey to add another passkey. The user can delete any passkey except the last remaining one.
 func TestOwnPasskeys(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.reset()

@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// checkTargets rejects an auth type, group or entity that does not exist, because a typo would leave logins without MFA. Targets
-// that the enforcement already had are not checked, so that deleting an entity does not block later updates.
+// checkTargets rejects an auth type, group or entity that does not exist, because a typo would leave logins without MFA. Values
+// that the enforcement already lists are not checked, so that deleting an entity does not block later updates.
 func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement) error {
 	for _, list := range []struct {
 		name, advice      string

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// cubbyholeMount returns the old mount at cubbyhole/. If that mount is missing from damaged data, the function returns an empty
+// cubbyholeMount returns the old mount at cubbyhole/. If the data is damaged and lacks that mount, the function returns an empty
 // mount that matches no records.
 func (ns *oldNamespace) cubbyholeMount() *oldMount {
 	for _, m := range ns.mounts {

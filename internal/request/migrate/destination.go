@@ -57,7 +57,7 @@ func (h *destination) displayName() string {
 func (h *destination) checkNamespaceAvailable(id, path string) error {
 	for _, other := range []*namespace.Namespace{h.tree.ByID(id), h.tree.ByPath(path)} {
 		if other != nil {
-			return engine.Invalidf("the namespace %q cannot be imported: %q already exists with the same path or ID; delete that namespace, or import into another cluster", path, other.Path)
+			return engine.Invalidf("the namespace %q cannot be imported: %q already exists with the same path or ID; delete the existing namespace, or import into another cluster", path, other.Path)
 		}
 	}
 	return nil

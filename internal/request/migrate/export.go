@@ -144,8 +144,8 @@ func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, o
 	return nil
 }
 
-// isTokenDropped reports whether the import leaves a token out. That happens if the token or one of its ancestors is missing or
-// belongs to the old root namespace.
+// isTokenDropped reports whether the import skips a token. A token is skipped if it is missing from the export or belongs to the
+// old root namespace. So are all of its descendants.
 func (p *exportImporter) isTokenDropped(id, nsID string) bool {
 	if nsID == namespace.RootID {
 		return true

@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importRecord stores a record of the export at its key in this cluster.
+// importRecord stores one record of the export under the corresponding key in this cluster.
 func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key string, value []byte) error {
 	if rest, ok := strings.CutPrefix(key, "mount/"); ok {
 		uuid, _, _ := strings.Cut(rest, "/")
@@ -59,7 +59,8 @@ func (w *batchWriter) put(ctx context.Context, key string, value []byte) error {
 	})
 }
 
-// mapNamespace returns the ID that a namespace of the export has in this cluster, and the suffix to append to its lease IDs.
+// mapNamespace returns the ID that a namespace of the export has in this cluster, and the suffix to append to that namespace's
+// lease IDs.
 func (p *exportImporter) mapNamespace(nsID string) (id, suffix string) {
 	if nsID == namespace.RootID {
 		return p.dest.ID, lease.Suffix(p.dest.ID)

@@ -113,7 +113,8 @@ func (r identityImporter) importEntity(ctx context.Context, tx *storage.Tx, ns *
 	return refuseImport(err, "the entity "+e.ID)
 }
 
-// importGroup stores g. If its name is not valid here, the group is renamed, unless a policy template may depend on the name.
+// importGroup stores g. If its name is not valid here, the group is renamed. If a policy template may depend on that name, the
+// import fails instead.
 func (r identityImporter) importGroup(ctx context.Context, tx *storage.Tx, ns *oldNamespace, g *identity.Group) error {
 	ns.policies.recordAssigned(g.Policies)
 	r.report.Counts["groups"]++
@@ -180,7 +181,7 @@ func (r *source) countOrReport(label, apiPath string, err error) error {
 func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, message []byte) error) error {
 	return r.eachRecord(prefix, func(_ string, bucket []byte) error {
 		return takeover.EachField(bucket, func(f takeover.Field) error {
-			if f.ID != 2 && f.ID != 3 { // a list, or in newer servers a map
+			if f.ID != 2 && f.ID != 3 { // the items are in a list, or in a map on newer servers
 				return nil
 			}
 			id, packed, err := readPair(f.Bytes)

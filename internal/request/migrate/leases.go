@@ -72,7 +72,8 @@ func (r tokenImporter) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lea
 	return l, nil
 }
 
-// bindToToken makes l expire when the old server would have revoked l along with its token. The raw argument is that token's ID.
+// bindToToken makes l expire no later than its token, because the old server would have revoked them together. The raw argument
+// is that token's ID.
 func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldNamespace, l *lease.Lease, raw string, keys token.OldKeys) (err error) {
 	if parent, expires, ok := keys.BatchParent(raw); ok {
 		raw = parent

@@ -18,8 +18,8 @@ type journal struct {
 }
 
 // handleLeftovers rejects a destination in which an earlier release left a partial import. That import's tokens and policies
-// cannot be distinguished from the cluster's own. If the partial import is in another namespace, handleLeftovers deletes that
-// import's data, except for data that belongs to a mount.
+// cannot be distinguished from the cluster's own. If the partial import is in another namespace, handleLeftovers deletes the
+// data of that import's mounts. It skips mounts that are enabled or still being disabled.
 func handleLeftovers(ctx context.Context, store storage.Store, h *destination, dryRun bool) error {
 	unfinished := journal{Namespace: namespace.RootID}
 	if found, err := storage.GetJSON(ctx, store, journalKey, &unfinished); err != nil || !found {

@@ -52,8 +52,8 @@ type importRun struct {
 	Config
 	*source
 	options  Options
-	store    storage.Store             // receives the writes: staging if it is set, and otherwise Config.Store
-	staging  *stage.Store              // nil without Config.Scratch
+	store    storage.Store             // receives the writes; it is the staging field if that is set, and otherwise Config.Store
+	staging  *stage.Store              // nil if Config.Scratch is nil
 	prepared map[string]*mount.Mounted // engines that convert leases and logins, by mount UUID
 }
 

@@ -39,7 +39,7 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 		description := map[bool]string{true: "auth method, so its clients cannot log in", false: "secrets engine"}[m.Table == "auth"]
 		m.lossReason = fmt.Sprintf("not imported: this server has no %q %s", e.Type, description)
 		if !mount.Reserved(r.Mounts.Types(), e.Type) {
-			m.lossReason += ". To import the mount, first register its plugin under that name"
+			m.lossReason += ". To import the mount, first register its plugin under the name of the mount's type"
 		}
 		if unused, err := r.isUnusedBuiltin(ns, m); unused || err != nil {
 			return err
@@ -75,7 +75,7 @@ func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) er
 	if untuned, _ := defaults.Find(e.Path); untuned != nil && !sameJSON(existing.Config, untuned.Config) && !sameJSON(existing.Config, e.Config) {
 		return engine.Invalidf("nothing was imported: %s%s is already tuned on this cluster, and an import never overwrites settings. Reset the mount's settings, and tune the mount again after the import", ns.path, e.Path)
 	}
-	if existing.Config = e.Config; !ns.moved { // in an import into a namespace, this cluster's root may already use the accessor
+	if existing.Config = e.Config; !ns.moved { // a non-root destination keeps its accessor: this cluster's root may already use the old one
 		existing.Accessor, existing.Description = e.Accessor, e.Description
 	}
 	return nil
@@ -137,7 +137,7 @@ func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMou
 		records++
 	}
 	r.report.Mounts = append(r.report.Mounts, takeover.Mount{Path: apiPath, Type: e.Type, Records: records})
-	if e.Auth() { // an unread record may restrict logins
+	if e.Auth() { // a record that the engine did not read may restrict logins
 		return r.reportUnread(prefix, apiPath, r.report.Alert)
 	}
 	return r.reportUnread(prefix, apiPath, r.report.AddLoss)

@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// Templates whose values are empty or contain a slash restrict access as in Vault. So does max_wrapping_ttl when it is set on its
-// own.
+// Requests that Vault refused are still refused. This covers templates whose values are empty or contain a slash, and rules that
+// set max_wrapping_ttl without min_wrapping_ttl.
 func TestWhatVaultRefusedIsRefused(t *testing.T) {
 	old := vaultdata.Load(t, "names")
 	var values struct {

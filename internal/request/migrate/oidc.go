@@ -122,13 +122,13 @@ func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key strin
 	old.TTL, old.Public = seconds(old.TokenTTL), old.Type == 1
 	old.IDTokenTTL, old.AccessTokenTTL = seconds(time.Duration(old.IDTokenTTL)), seconds(time.Duration(old.AccessTokenTTL))
 	if old.ClientCredentials {
-		r.report.AddLoss(apiPath, "its client_credentials flow is not imported, because this server does not support that flow")
+		r.report.AddLoss(apiPath, "the client's client_credentials flow is not imported, because this server does not support that flow")
 	}
 	return old, nil
 }
 
 // readSigningKey reads and converts a named key. If the key was never used, readSigningKey generates its first key pairs. It
-// returns nil for the default key if that key is unused and has no restrictions, because every server has that key.
+// returns nil for the default key if that key is unused and allows all clients. This server's built-in default key is then used.
 func (r identityImporter) readSigningKey(key, identityPrefix string) (*oidc.Key, error) {
 	var old oldSigningKey
 	if _, err := r.readJSON(key, &old); err != nil {

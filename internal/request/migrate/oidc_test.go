@@ -174,7 +174,7 @@ func TestOpenID(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if lost := report.FormatLosses(9); len(report.Lost) != 1 || !strings.Contains(lost, "identity/oidc/client/app: its client_credentials flow") {
+		if lost := report.FormatLosses(9); len(report.Lost) != 1 || !strings.Contains(lost, "identity/oidc/client/app: the client's client_credentials flow") {
 			t.Errorf("lost:\n%s", lost)
 		}
 		for path, want := range map[string]string{

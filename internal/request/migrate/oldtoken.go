@@ -68,7 +68,7 @@ type oldLease struct {
 // storedToken is a token together with its storage name and lease.
 type storedToken struct {
 	oldToken
-	name    string   // the name of the token's record, which is a salted hash of the token
+	name    string   // the last segment of the token's storage key; it is a salted hash of the token
 	unknown []string // unsupported fields that are set, such as inline_policy
 	lease   oldLease
 	leased  bool
@@ -97,8 +97,9 @@ func (r *source) readToken(ns *oldNamespace, key string) (*storedToken, error) {
 		return nil, err
 	}
 	t := &storedToken{name: path.Base(key)}
-	// Four fields are safe to ignore. The type is redundant, because only service tokens are stored. The namespace is redundant,
-	// because the storage key identifies it. The external_id is the token's long format, and internal_meta is only informational.
+	// Four fields are safe to ignore. The type is redundant, because only service tokens are stored. The namespace_id is redundant,
+	// because the storage key identifies the namespace. The external_id is the token's long format, and internal_meta is only
+	// informational.
 	if t.unknown, err = takeover.Decode(value, &t.oldToken, "type", "namespace_id", "external_id", "internal_meta"); err != nil || t.ID == "" {
 		return nil, takeover.Malformed("the record at %s", key)
 	}

@@ -101,8 +101,8 @@ func (r *importRun) clearMountPath(ctx context.Context, ns *oldNamespace, e moun
 	return nil
 }
 
-// saveTables writes the mount tables and the new namespaces. It runs last, so that earlier changes to other namespaces cause no
-// conflict.
+// saveTables writes the mount tables and the new namespaces. It runs last, so that a namespace change made earlier during the
+// import causes no conflict.
 func (r *importRun) saveTables(ctx context.Context) error {
 	var adopted []namespace.Adopted
 	w := &batchWriter{store: r.store}

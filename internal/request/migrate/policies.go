@@ -19,7 +19,7 @@ import (
 // policyUse records how the policies of a namespace are used.
 type policyUse struct {
 	stored         map[string]bool // the names of the old server's policies
-	assigned       []string        // distinct policies that entities and groups have, except those in the stored map
+	assigned       []string        // policy names that entities and groups refer to, but that the old server does not store
 	templated      []*policy.Policy
 	usesGroupNames bool // a template may depend on the name of a group
 }
@@ -75,8 +75,8 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 
 var errSentinel = engine.Invalidf("nothing was imported: the old server has Sentinel policies, and this server cannot enforce them. Replace them with ACL policies first")
 
-// importPolicy stores one policy. A policy is never skipped, because the tokens that have the policy would lose its restrictions.
-// Any part that this server cannot interpret denies access instead.
+// importPolicy stores one policy. A policy is never skipped, because its restrictions would then stop applying to the tokens
+// that have the policy. Any part that this server cannot interpret denies access instead.
 func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNamespace, name string, p oldPolicy) error {
 	apiPath, text, parsed := ns.path+"sys/policies/acl/"+name, p.Raw, policy.Salvage(name, p.Raw)
 	_, parseErr := policy.Parse(name, text)
@@ -106,8 +106,8 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 	return nil
 }
 
-// storePolicy stores a policy. It fails the import if this cluster has a different policy with that name, because tokens that refer
-// to one of the two policies would get the other policy. Only an unmodified default policy is replaced.
+// storePolicy stores a policy. It fails the import if this cluster has a different policy with that name, because either the
+// existing or the imported tokens would then get the wrong rules. Only an unmodified default policy is replaced.
 func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Store, name, text string) error {
 	existing, found, err := acls.Text(ctx, tx, name)
 	if err != nil {
@@ -118,7 +118,7 @@ func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Stor
 	case name == "default":
 		return engine.Invalidf("nothing was imported: the policy \"default\" was changed in %s, and an import never overwrites a changed policy. First replace that policy with the old server's default policy", r.dest.displayName())
 	default:
-		return engine.Invalidf("nothing was imported: %s has another policy named %q, which imported tokens and roles would get. Rename or delete the existing policy", r.dest.displayName(), name)
+		return engine.Invalidf("nothing was imported: %s has another policy named %q, and imported tokens and roles would get its permissions. Rename or delete the existing policy", r.dest.displayName(), name)
 	}
 	acls.Adopt(tx, name, text)
 	r.report.Counts["policies"]++

@@ -12,7 +12,7 @@ import (
 )
 
 // checkExistingPolicies fails the import if an imported object refers to a policy that only this cluster has. On the old server,
-// that name granted nothing. The check reads records again, so it runs after unread records are reported.
+// that name granted nothing. The check marks records as read, so it must run after the unread records have been reported.
 func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace) error {
 	existing, err := acl.Open(ns.id, ns.identities).Names(ctx, storage.Begin(r.store))
 	if err != nil {
@@ -25,7 +25,7 @@ func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace)
 	check := func(holder string, named []string) error {
 		for _, name := range existing {
 			if slices.ContainsFunc(named, func(pattern string) bool { return matchesPolicy(pattern, name) }) {
-				return engine.Invalidf("nothing was imported: %s refers to the policy %q, which exists in %s but not on the old server. After the import, that reference would grant the policy's permissions. First rename or delete the policy on the new server",
+				return engine.Invalidf("nothing was imported: %s refers to the policy %q, which exists in %s but not on the old server. After the import, that reference would grant the permissions of this cluster's policy. First rename or delete the policy on this cluster",
 					holder, name, r.dest.displayName())
 			}
 		}

@@ -27,8 +27,8 @@ import (
 // patch replaces old with new in the records whose keys begin with prefix. With old == "" it stores new at prefix.
 type patch struct{ prefix, old, new string }
 
-// loadRestricted loads the recorded Vault data that contains access restrictions. Patches add the records that could not be
-// recorded, because Vault needs a licence or a cloud account to store them.
+// loadRestricted loads the Vault test data that contains access restrictions. Patches add the records that Vault can write only
+// with a licence or a cloud account.
 func loadRestricted(t *testing.T, patches ...patch) *vaultdata.Cluster {
 	t.Helper()
 	c := vaultdata.Load(t, "restricted")

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// internalPrefixes match records that describe the old servers and their keys, and records that are copies of other records.
-// Skipping these records is not a loss.
+// internalPrefixes are the key prefixes of two kinds of record: those that describe the old servers and their keys, and copies
+// of other records. Skipping these records is not a loss.
 var internalPrefixes = []string{
 	"core/activation-flags", "core/autoloaded-license", "core/autopilot/", "core/canary-keyring", "core/cluster/", "core/hsm/", "core/index-header-hmac-key",
 	"core/initialize-lock", "core/keyring", "core/leader", "core/license", "core/lock", "core/master", "core/plugin-catalog-initialized", "core/poison-pill", "core/raft/",
@@ -62,7 +62,7 @@ func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace,
 		prefix, path, text string
 		report             func(path, text string)
 	}{
-		{"core/plugin-catalog/", "sys/plugins/catalog", "plugin registrations are not imported, because they refer to files on the old server. Register each plugin here before the import", r.report.Note},
+		{"core/plugin-catalog/", "sys/plugins/catalog", "plugin registrations are not imported, because they refer to files on the old server. Register each plugin on this cluster before the import", r.report.Note},
 		{"core/plugin-runtime-catalog/", "sys/plugins/runtimes/catalog", "not imported: this server does not run plugins in containers", r.report.AddLoss},
 		{"sys/config/ui/custom-messages/", "sys/config/ui/custom-messages", "not imported: this server's web UI does not support custom messages", r.report.AddLoss},
 		{"core/raft/autopilot/configuration", "sys/storage/raft/autopilot/configuration", "the old cluster had its own autopilot settings. If you need them, set them with: vault operator raft autopilot set-config", r.report.Note},

@@ -269,7 +269,7 @@ func (r *source) requireTable(key, prefix string) error {
 	return nil
 }
 
-// eachRecord calls visit for every record below prefix, with the rest of its key and its value.
+// eachRecord calls visit for every record below prefix, with the record's key relative to prefix, and its value.
 func (r *source) eachRecord(prefix string, visit func(name string, value []byte) error) error {
 	for key, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {

@@ -41,7 +41,7 @@ func runAtomically(ctx context.Context, c Config, o Options, convert func(r *imp
 	return r.report, nil
 }
 
-// commit makes the staged import visible, unless DryRun or FailOnLoss prevents it.
+// commit makes the staged import visible, unless DryRun or FailOnLoss prevents the commit.
 func (r *importRun) commit(ctx context.Context) error {
 	if r.options.FailOnLoss && !r.options.DryRun && !r.report.Complete() {
 		return engine.Invalidf("nothing was imported: fail_on_loss is set, and the following would be lost:\n%s", r.report.FormatLosses(maxListedLosses))

@@ -74,8 +74,8 @@ func TestImportIsAllOrNothing(t *testing.T) {
 	}
 }
 
-// A request that conflicts with a running import succeeds, and the import then changes nothing. Other requests do not affect the
-// import.
+// If a request conflicts with a running import, the request succeeds and the import changes nothing. Other requests do not
+// affect the import.
 func TestRequestsDuringAnImport(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	for _, c := range []struct {

@@ -16,7 +16,7 @@ import (
 // tokenImporter imports tokens and their leases.
 type tokenImporter struct{ *importRun }
 
-// importTokensAndRoles imports a namespace's valid tokens with their cubbyholes, and the roles of auth/token/.
+// importTokensAndRoles imports a namespace's valid tokens, their cubbyholes, and its token roles.
 func (r tokenImporter) importTokensAndRoles(ctx context.Context, ns *oldNamespace) error {
 	if err := r.readTokenTree(); err != nil {
 		return err
@@ -71,7 +71,7 @@ func (r tokenImporter) importTokens(ctx context.Context, ns *oldNamespace, w *ba
 	})
 }
 
-// reportMovedTokens reports the tokens of an old root namespace that is imported into a non-root namespace. These tokens are lost,
+// reportMovedTokens reports the old root namespace's tokens when the destination is not the root namespace. These tokens are lost,
 // because a token's ID encodes its namespace.
 func (r tokenImporter) reportMovedTokens(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
 	valid := 0

@@ -12,7 +12,7 @@ const (
 	tokenRevoked             // the token has expired, or was being revoked
 )
 
-// tokenKey identifies an old token, and uses less memory than the token's ID.
+// tokenKey identifies an old token. A tokenKey uses less memory than the token's ID.
 type tokenKey [16]byte
 
 // tokenNode holds the details of a token that are needed to import its children and leases.
@@ -70,7 +70,7 @@ func (tree tokenTree) resolve(n *tokenNode) {
 	if n.resolved {
 		return
 	}
-	if n.visiting { // a cycle, which lookups would follow forever
+	if n.visiting { // the token is its own ancestor, so lookups would loop forever
 		n.state = max(n.state, tokenWithheld)
 		return
 	}

@@ -47,18 +47,18 @@ type authorized struct {
 type refusal struct {
 	Error       string `json:"error"`
 	Description string `json:"error_description"`
-	State       string `json:"state,omitempty" help:"The state of the authentication request."`
+	State       string `json:"state,omitempty" help:"The value of the state parameter in the authentication request."`
 	Location    string `json:"location,omitempty" help:"The client's redirect URI, with the error. Omitted if the browser must not be redirected."`
 }
 
 func (a *API) flowRoutes() []engine.Route {
 	fields := withNameField("Name of the provider.", param.Fields[authRequest]()...)
 	response := engine.Bare{Data: engine.Either{authorized{}, refusal{}}}
-	return []engine.Route{{Path: call.OIDCAuthorize, Help: "Issue an authorization code, which a client exchanges for the caller's ID token.", Fields: fields, Public: true, Self: true, FreeForm: true,
+	return []engine.Route{{Path: call.OIDCAuthorize, Help: "Issue an authorization code. A client exchanges the code for an ID token that identifies the caller.", Fields: fields, Public: true, Self: true, FreeForm: true,
 		Answers: engine.Answers{engine.Read: response, engine.Update: response}, Read: call.Handle(a.authorize), Write: call.Handle(a.authorize)}}
 }
 
-// oauthError is an OAuth error code with its description. It is passed to the client only if the redirect URI is valid.
+// oauthError is an OAuth error code with its description. The error is passed to the client only if the redirect URI is valid.
 type oauthError struct{ code, description string }
 
 // authCode is the stored record of an authorization code. It is keyed by the code's hash, and deleted when it expires.
@@ -153,7 +153,7 @@ func errorResponse(status int, r oauthError) (*engine.Response, error) {
 
 // redirectURL returns the client's redirect URI with the response parameters appended. Existing query parameters are kept.
 func (in *authRequest) redirectURL(issuer string, params url.Values) string {
-	if in.State != "" && len(in.State) <= maxParamSize { // a longer state is rejected, and must not inflate the response
+	if in.State != "" && len(in.State) <= maxParamSize { // an oversized state is rejected, and is not echoed in the response
 		params.Set("state", in.State)
 	}
 	params.Set("iss", issuer) // RFC 9207
@@ -242,8 +242,8 @@ func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *cl
 	return user, nil, err
 }
 
-// loginTime returns the Unix time of the caller's login, or 0 if the request has no token. A child token uses the creation time of
-// the oldest ancestor that has the same entity.
+// loginTime returns the Unix time of the caller's login, or 0 if the request has no token. For a child token, this is the
+// creation time of its oldest ancestor that has the same entity.
 func loginTime(ctx context.Context, c *call.Call) (int64, error) {
 	if c.Token == nil {
 		return 0, nil

@@ -29,7 +29,7 @@ type client struct {
 	Secret         string   `json:"client_secret,omitempty" param:",readonly,omitempty"`
 }
 
-// listedClient is a client in a list response, which omits the secret.
+// listedClient is a client as it appears in a list response, without the client secret.
 type listedClient struct {
 	Key            string   `json:"key"`
 	Redirects      []string `json:"redirect_uris"`
@@ -135,7 +135,7 @@ func (a *API) checkClient(ctx context.Context, req *engine.Request, c *client) e
 	return checkTokenTTL("id_token_ttl", c.IDTokenTTL, k)
 }
 
-// checkRedirect rejects malformed redirect URIs, and those that a browser would execute or open as local content.
+// checkRedirect rejects malformed redirect URIs, and URIs that a browser would execute or open as local content.
 func checkRedirect(uri string) error {
 	u, err := url.Parse(uri)
 	isHTTP := err == nil && (u.Scheme == "https" || u.Scheme == "http")

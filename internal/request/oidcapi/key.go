@@ -20,7 +20,7 @@ type keyInfo = oidc.Key
 func (a keyring) keyRoutes() []engine.Route {
 	fields := withNameField("Name of the key.", param.Fields[keyInfo]()...)
 	responses := engine.Answers{engine.Read: param.Answer[keyInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
-	ttlField := engine.Field{Name: "verification_ttl", Type: engine.Duration, Help: "How long the current public key stays published after the rotation. Defaults to the key's verification_ttl. 0 invalidates all tokens that the current pair signed."}
+	ttlField := engine.Field{Name: "verification_ttl", Type: engine.Duration, Help: "How long the current public key stays published after the rotation. Defaults to the key's verification_ttl. 0 invalidates all tokens that the current key pair signed."}
 	return []engine.Route{
 		{Path: "oidc/key", Help: "List the signing keys.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}},
 			List: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -79,7 +79,8 @@ func (a keyring) writeKey(ctx context.Context, req *engine.Request) (*engine.Res
 	return nil, a.saveKey(req, name, old, k)
 }
 
-// saveKey stores k and schedules its rotation. It generates new pairs if k has none for its algorithm. old is nil for a new key.
+// saveKey stores k and schedules its rotation. It generates new pairs if k has no pairs for its algorithm. old is nil for a new
+// key.
 func (a keyring) saveKey(req *engine.Request, name string, old, k *oidc.Key) error {
 	if !k.HasPairs() || k.Next.Algorithm != k.Algorithm {
 		pairs, err := generateTwoPairs(req, k.Algorithm)
@@ -247,7 +248,8 @@ func keyUsers(ctx context.Context, v storage.View, key string) ([]string, error)
 	return users, err
 }
 
-// checkVerificationTTL returns an error if a role or client that uses the named key has a TTL above k's verification TTL.
+// checkVerificationTTL checks the roles and clients that use the named key. It returns an error if one of them has a TTL above
+// k's verification TTL.
 func checkVerificationTTL(ctx context.Context, v storage.View, key string, k *oidc.Key) error {
 	err := roles.forEach(ctx, v, func(name string, r *role) error {
 		if r.Key != key {

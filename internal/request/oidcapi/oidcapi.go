@@ -160,7 +160,7 @@ func writeConfig(_ context.Context, req *engine.Request) (*engine.Response, erro
 	if err := storage.PutJSON(req.Storage, configKey, c); err != nil || c.Issuer == "" {
 		return nil, err
 	}
-	return &engine.Response{Warnings: []string{"Verifiers must now expect this issuer, and fetch the keys from it. Tokens with another issuer no longer pass introspection."}}, nil
+	return &engine.Response{Warnings: []string{"Verifiers must now expect this issuer, and must fetch the public keys from the issuer's URL. Tokens with another issuer no longer pass introspection."}}, nil
 }
 
 // cleanIssuer validates issuer and removes its trailing slash.
@@ -175,8 +175,8 @@ func cleanIssuer(issuer string) (string, error) {
 	return strings.TrimSuffix(issuer, "/"), nil
 }
 
-// baseURL returns the URL of identity/oidc in c's namespace. The URL starts with the configured argument, or with this node's
-// address if that argument is empty.
+// baseURL returns the URL of identity/oidc in c's namespace. The URL starts with the issuer that is passed in. If that issuer is
+// empty, the URL starts with this node's address.
 func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) {
 	if configured == "" {
 		configured = a.addr

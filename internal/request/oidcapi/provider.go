@@ -134,7 +134,7 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		}
 		for _, claim := range template.ClaimNames() {
 			if other, taken := scopeByClaim[claim]; taken && other != name {
-				warnings = append(warnings, fmt.Sprintf("The scopes %s and %s both set the claim %q. If an application requests both, the scope that it lists last takes precedence.", other, name, claim))
+				warnings = append(warnings, fmt.Sprintf("The scopes %s and %s both set the claim %q. If an application requests both scopes, the last one in the request takes precedence.", other, name, claim))
 			}
 			scopeByClaim[claim] = name
 		}

@@ -75,7 +75,7 @@ func (a *API) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{"oidc/role": {}, "oidc/role/{name}": {Recover: a.recoverRole}}
 }
 
-// recoverRole recovers a role. As for a write, the role's key must exist and its verification TTL must cover the role's TTL.
+// recoverRole recovers a role. As in a write, the role's key must exist, and the key's verification TTL must cover the role's TTL.
 func (a keyring) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("name")
 	result, err := from.CopyEntry(ctx, roles.prefix+name, req, roles.prefix+name)

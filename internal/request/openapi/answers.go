@@ -53,7 +53,7 @@ type MFAMethod struct {
 	ID           string `json:"id"`
 	UsesPasscode bool   `json:"uses_passcode"`
 	Name         string `json:"name,omitempty"`
-	SelfEnrol    bool   `json:"self_enrollment_enabled,omitempty" help:"The user has no second factor for this constraint yet, and can enroll one at identity/mfa/method/TYPE/self-enroll."`
+	SelfEnrol    bool   `json:"self_enrollment_enabled,omitempty" help:"True if the user has no second factor for this constraint yet, and can enroll in this method at identity/mfa/method/TYPE/self-enroll."`
 }
 
 // WrapInfo is where a wrapped answer is.

@@ -30,7 +30,7 @@ type staleSecret struct {
 }
 
 type staleSecrets struct {
-	Secrets      []staleSecret     `json:"secrets" help:"One entry for each secret and reason, sorted by path."`
+	Secrets      []staleSecret     `json:"secrets" help:"The stale secrets, sorted by path. A secret has one entry for each reason that it is reported."`
 	Total        int               `json:"total" help:"Number of entries, including those beyond the limit."`
 	Checked      int               `json:"checked" help:"Number of secrets that were checked. Only secrets that the caller may see are checked."`
 	Truncated    bool              `json:"truncated"`
@@ -45,7 +45,7 @@ func (m *Monitor) Routes() []engine.Route {
 		Fields: []engine.Field{
 			{Name: "path", Help: "A mount, folder or secret, such as secret/apps. The default is all KV mounts."},
 			{Name: "unread_days", Type: engine.Int, Default: int64(defaultUnreadDays), Help: "Report secrets that were not read for this many days. 0 turns this off."},
-			{Name: "expires_within", Type: engine.Duration, Default: defaultExpiresWithin, Help: "Report certificates that expire within this time."},
+			{Name: "expires_within", Type: engine.Duration, Default: defaultExpiresWithin, Help: "Report certificates that expire within this duration from now."},
 			{Name: "limit", Type: engine.Int, Default: int64(defaultLimit), Help: "Maximum number of entries, up to 10000."},
 		},
 		Answers: engine.Answers{engine.Read: staleSecrets{}},

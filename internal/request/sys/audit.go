@@ -19,7 +19,7 @@ type auditRoutes struct{ journal *audit.Journal }
 func (r auditRoutes) routes() []engine.Route {
 	header := []engine.Field{
 		{Name: "header", Help: "Name of the request header. It is not case-sensitive."},
-		{Name: "hmac", Type: engine.Bool, Help: "Record the header's hash instead of its value."},
+		{Name: "hmac", Type: engine.Bool, Help: "Record a hash of the header's value instead of the value itself."},
 	}
 	headers := "config/auditing/request-headers"
 	headersOf := engine.TopLevel{Data: auditedHeaders{}}

@@ -49,8 +49,8 @@ type corsInput struct {
 	Enabled     bool     `param:"enabled" help:"Kept for compatibility: writing allowed_origins enables CORS, deleting disables it."`
 	Enable      bool     `param:"enable" help:"Alias for enabled." of:"enabled"`
 	Origins     []string `param:"allowed_origins" help:"The origins whose pages may use the API, or *."`
-	Headers     []string `param:"allowed_headers" help:"Request headers that these pages may send, in addition to the standard headers."`
-	Credentials bool     `param:"allow_credentials" help:"Let browsers send credentials, such as client certificates, with requests from these pages."`
+	Headers     []string `param:"allowed_headers" help:"Request headers that pages from the allowed origins may send, in addition to the standard headers."`
+	Credentials bool     `param:"allow_credentials" help:"Let browsers send credentials, such as client certificates, with requests from the allowed origins."`
 }
 
 func (r browserRoutes) readCORS(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {

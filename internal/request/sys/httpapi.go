@@ -60,10 +60,10 @@ type SealStatus struct {
 	SharesUnseal *bool         `json:"shares_unseal,omitempty" help:"Whether the recovery keys alone can unseal the cluster and decrypt every snapshot. Omitted if there are no recovery keys."`
 	Seals        []SealBackend `json:"seals,omitempty" help:"The health of each seal on this node. Omitted if key shares are the only seal."`
 
-	VaultData string   `json:"vault_data,omitempty" help:"Set to found or conflict if the storage directory contains Vault's data that keeps the node from serving requests."`
+	VaultData string   `json:"vault_data,omitempty" help:"Set only if the node does not serve requests because its storage directory contains data from Vault. The value is found or conflict."`
 	Warnings  []string `json:"warnings,omitempty" help:"Problems that the node has found, and how to resolve them."`
 
-	Restore *RestoreStatus `json:"restore,omitempty" help:"Progress of a restore. It is set on an empty node that has a restore block in its configuration. It is also set after a restore, until the node is unsealed."`
+	Restore *RestoreStatus `json:"restore,omitempty" help:"Progress of a restore. This field is set on an empty node that has a restore block in its configuration. It is also set after a restore, until the node is unsealed."`
 }
 
 // RestoreStatus is how far the restore of an empty node is.

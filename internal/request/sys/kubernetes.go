@@ -22,7 +22,7 @@ func (r consumerRoutes) routes() []engine.Route {
 	return []engine.Route{
 		{
 			Path: "kubernetes/report", Self: true, External: true, Write: call.Handle(r.report), Answers: engine.Answers{engine.Update: reported{}},
-			Help:   "Accept a Kubernetes operator's report of which resources use which paths. Only paths that the calling token can access are recorded.",
+			Help:   "Accept a report from a Kubernetes operator. The report lists the paths that each resource uses. Only paths that the calling token can access are recorded.",
 			Fields: param.Fields[reportInput](),
 		},
 		{
@@ -32,7 +32,7 @@ func (r consumerRoutes) routes() []engine.Route {
 		},
 		{
 			Path: "kubernetes/consumers/{path...}", Self: true, Read: call.Handle(r.consumersOf), Answers: engine.Answers{engine.Read: consumers{}},
-			Help:   "List the Kubernetes resources that use one path. The caller must be able to read the metadata of the secret at that path.",
+			Help:   "List the Kubernetes resources that use one path. The caller needs read on this endpoint, read on the secret's metadata (KV version 2), or write access to the secret (KV version 1).",
 			Fields: []engine.Field{{Name: "path", Required: true, Help: "API path, such as secret/data/app."}, limit},
 		},
 	}
@@ -43,7 +43,7 @@ type reportInput struct {
 	Cluster   string          `param:"cluster,required" help:"Name of the Kubernetes cluster."`
 	Instance  string          `param:"instance,required" help:"Unique name of the reporting process."`
 	Reset     bool            `param:"reset" help:"Discard the instance's earlier reports."`
-	Resources json.RawMessage `param:"resources" help:"Up to 1000 objects of the format {kind, namespace, name, paths, state, version, synced}. An object without paths removes the resource. An empty list changes nothing."`
+	Resources json.RawMessage `param:"resources" help:"Up to 1000 objects of the format {kind, namespace, name, paths, state, version, synced}. An object without paths removes that resource from the server's list. An empty list changes nothing."`
 }
 
 // consumerQuery has the filters of a search for resources.

@@ -22,7 +22,7 @@ func (r lockoutRoutes) routes() []engine.Route {
 		{Path: "locked-users/{mount_accessor}/unlock/{alias_identifier...}", Help: "Unlock a user who is locked out.", Write: call.Handle(r.unlock), Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Fields: []engine.Field{
 				{Name: "mount_accessor", Help: "Accessor of the auth method."},
-				{Name: "alias_identifier", Help: "The user's name in the auth method, such as the username, or the role_id of an AppRole."},
+				{Name: "alias_identifier", Help: "The user's name in the auth method, such as a username or an AppRole's role_id."},
 			}},
 	}
 }

@@ -57,8 +57,8 @@ type mountInfo struct {
 }
 
 type mountConfig struct {
-	DefaultLeaseTTL   int64          `json:"default_lease_ttl" help:"In seconds. 0 uses the server's setting."`
-	MaxLeaseTTL       int64          `json:"max_lease_ttl" help:"In seconds. 0 uses the server's setting."`
+	DefaultLeaseTTL   int64          `json:"default_lease_ttl" help:"Default lifetime of leases and tokens, in seconds. 0 uses the server's setting."`
+	MaxLeaseTTL       int64          `json:"max_lease_ttl" help:"Maximum lifetime of leases and tokens, in seconds. 0 uses the server's setting."`
 	ForceNoCache      bool           `json:"force_no_cache"`
 	ListingVisibility string         `json:"listing_visibility,omitempty" enum:"unauth,hidden"`
 	TokenType         string         `json:"token_type,omitempty" help:"Type of the tokens that an auth method issues."`

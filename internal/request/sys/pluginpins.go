@@ -23,7 +23,7 @@ type pluginPin struct {
 func (r pluginRoutes) pinRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "plugins/pins", Help: "List the pinned versions of plugins.", AnyNode: true, Answers: engine.Answers{engine.Read: pluginPins{}}, Read: call.Handle(r.listPins)},
-		{Path: "plugins/pins/{type}/{name}", Help: "Manage a plugin's pinned version. Each mount of the plugin runs that version from the next time that it starts.", AnyNode: true,
+		{Path: "plugins/pins/{type}/{name}", Help: "Manage a plugin's pinned version. Each mount switches to that version when its plugin next starts.", AnyNode: true,
 			Fields:  append(param.Fields[pluginPath](), engine.Field{Name: "version", Help: "A registered version."}),
 			Answers: engine.Answers{engine.Read: pluginPin{}, engine.Update: engine.Envelope{}, engine.Delete: engine.Nothing{}},
 			Read:    call.Handle(r.readPin), Write: call.Handle(r.pin), Delete: call.Handle(r.unpin)},

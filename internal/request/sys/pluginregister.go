@@ -49,7 +49,7 @@ func stringList(name string, raw json.RawMessage) (list []string, err error) {
 // plugin checks the parameters.
 func (in registration) plugin() (p catalog.Plugin, err error) {
 	if in.Image != "" || in.Runtime != "" || in.Download {
-		return p, engine.Invalidf("oci_image, runtime and download are not supported: put the plugin's file into plugin_directory, and name it with command")
+		return p, engine.Invalidf("oci_image, runtime and download are not supported: put the plugin's file into plugin_directory, and set command to the file's name")
 	}
 	if p.SHA256, err = hex.DecodeString(cmp.Or(in.SHA256, in.OldSHA256)); err != nil || len(p.SHA256) != sha256.Size {
 		return p, engine.Invalidf("sha256 must be the 64 hexadecimal digits that sha256sum prints for the plugin's file")
@@ -70,7 +70,7 @@ func (in registration) plugin() (p catalog.Plugin, err error) {
 	case len(words) == 0:
 		return p, engine.Invalidf("command is missing: name the plugin's file in plugin_directory")
 	case len(words) > 1 && len(p.Args) > 0:
-		return p, engine.Invalidf("both command and args have arguments: put all arguments into args")
+		return p, engine.Invalidf("arguments were given in both command and args: put all arguments into args")
 	default:
 		p.Command, p.Args = words[0], append(p.Args, words[1:]...)
 	}

@@ -31,7 +31,7 @@ type reloaded struct {
 func (r pluginRoutes) reloadRoutes() []engine.Route {
 	answers := engine.Answers{engine.Update: engine.TopLevel{Data: reloaded{}}}
 	return []engine.Route{
-		{Path: "plugins/reload/backend/status", Help: "Kept for compatibility: a reload is complete when its request returns.", Fields: []engine.Field{{Name: "reload_id", Help: "ID that the reload returned."}},
+		{Path: "plugins/reload/backend/status", Help: "Kept for compatibility: a reload has already finished when the reload request returns.", Fields: []engine.Field{{Name: "reload_id", Help: "ID that the reload returned."}},
 			Answers: engine.Answers{engine.Read: engine.Never{}}, Read: noReload},
 		{Path: "plugins/reload/backend", Help: "Restart the plugins of the given mounts, or restart one plugin in this namespace and its descendants.", External: true,
 			Fields: param.Fields[reloadInput](), Answers: answers, Write: call.Handle(r.reloadBackend)},
@@ -41,7 +41,7 @@ func (r pluginRoutes) reloadRoutes() []engine.Route {
 }
 
 func noReload(context.Context, *engine.Request) (*engine.Response, error) {
-	return nil, engine.Errorf(engine.NotFound, "no reload is in progress: a reload is complete when its request returns")
+	return nil, engine.Errorf(engine.NotFound, "no reload is in progress: a reload has already finished when the reload request returns")
 }
 
 func (r pluginRoutes) reloadBackend(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

@@ -33,7 +33,7 @@ func (r pluginRoutes) routes() []engine.Route {
 	return slices.Concat(r.pinRoutes(), r.reloadRoutes(), []engine.Route{
 		{Path: "plugins/catalog", Help: "List the built-in and the registered plugins.", AnyNode: true,
 			Answers: engine.Answers{engine.Read: plugins{}, engine.List: plugins{}}, Read: call.Handle(r.list), List: call.Handle(r.list)},
-		{Path: "plugins/catalog/{type}", Help: "List the plugins of a type. For a write or delete, pass a plugin name instead of the type, and the type is detected.", Sudo: true, AnyNode: true, Fields: fields,
+		{Path: "plugins/catalog/{type}", Help: "List the plugins of a type. To register or deregister a plugin, put its name in the path instead of a type. The server then detects the type.", Sudo: true, AnyNode: true, Fields: fields,
 			Answers: engine.Answers{engine.List: engine.Keys{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			List:    call.Handle(r.listType), Write: call.Handle(r.registerUntyped), Delete: call.Handle(r.deregisterUntyped)},
 		{Path: "plugins/catalog/{type}/{name}", Help: "Register, read or deregister a plugin.", Sudo: true, AnyNode: true, Fields: fields,

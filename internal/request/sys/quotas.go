@@ -70,7 +70,7 @@ type leaseCount struct {
 // quotaConfigInput has the parameters that hold for all rate limits.
 type quotaConfigInput struct {
 	ExemptPaths     []string `param:"rate_limit_exempt_paths" help:"Paths that are exempt from rate limits. A final * is a wildcard."`
-	AuditLogging    bool     `param:"enable_rate_limit_audit_logging" help:"Record a request in the audit log when a rate limit rejects it."`
+	AuditLogging    bool     `param:"enable_rate_limit_audit_logging" help:"Record rate-limited requests in the audit log."`
 	ResponseHeaders bool     `param:"enable_rate_limit_response_headers" help:"Send X-Ratelimit-* headers, which tell clients how many requests they have left."`
 }
 
@@ -87,7 +87,7 @@ type rateLimitInput struct {
 	Interval      *time.Duration `param:"interval" help:"Time window of the rate. The default is one second."`
 	BlockInterval *time.Duration `param:"block_interval" help:"How long to block a client that exceeds the rate."`
 	GroupBy       *string        `param:"group_by" enum:"ip,none,entity_then_ip,entity_then_none" help:"How to group requests for counting: ip, none, entity_then_ip or entity_then_none."`
-	SecondaryRate *string        `param:"secondary_rate" help:"If requests are counted per entity, the rate for callers without an entity."`
+	SecondaryRate *string        `param:"secondary_rate" help:"Rate for callers that have no entity. It applies only if group_by counts requests per entity."`
 	Type          string         `param:"type" help:"Type of the quota: rate-limit."`
 }
 

@@ -31,7 +31,7 @@ type sanitizedConfig struct {
 	MaxLeaseTTL     int64                        `json:"max_lease_ttl" help:"In seconds."`
 	PluginDirectory string                       `json:"plugin_directory"`
 	AllowAudit      bool                         `json:"unsafe_allow_api_audit_creation"`
-	AuditFile       string                       `json:"suggested_audit_file" help:"A suggested file_path in one of the audit_directories. Empty if none of them was writable when the server started."`
+	AuditFile       string                       `json:"suggested_audit_file" help:"Suggested file_path for a file audit device, in one of the audit_directories. Empty if none of those directories was writable when the server started."`
 	AllowPrefix     bool                         `json:"allow_audit_log_prefixing"`
 	Listeners       []sanitizedListener          `json:"listeners" api:"null"`
 	Seals           []sanitizedSeal              `json:"seals"`

@@ -17,10 +17,10 @@ import (
 type snapshotPlan struct {
 	StorageType   string        `param:"storage_type" help:"Where to store snapshots: local or aws-s3."`
 	Interval      time.Duration `param:"interval" help:"Time between two snapshots."`
-	OnChange      time.Duration `param:"on_change" help:"Also take a snapshot this long after a change of secrets, keys, policies, roles or mounts. 0 turns it off."`
+	OnChange      time.Duration `param:"on_change" help:"Take an extra snapshot this long after a change to secrets, keys, policies, roles or mounts. 0 disables these extra snapshots."`
 	PathPrefix    string        `param:"path_prefix" help:"For local, an absolute directory on the nodes. For aws-s3, the prefix in the bucket."`
 	FilePrefix    string        `param:"file_prefix" help:"Prefix of the file names. The default is vault-snapshot."`
-	Retain        int64         `param:"retain" help:"Number of recent snapshots to keep. The default is 1. With on_change, the schedule also keeps the newest snapshot from each of that many recent intervals."`
+	Retain        int64         `param:"retain" help:"Number of recent snapshots to keep. The default is 1. With on_change or any retain_* parameter, the schedule also keeps the newest snapshot from each recent interval. retain also sets the number of those intervals."`
 	Thinning      schedule.Thinning
 	LocalMaxSpace int64 `param:"local_max_space" help:"Maximum total size of a local schedule's snapshots on each node, in bytes. 0 is unlimited."`
 	S3            schedule.S3
@@ -78,7 +78,7 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 		return nil, err
 	}
 	if twin != "" {
-		return nil, engine.Invalidf("the schedule %q uses the same location and file names, so the two would delete each other's snapshots: use a different path_prefix or file_prefix", twin)
+		return nil, engine.Invalidf("the schedule %q uses the same location and file names, so the two schedules would delete each other's snapshots: use a different path_prefix or file_prefix", twin)
 	}
 	var resp *engine.Response
 	if p.S3 != nil {

@@ -60,7 +60,7 @@ type SealChange struct {
 	Complete bool       `json:"complete"`
 	Plan     []SealStep `json:"plan" api:"null"`
 	Warnings []string   `json:"warnings" api:"null"`
-	Waiting  []string   `json:"waiting_nodes,omitempty" help:"Nodes that have not yet confirmed their own copy of the unseal key for a per-node seal. Set only after the change completes."`
+	Waiting  []string   `json:"waiting_nodes,omitempty" help:"Nodes that have not yet confirmed that they store a copy of the unseal key. Per-node seals need a copy on each node. Set only after the change completes."`
 }
 
 // The values of SealStep.Action.

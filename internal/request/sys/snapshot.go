@@ -25,7 +25,7 @@ func snapshotRoutes() []engine.Route {
 func importFields() []engine.Field {
 	return []engine.Field{
 		{Name: "key", Type: engine.StringList, Help: "Form field: an unseal key of the snapshot. Repeat it for each key."},
-		{Name: "unwrapped_key", Help: "Form field: the key that the snapshot's auto seal has unwrapped, in base64. If the snapshot uses an auto seal, send this field instead of key."},
+		{Name: "unwrapped_key", Help: "Form field: the key that the old cluster's auto seal protects, decrypted and in base64. If the old cluster has an auto seal, send this field instead of the key field."},
 		{Name: "namespace", Help: "Form field: the namespace to import into."},
 		{Name: "dry_run", Type: engine.Bool, Help: "Form field: report only, and import nothing."},
 		{Name: "fail_on_loss", Type: engine.Bool, Help: "Form field: import nothing if anything would be left out."},

@@ -42,7 +42,7 @@ type toolHash struct {
 }
 
 type randomInput struct {
-	URLBytes string `param:"urlbytes" help:"Number of bytes, or the entropy source."`
+	URLBytes string `param:"urlbytes" help:"Path segment that gives either the number of bytes or the entropy source."`
 	Source   string `param:"source" help:"Entropy source: platform, seal or all. All three behave the same."`
 	Bytes    int64  `param:"bytes" default:"32" help:"Number of bytes to generate."`
 	Format   string `param:"format" help:"Output encoding: hex or base64."`

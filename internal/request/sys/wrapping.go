@@ -20,7 +20,7 @@ func wrappingRoutes() []engine.Route {
 	tok := []engine.Field{{Name: "token", Help: "The wrapping token. The default is the calling token."}}
 	return []engine.Route{
 		{Path: "wrapping/wrap", Help: "Wrap the given data. The request must set X-Vault-Wrap-TTL.", FreeForm: true, Answers: engine.Answers{engine.Update: map[string]any{}}, Write: call.Handle(wrapData)},
-		{Path: "wrapping/unwrap", Help: "Return the response that a wrapping token wraps. A token can be unwrapped only once.", Fields: tok, Answers: engine.Answers{engine.Update: nil}, Write: call.Handle(unwrap)},
+		{Path: "wrapping/unwrap", Help: "Return the response that is stored in a wrapping token. A token can be unwrapped only once.", Fields: tok, Answers: engine.Answers{engine.Update: nil}, Write: call.Handle(unwrap)},
 		{Path: "wrapping/rewrap", Help: "Replace a wrapping token with a new one that has the same TTL.", Fields: tok, Answers: engine.Answers{engine.Update: engine.Envelope{}}, Write: call.Handle(rewrap)},
 		{Path: "wrapping/lookup", Help: "Look up the creation time and creation path of a wrapping token. This does not use up the token.", Fields: tok, Public: true, Answers: engine.Answers{engine.Read: wrappingInfo{}, engine.Update: wrappingInfo{}},
 			Read: call.Handle(lookupWrapping), Write: call.Handle(lookupWrapping)},

@@ -18,7 +18,7 @@ type tokenInfo struct {
 	Renewable        bool              `json:"renewable"`
 	TTL              int64             `json:"ttl" help:"Remaining lifetime, in seconds."`
 	CreationTTL      int64             `json:"creation_ttl" help:"In seconds."`
-	ExplicitMaxTTL   int64             `json:"explicit_max_ttl" help:"In seconds. 0 means no limit."`
+	ExplicitMaxTTL   int64             `json:"explicit_max_ttl" help:"Hard limit on the token's lifetime, in seconds. 0 means no limit."`
 	Period           int64             `json:"period,omitempty" help:"In seconds."`
 	CreationTime     int64             `json:"creation_time" help:"Unix time, in seconds."`
 	IssueTime        string            `json:"issue_time"`

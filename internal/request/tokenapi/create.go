@@ -26,7 +26,7 @@ type creation struct {
 	TTL             time.Duration     `param:"ttl" help:"Initial lifetime of the token."`
 	Lease           time.Duration     `param:"lease" help:"Legacy name for ttl." of:"ttl"`
 	ExplicitMaxTTL  time.Duration     `param:"explicit_max_ttl" help:"Hard limit on the token's lifetime, including renewals."`
-	Period          time.Duration     `param:"period" help:"Makes the token periodic: each renewal resets its lifetime to this period, so the total lifetime has no maximum."`
+	Period          time.Duration     `param:"period" help:"Makes the token periodic: each renewal resets its lifetime to this period. The token can be renewed indefinitely, unless it has an explicit_max_ttl."`
 	DisplayName     string            `param:"display_name" help:"Display name of the token."`
 	NumUses         int64             `param:"num_uses" help:"Number of requests that the token allows. 0 is unlimited."`
 	Type            string            `param:"type" help:"Token type: \"service\" or \"batch\". Batch tokens are not stored."`
@@ -234,7 +234,7 @@ func mayHave(maker *token.Token, here bool, spec *token.Spec, role *token.Role, 
 	}
 	for _, p := range want {
 		if !slices.Contains(own, p) {
-			return engine.Invalidf("your token does not have the policy %q, so it cannot grant that policy: use a token role that allows the policy, or get sudo on auth/token/create (for an orphan, on create-orphan too)", p)
+			return engine.Invalidf("your token does not have the policy %q, so it cannot grant that policy: use a token role that allows the policy, or get sudo on auth/token/create. A request to auth/token/create-orphan needs sudo on both paths", p)
 		}
 	}
 	return nil

@@ -43,7 +43,7 @@ func Routes() []engine.Route {
 		{Path: "revoke-self", Help: "Revoke the calling token, with its child tokens and leases.", Answers: nothing, Write: call.Handle(revoke(callingToken))},
 		{Path: "revoke", Help: "Revoke a token, with its child tokens and leases.", Fields: tok, Answers: nothing, Write: call.Handle(revoke(inBody))},
 		{Path: "revoke-accessor", Help: "Revoke a token by its accessor. The token's child tokens and leases are revoked too.", Fields: acc, Answers: nothing, Write: call.Handle(revoke(ByAccessor))},
-		{Path: "revoke-orphan", Help: "Revoke a token, and leave its child tokens as orphans.", Fields: tok, Answers: nothing, Sudo: true, Write: call.Handle(revokeOrphan)},
+		{Path: "revoke-orphan", Help: "Revoke a token but not its child tokens, which become orphans.", Fields: tok, Answers: nothing, Sudo: true, Write: call.Handle(revokeOrphan)},
 		{Path: "accessors", Help: "List the accessors of all tokens.", Sudo: true, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(accessors)},
 		{Path: "tidy", Help: "Clean up leftover data of expired and revoked tokens.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(Tidy)},
 	}
