@@ -37,7 +37,7 @@ var (
 	ErrNoCA         = errors.New("kube: the API server's CA file or value does not contain a PEM certificate")
 	ErrURL          = errors.New("kube: the API server's address is not a URL")
 	ErrNotKube      = errors.New("kube: the response is not a Kubernetes API response")
-	ErrNotInCluster = errors.New("kube: this server is not running in a pod (KUBERNETES_SERVICE_HOST is not set): run it in Kubernetes, or specify a kubeconfig")
+	ErrNotInCluster = errors.New("kube: this process is not running in a pod (KUBERNETES_SERVICE_HOST is not set): run it in Kubernetes, or specify a kubeconfig")
 )
 
 // Pod is where Kubernetes puts what it gives to a pod.
@@ -140,9 +140,9 @@ type StatusError struct {
 func (e *StatusError) Error() string {
 	switch {
 	case e.Status == http.StatusUnauthorized:
-		return fmt.Sprintf("kube: %s does not accept this server's credentials: the token may have expired or belong to another cluster", e.URL)
+		return fmt.Sprintf("kube: %s rejected the credentials: the token may have expired or belong to another cluster", e.URL)
 	case e.Status == http.StatusForbidden:
-		return fmt.Sprintf("kube: %s does not allow this server to %s: %s", e.URL, e.What, e.Role)
+		return fmt.Sprintf("kube: %s denied permission to %s: %s", e.URL, e.What, e.Role)
 	case e.Status/100 == 3:
 		return fmt.Sprintf("kube: %s returned a redirect (status %d), which is not followed: use the API server's own address", e.URL, e.Status)
 	}

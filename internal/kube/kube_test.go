@@ -108,8 +108,8 @@ func TestErrorsSayWhatToMend(t *testing.T) {
 		body   string
 		want   string
 	}{
-		{403, "", "list pods in the namespace vault: bind a Role with the verb list on pods"},
-		{401, "", "does not accept this server's credentials"},
+		{403, "", "list pods in the namespace vault: in that namespace, bind a Role with the verb list on pods"},
+		{401, "", "rejected the credentials"},
 		{302, "", "is not followed"},
 		{500, "secret", "returned status 500"},
 		{200, "<html>", ErrNotKube.Error()},

@@ -49,7 +49,7 @@ func (c *Client) Pods(ctx context.Context, namespace, labelSelector, fieldSelect
 	if namespace != "" {
 		q.path = "/api/v1/namespaces/" + url.PathEscape(namespace) + "/pods"
 		q.what = "list pods in the namespace " + namespace
-		q.role = "bind a Role with the verb list on pods to this server's service account in that namespace"
+		q.role = "in that namespace, bind a Role with the verb list on pods to this server's service account"
 	}
 	q.query = url.Values{"limit": {fmt.Sprint(podsAPage)}}
 	for name, value := range map[string]string{"labelSelector": labelSelector, "fieldSelector": fieldSelector} {
@@ -99,7 +99,7 @@ func (c *Client) RelabelPod(ctx context.Context, namespace, name, label, from, t
 	path := "/metadata/labels/" + label
 	q := question{method: http.MethodPatch, path: "/api/v1/namespaces/" + url.PathEscape(namespace) + "/pods/" + url.PathEscape(name), kind: jsonPatch,
 		body: []operation{{"test", path, from}, {"replace", path, to}}, limit: maxObject, what: "label the pod " + namespace + "/" + name,
-		role: "bind a Role with the verbs get, update and patch on pods to this server's service account in that namespace"}
+		role: "in the pod's namespace, bind a Role with the verbs get, update and patch on pods to this server's service account"}
 	err := c.ask(ctx, q, &struct{}{})
 	if refused, ok := errors.AsType[*StatusError](err); ok && (refused.Status == http.StatusUnprocessableEntity || refused.Status == http.StatusNotFound) {
 		return nil
@@ -118,7 +118,7 @@ func (c *Client) LabelPod(ctx context.Context, namespace, name string, labels ma
 	}
 	q := question{method: http.MethodPatch, path: "/api/v1/namespaces/" + url.PathEscape(namespace) + "/pods/" + url.PathEscape(name), kind: mergePatch,
 		body: pod{metadata{labels}}, limit: maxObject, what: "label the pod " + namespace + "/" + name,
-		role: "bind a Role with the verbs get, update and patch on pods to this server's service account in that namespace"}
+		role: "in the pod's namespace, bind a Role with the verbs get, update and patch on pods to this server's service account"}
 	var got pod
 	if err := c.ask(ctx, q, &got); err != nil {
 		return err
