@@ -147,7 +147,7 @@ func (a *Agent) run(ctx context.Context) error {
 	var complete chan struct{}
 	if a.config.ExitAfterAuth && a.session != nil {
 		complete = make(chan struct{})
-		go func() { // exits once the files are written, or with the process
+		go func() { // this goroutine exits once the files are written, or when the process exits
 			<-a.session.SinksWritten()
 			rendered.Wait()
 			close(complete)
@@ -168,7 +168,7 @@ func (a *Agent) run(ctx context.Context) error {
 }
 
 // revokeLeases revokes the agent's token or leases, unless they are still needed. They are needed after exit_after_auth, because
-// the files stay in use. They are also needed if the next agent will resume them.
+// the files stay in use. They are also needed if the next agent will resume them, or if revoke_on_exit is false.
 func (a *Agent) revokeLeases() {
 	if a.session == nil || a.config.ExitAfterAuth || a.config.Render.KeepLeases || a.diskCache.Persistent() {
 		return
@@ -184,7 +184,7 @@ func (a *Agent) revokeLeases() {
 	}
 }
 
-// writePID writes the process ID to a file. remove deletes the file.
+// writePID writes the process ID to a file. The returned function deletes the file.
 func writePID(path string) (remove func(), err error) {
 	if path == "" {
 		return func() {}, nil

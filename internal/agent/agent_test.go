@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// waitTimeout is how long an immediate effect may take on a busy machine.
+// waitTimeout is how long tests wait for something that should happen at once. It allows for a busy machine.
 const waitTimeout = 60 * time.Second
 
 func TestMain(m *testing.M) {
@@ -232,7 +232,7 @@ template {
 	if _, err := os.Stat(w.path("secret-id")); !os.IsNotExist(err) {
 		t.Errorf("the secret id is still there: %v", err)
 	}
-	awaitFile(t, w.path("ran"), "ran\n") // otherwise one run of the command may cover both versions
+	awaitFile(t, w.path("ran"), "ran\n") // without this wait, the command may run only once for both versions of the secret
 	w.put(t, "two")
 	awaitFile(t, w.path("out/app"), "ada:two")
 	awaitFile(t, w.path("out/app.bak"), "ada:one")

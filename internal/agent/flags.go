@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// requestFlags adds the flags that every command has for its requests. Wrapper scripts pass them to the agent too.
+// requestFlags adds the request flags that all other commands accept. Wrapper scripts pass them to the agent too.
 func (o *options) requestFlags(flags *flag.FlagSet) {
 	flags.Func("header", "`key=value` header to send with every request to the server; may be repeated", func(s string) error {
 		name, value, ok := strings.Cut(s, "=")
@@ -48,7 +48,7 @@ func (o *options) requestFlags(flags *flag.FlagSet) {
 	}
 	for _, name := range []string{"output-curl-string", "output-policy"} {
 		onlyIfTrue(name, "not supported: this flag applies to a single request", func() error {
-			return errors.New("this flag applies to a single request, but the " + o.name + " sends many: use it with vault read")
+			return errors.New("this flag applies to a single request, but the " + o.name + " sends many: use the flag with a command such as vault read")
 		})
 	}
 }

@@ -88,7 +88,7 @@ func TestAgentNeverLoops(t *testing.T) {
 	}
 }
 
-// A secret that differs at every read is reread once a second, and its command runs twice a minute.
+// A secret that differs at every read is reread once a second, and the template's command runs twice a minute.
 func TestAgentUnderAFloodOfChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := &agenttest.Server{Fault: agenttest.Fault{MaxSecrets: 630, Secret: func() (int, any) {
@@ -141,7 +141,7 @@ func TestStaticRoleWithoutEvents(t *testing.T) {
 }
 
 // A process is restarted at growing intervals, and ends up with the last value. This runs in real time: synctest's clock stands
-// still while a process is awaited.
+// still while a goroutine waits for a process.
 func TestProcessRestartsAreThrottled(t *testing.T) {
 	seen := filepath.Join(t.TempDir(), "seen")
 	s, err := newSupervisor(&config.Config{

@@ -24,7 +24,7 @@ type program struct{ name, description string }
 var help = `Usage: vault %s -config=PATH [options]
 
 %s
-  Existing files and processes are kept while the server is unreachable. SIGHUP reloads the configuration.
+  While the server is unreachable, files are kept and processes keep running. SIGHUP reloads the configuration.
   See docs/guides/agent.md and docs/reference/agent.md.
 
 Options:
@@ -157,7 +157,7 @@ func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer
 	return exitCode(err)
 }
 
-// bestEffort hides write errors, so that the log file still gets its lines when standard error is closed.
+// bestEffort is a writer that ignores write errors, so that the log file still gets its lines when standard error is closed.
 type bestEffort struct{ io.Writer }
 
 func (w bestEffort) Write(line []byte) (int, error) {

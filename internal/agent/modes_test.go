@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Every notation of a mode has the same effect on a sink, a template and a socket.
+// Sinks, templates and sockets all interpret each notation of a file mode in the same way.
 func testModes(t *testing.T, w *testEnv) {
 	for _, test := range []struct {
 		language, value string

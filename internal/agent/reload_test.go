@@ -13,8 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// launch runs an agent in the current directory, as the successor of the agent before. The string method is added to the
-// method block, and the string rest follows that block. stop stops the agent as a reload does.
+// launch runs an agent in the current directory, as the successor of the agent in the before argument. The method argument is
+// added to the method block, and the rest argument is added after that block. The returned function stops the agent as a reload
+// does.
 func launch(t *testing.T, server *agenttest.Server, before *Agent, method, rest string) (a *Agent, stop func()) {
 	t.Helper()
 	text := "auto_auth {\nmethod \"approle\" {\nconfig = { role_id_file_path = \"agent.hcl\" }\n" + method + "\n}\n" + rest

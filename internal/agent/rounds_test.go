@@ -41,7 +41,7 @@ func (s *scriptedServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	}}}).RoundTrip(r)
 }
 
-// run runs an agent with extra configuration for ten minutes, and runs the function during at the same time. It returns the
+// run runs an agent with extra configuration for ten minutes. Meanwhile, it calls the function passed as during. It returns the
 // content of DIR/ran.
 func (s *scriptedServer) run(t *testing.T, more string, during func(*Agent)) string {
 	t.Helper()

@@ -88,7 +88,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			return ctx.Err()
 		case <-done:
 			s.logger.Info("the process exited", "code", process.Code())
-			if !interrupted.IsZero() || process.Code() > 128 { // after a signal, its descendants must not outlive it
+			if !interrupted.IsZero() || process.Code() > 128 { // if a signal stopped the process, its descendants must exit too
 				process.Stop(syscall.SIGTERM)
 			}
 			return exitError(process.Code())

@@ -55,7 +55,7 @@ func (o *options) flags(f *flag.FlagSet) {
 	skip, _ := strconv.ParseBool(os.Getenv("VAULT_SKIP_VERIFY"))
 	f.BoolVar(&s.SkipVerify, "vault-tls-skip-verify", skip, "do not verify the server's certificate (VAULT_SKIP_VERIFY)")
 	f.StringVar(&o.spec.Mount, "vault-mount", "kubernetes", "`path` of the auth method that pods log in with")
-	f.StringVar(&o.health, "health-addr", ":8080", "`address` on which to serve GET /health/ready; empty disables it")
+	f.StringVar(&o.health, "health-addr", ":8080", "`address` on which to serve GET /health/ready; an empty address disables the endpoint")
 	f.BoolFunc("debug", "the same as -log-level=debug", func(text string) error {
 		on, err := strconv.ParseBool(text)
 		if on {
@@ -138,7 +138,7 @@ Options:
 		addFlags: func(f *flag.FlagSet) {
 			f.StringVar(&endpoint, "endpoint", "/tmp/vault.sock", "`path` of the socket that the driver connects to")
 			f.StringVar(&secret, "hmac-secret-name", "vault-csi-provider-hmac-key", "`name` of the Secret with the HMAC key for file versions; it is created if missing")
-			f.IntVar(&cacheSize, "cache-size", 1000, "maximum `number` of volumes whose logins are cached; 0 logs in for every request")
+			f.IntVar(&cacheSize, "cache-size", 1000, "maximum `number` of volumes whose logins are cached; with 0, the provider logs in for every request")
 		},
 		run: func(ctx context.Context, o *options, version string, logger hclog.Logger) error {
 			client, err := kube.InCluster(kube.InPod())

@@ -20,7 +20,7 @@ const (
 	renewBefore         = 10 * 24 * time.Hour
 )
 
-// certificate is the webhook's serving certificate. While a new certificate is invalid, the last valid certificate is served.
+// certificate is the webhook's serving certificate. If its replacement is invalid, the last valid certificate is still served.
 type certificate struct {
 	certFile, keyFile string // empty if reconcile provides the certificate
 	last              atomic.Pointer[tls.Certificate]
@@ -46,7 +46,7 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 }
 
 // reconcile ensures that the Secret has a valid certificate, that the API server trusts the certificate, and that this
-// replica serves it. Every replica runs reconcile, without leader election. Resource versions resolve conflicts.
+// replica serves it. Every replica runs reconcile, without leader election. Kubernetes resource versions detect conflicting writes.
 func (c *certificate) reconcile(ctx context.Context, client *kube.Client, r tlssecret.Request, webhook string) (changed bool, err error) {
 	if _, err := tlssecret.Ensure(ctx, client, r); err != nil {
 		return false, err

@@ -27,8 +27,8 @@ import (
 
 const (
 	refreshInterval = time.Minute      // how often to check the certificate and the Kubernetes version
-	retryInterval   = 2 * time.Second  // after a failed check
-	shutdownTimeout = 10 * time.Second // for requests in flight
+	retryInterval   = 2 * time.Second  // delay before retrying a failed check
+	shutdownTimeout = 10 * time.Second // how long requests in flight may take at shutdown
 	// Kubelets support native sidecars since 1.29, and may be three minor versions older than the API server.
 	nativeSidecarMinor = 32
 )
@@ -141,8 +141,8 @@ func (i *Injector) whenReady(next http.Handler) http.Handler {
 	})
 }
 
-// Write receives the HTTP server's error log. If the API server rejects the certificate, the webhook configuration has lost
-// our CA bundle. Write then triggers a refresh that restores the bundle.
+// Write receives the HTTP server's error log. If the API server rejects the certificate, the webhook configuration may have
+// lost our CA bundle. Write then triggers a refresh that restores the bundle.
 func (i *Injector) Write(line []byte) (int, error) {
 	if i.options.certFile == "" && strings.Contains(string(line), "remote error: tls:") {
 		select {

@@ -12,9 +12,9 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
-const maxReview = 8 << 20 // in bytes; the API server's limit for an object is less than half of this
+const maxReview = 8 << 20 // in bytes; more than twice the API server's size limit for an object
 
-// review is the part of admission.k8s.io/v1 AdmissionReview that is used.
+// review holds the fields of an admission.k8s.io/v1 AdmissionReview that the injector uses.
 type review struct {
 	APIVersion string    `json:"apiVersion"`
 	Kind       string    `json:"kind"`

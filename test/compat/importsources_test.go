@@ -176,7 +176,8 @@ func TestImportUnderTransitSeal(t *testing.T) {
 }
 
 // sealDirectory returns Vault 1.1.3's data directory, converted to an auto seal that encrypts with key. In that version, the root
-// key is the unseal key. keyInfo is stored in the given field (3 or 5) of the sealed value's protobuf key information.
+// key is the unseal key. The sealed value includes a protobuf message that describes the key. keyInfo is stored in the given
+// field (3 or 5) of that message.
 func sealDirectory(t *testing.T, sealType string, key []byte, field protowire.Number, keyInfo string) string {
 	dir, keys := unpackRecording(t, "1.1.3"), readRecording(t, "1.1.3").Keys
 	binary := must[[]byte](t)

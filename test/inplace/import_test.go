@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata/volumes"
 )
 
-// The command runs on the node that lags most. Only one node has applied the last acknowledged write.
+// The import command runs on the node that lags most. Only one node has applied the last acknowledged write.
 func TestTakesOverThreeRaftNodes(t *testing.T) {
 	s := stopped(t, "raft", 3)
 	s.unpack("crashed", s.Nodes...)
@@ -38,7 +38,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 	if !dry.DryRun || !strings.Contains(fmt.Sprint(dry.Mounts), "kv/") {
 		t.Errorf("the dry run reported %+v", dry)
 	}
-	s.succeeds(s.Nodes[0], importInPlace+"-dry-run") // the node of the first dry run serves its peers again
+	s.succeeds(s.Nodes[0], importInPlace+"-dry-run") // this needs the node that ran the first dry run to serve its peers again
 	nothingChanged()
 
 	s.succeeds(n, importInPlace, "unsealed and active")
@@ -71,7 +71,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 	s.succeeds(n, "operator raft list-peers", ids...)
 }
 
-// The nodes of HashiCorp's chart have no retry_join. Strongroom's nodes may also get different IDs than Vault's nodes had.
+// The nodes of HashiCorp's chart have no retry_join. Strongroom's nodes may also have IDs that differ from Vault's node IDs.
 func TestNodesJoinWithoutRetryJoin(t *testing.T) {
 	s := stopped(t, "raft", 3)
 	s.configure(`retry_join \{[^}]*\}`, "")
@@ -234,7 +234,7 @@ func TestFailedImportLeavesNothing(t *testing.T) {
 	s.must(err)
 	for _, c := range []struct{ file, flag, want string }{
 		{filepath.Join(n.Data, "sys/_unknown"), "-fail-on-loss", "fail_on_loss is set"},
-		{secrets[0] + "-copy", "", "was altered"}, // a value is bound to its path
+		{secrets[0] + "-copy", "", "was altered"}, // a value's encryption is bound to its path, so a copy cannot be decrypted
 	} {
 		s.must(os.WriteFile(c.file, record, 0o600))
 		s.start(n)

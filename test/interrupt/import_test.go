@@ -106,7 +106,7 @@ func (c cut) Read([]byte) (int, error) {
 	return 0, io.ErrClosedPipe
 }
 
-// interrupt starts an import and calls kill at step. It returns the client's result.
+// interrupt starts an import, and calls kill when the import reaches the given step. It returns the client's result.
 func (f fixture) interrupt(step string, kill func(leader *cluster.Node, client context.CancelFunc)) error {
 	leader, _ := f.leader()
 	ctx, cancel := context.WithCancel(f.t.Context())
@@ -135,7 +135,7 @@ func (f fixture) interrupt(step string, kill func(leader *cluster.Node, client c
 	return <-result
 }
 
-// watch returns a function that waits until n has logged text once more.
+// watch returns a function that waits until n logs another occurrence of text.
 func (f fixture) watch(n *cluster.Node, text string) (wait func()) {
 	count := func() int {
 		log, err := os.ReadFile(n.Log())

@@ -68,7 +68,7 @@ func (b *balancer) forward(client net.Conn) {
 	}
 	defer server.Close()
 	defer context.AfterFunc(routed, func() { server.Close() })()
-	go func() { // ends when the client's connection is closed
+	go func() { // exits when the client's connection is closed
 		_, _ = io.Copy(server, client)
 		server.Close()
 	}()

@@ -67,7 +67,7 @@ func TestGuidesHaveTheTypedCommands(t *testing.T) {
 	}
 }
 
-// A terminal types command lines into a shell, and enters the unseal keys where a command asks for them.
+// A terminal runs command lines in a shell, and enters the unseal keys when a command prompts for them.
 type terminal struct {
 	dir  string
 	env  []string
@@ -80,7 +80,7 @@ func (term terminal) command(line string) *exec.Cmd {
 	return cmd
 }
 
-// run types a line that must succeed, and returns its output.
+// run runs a command line that must succeed, and returns its output.
 func (term terminal) run(t *testing.T, line string) (output string) {
 	t.Helper()
 	shares, inputs := term.keys.Shares[:term.keys.Threshold], []string{""}

@@ -15,7 +15,8 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// TestInPlace takes over three Vault nodes while clients work, goes back to Vault, and takes them over again.
+// TestInPlace takes over three Vault nodes while clients keep sending requests. It then goes back to Vault, and takes the nodes
+// over again.
 func TestInPlace(t *testing.T) {
 	s := startVault(t)
 	w := startWorkload(t, s)
@@ -64,7 +65,7 @@ func TestInPlace(t *testing.T) {
 	testSecondTakeover(t, s, w.writer.client.Token())
 }
 
-// dryRun types the guide's preparation commands.
+// dryRun runs the guide's preparation commands.
 func (s *servers) dryRun(t *testing.T) {
 	listener := must(net.Listen("tcp", "127.0.0.1:0"))(t)
 	address := listener.Addr().String()
@@ -101,7 +102,7 @@ func (s *servers) checkWaiting(t *testing.T) {
 	}
 }
 
-// takeOver types the import command on one node, and unseals the others.
+// takeOver runs the import command on one node, and unseals the others.
 func (s *servers) takeOver(t *testing.T, first *cluster.Node) {
 	t.Helper()
 	lines := withoutKubernetes.lines(t)

@@ -1,4 +1,5 @@
-// Package takeover moves a real Vault cluster to Strongroom while its clients keep working. It types the commands of the guides.
+// Package takeover moves a real Vault cluster to Strongroom while its clients keep working. It runs the commands that the
+// guides show.
 //
 // The tests need Vault's binary, so only `make takeover` runs them.
 package takeover

@@ -22,7 +22,8 @@ type pods struct {
 	token   string // the token from a client's Kubernetes login
 }
 
-// TestPods types the guide's Kubernetes commands. The chart of test/charts stands in for HashiCorp's, and its pods run the real Vault.
+// TestPods runs the guide's Kubernetes commands. The chart from test/charts stands in for HashiCorp's chart, but its pods run
+// the real Vault binary.
 func TestPods(t *testing.T) {
 	archives := buildImages(t, vaultBinary(t))
 	k := kubetest.NewCluster(t, 3)
@@ -104,7 +105,7 @@ func (p *pods) takeOver(t *testing.T) {
 	p.run(t, "kubectl wait -n vault --for=condition=Ready pod -l component=server --timeout=5m")
 }
 
-// client waits until a pod responds, and returns a client for that pod that uses the root token.
+// client waits until a pod responds, and returns a client for that pod. The client uses the root token.
 func (p *pods) client(t *testing.T, i int) (client *api.Client) {
 	t.Helper()
 	eventually(t, fmt.Sprintf("vault-%d responds", i), func() error {
@@ -119,7 +120,7 @@ func (p *pods) client(t *testing.T, i int) (client *api.Client) {
 	return client
 }
 
-// unsealFirst waits for all pods, and unseals the first n.
+// unsealFirst waits for all pods, and unseals the first n pods.
 func (p *pods) unsealFirst(t *testing.T, n int) {
 	t.Helper()
 	for i := range p.count {

@@ -85,7 +85,7 @@ func (s *servers) root(t *testing.T) *api.Client {
 	return must(s.active(t).Client(s.Keys.Root))(t)
 }
 
-// stop stops the standbys and then the active node, which it returns.
+// stop stops the standbys and then the active node. It returns the node that was active.
 func (s *servers) stop(t *testing.T) *cluster.Node {
 	t.Helper()
 	active := s.active(t)
@@ -107,7 +107,7 @@ func (s *servers) start(t *testing.T, binary string) {
 	}
 }
 
-// vaultFiles returns the mode and hash of every file in the data directories, outside Strongroom's own subdirectory.
+// vaultFiles returns the mode and hash of every file in the data directories. It skips Strongroom's own subdirectory.
 func (s *servers) vaultFiles(t *testing.T) map[string]string {
 	t.Helper()
 	files := map[string]string{}
@@ -125,7 +125,7 @@ func (s *servers) vaultFiles(t *testing.T) map[string]string {
 	return files
 }
 
-// selfSigned returns a directory with tls.crt and tls.key, for a server on loopback or a client.
+// selfSigned returns a directory that contains tls.crt and tls.key. Either a client or a server on loopback can use the pair.
 func selfSigned(t *testing.T, name string) (dir string) {
 	dir = t.TempDir()
 	check(t, cluster.WriteCertificate(dir, name))

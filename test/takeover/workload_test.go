@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/test/pgtest"
 )
 
-// workload is everything that uses the cluster, through the balancer.
+// workload holds all clients of the cluster. They connect through the balancer.
 type workload struct {
 	*clients
 	balancer  *balancer

@@ -19,7 +19,7 @@ import (
 	"time"
 )
 
-// Duration is how long a Fault is meant to run. The Fault's request limits apply to this whole period.
+// Duration is how long a test should run a client against a Fault. The Fault's request limits apply to this whole period.
 const Duration = 10 * time.Minute
 
 // Response returns the status and body for one request. A string is sent as it is, anything else as JSON.
@@ -70,12 +70,12 @@ func Certificate(notBefore, notAfter time.Duration) Response {
 	}
 }
 
-// Faults returns the table that the agent, the volumes and the operator are tested with.
+// Faults returns the faults that the tests of the agent, the CSI volumes and the operator share.
 func Faults() []Fault {
 	const (
 		throttled = 16 // the most secrets that a throttled client may request within Duration
 		logins    = 65 // the operator replaces an expired token every ten seconds
-		retries   = 90 // with a backoff capped at ten seconds
+		retries   = 90 // the most attempts within Duration, given a backoff of at most ten seconds
 	)
 	denied, broken := fixed(403, `{"errors":["permission denied","invalid token"]}`), fixed(500, `{"errors":["internal error"]}`)
 	empty, malformed := fixed(204, ""), fixed(200, `{"data":`)
@@ -121,7 +121,7 @@ type Server struct {
 	logins, secrets, renewals int
 }
 
-// maxRequests is the number of requests after which the server hangs. Otherwise, a client that loops without pausing would
+// maxRequests is the number of requests after which the server hangs. Without this limit, a client that loops without pausing would
 // keep synctest's clock from advancing.
 const maxRequests = 3000
 

@@ -32,7 +32,7 @@ import (
 const (
 	readHeaderTimeout = 10 * time.Second
 	firstLoginTimeout = 10 * time.Second // how long a request waits for the agent's first login
-	shutdownTimeout   = 5 * time.Second  // for requests in flight at shutdown
+	shutdownTimeout   = 5 * time.Second  // how long requests in flight may take at shutdown
 )
 
 // TokenSource provides the auto-auth token.

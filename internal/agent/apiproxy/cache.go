@@ -41,7 +41,7 @@ type cache struct {
 	hit        *metrics.Counter
 	miss       *metrics.Counter
 	diskCache  *diskcache.File // may be nil
-	// restoring maps the cache key of each response from before a restart to a channel. The channel is closed after the
+	// restoring maps the cache key of each response that was cached before a restart to a channel. The channel is closed after the
 	// first attempt to validate that response.
 	restoring map[string]chan struct{}
 
@@ -60,7 +60,7 @@ type cachedResponse struct {
 	At        time.Time   `json:"at"`
 }
 
-// entry is a cached response with the values that it can be looked up by.
+// entry is a cached response, together with the values that are used to look it up.
 type entry struct {
 	cachedResponse
 	key                   string
@@ -185,8 +185,8 @@ func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 	return e
 }
 
-// newEntry returns an entry, without its key, for a response that contains secret. The context is canceled when the entry is
-// dropped.
+// newEntry returns an entry for a response that contains secret. It does not set the entry's key. The context is canceled when
+// the entry is dropped.
 func newEntry(a cachedResponse, secret *api.Secret) (context.Context, *entry) {
 	ctx, cancel := context.WithCancel(context.Background())
 	e := &entry{cachedResponse: a, leaseID: secret.LeaseID, cancel: cancel}

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// recordPrefix is the prefix of the names of responses in the disk cache.
+// recordPrefix starts the name of each disk cache record that holds a response.
 const recordPrefix = "answer/"
 
 func (e *entry) recordName() string { return recordName(e.key) }

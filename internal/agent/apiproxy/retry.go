@@ -39,7 +39,7 @@ func (p *retryTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 		if body != nil {
 			r = r.Clone(r.Context())
 			r.Body = io.NopCloser(bytes.NewReader(body))
-			// With GetBody, net/http moves a request that it could not send from a closing connection to a new one.
+			// GetBody lets net/http retry on a new connection if the old connection closed before the request was sent.
 			r.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(body)), nil }
 		}
 		response, err := p.next.RoundTrip(r)

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A request that a node did not serve is retried. A request whose outcome is unknown is not.
+// A request is retried if the node certainly did not serve it, but not if its outcome is unknown.
 func TestPatient(t *testing.T) {
 	for _, test := range []struct {
 		name   string

@@ -38,7 +38,7 @@ type Process struct {
 // Options configures how a process is started.
 type Options struct {
 	Tree           bool     // create a process group, so that Stop also finds orphaned descendants
-	Shell          bool     // the command is a shell line, so Signal signals every process of the tree
+	Shell          bool     // the command is a shell command line, so Signal also signals all descendants
 	Stdout, Stderr *os.File // if nil, the child inherits this process's stream
 }
 
@@ -122,8 +122,8 @@ func (p *Process) Forward(s os.Signal) {
 	}
 }
 
-// isShell reports whether the process is a shell that runs a shell line. It reports false once the shell has replaced
-// itself through exec.
+// isShell reports whether the process is the shell that was started for a shell command line. It reports false once the shell
+// has replaced itself through exec.
 func (p *Process) isShell() bool {
 	if !p.shell || p.exited() {
 		return false
@@ -141,14 +141,15 @@ func (p *Process) exited() bool {
 	}
 }
 
-// Stop sends s and waits until the process and all its descendants have exited. Unless the process is a shell, it gets the signal
-// first, so that it can stop its own workers. Processes that are still running after the grace period are killed.
+// Stop sends s and waits until the process and all its descendants have exited. Unless the process is a shell, it gets the
+// signal before its descendants, so that it can stop them itself. Processes that are still running after the grace period are
+// killed.
 func (p *Process) Stop(s syscall.Signal) {
 	all := p.signalled
 	if !p.exited() || p.grouped {
 		all = newTree(p.cmd.Process.Pid, p.grouped)
 	} else if time.Since(p.signalledAt) > GracePeriod {
-		return // the IDs may belong to other processes by now
+		return // the recorded process IDs may have been reused by now
 	}
 	signalled := p.isShell() || p.treeSignalled // a second signal would cut a graceful shutdown short
 	p.Signal(s)
@@ -169,12 +170,12 @@ func (p *Process) Stop(s syscall.Signal) {
 	<-p.done
 }
 
-// Signals starts catching the signals that should be forwarded to a child. release stops catching them.
+// Signals starts catching the signals that should be forwarded to a child. The returned release function stops catching them.
 func Signals() (signals <-chan os.Signal, release func()) {
 	all := []os.Signal{
 		syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGWINCH, syscall.SIGCONT,
 	}
-	signal.Reset(all...) // no other handler may stop this process: it exits with its child
+	signal.Reset(all...) // no other signal handler may stop this process, which exits when its child exits
 	received := make(chan os.Signal, 16)
 	signal.Notify(received, all...)
 	return received, func() { signal.Stop(received) }
@@ -196,8 +197,8 @@ func inForeground() bool {
 	return err == nil && foreground == syscall.Getpgrp()
 }
 
-// stdinIsTerminal reports whether a child could read from our terminal. Once this job is in the foreground, the child can
-// do so only if it is in our process group.
+// stdinIsTerminal reports whether a child could read from our terminal. Only the foreground process group may read, so the
+// child must stay in our group to read when this job is in the foreground.
 func stdinIsTerminal() bool {
 	_, err := unix.IoctlGetInt(syscall.Stdin, unix.TIOCGPGRP)
 	return err == nil

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Stop reaches a grandchild whether or not the child has its own process group. In a terminal, the child has none.
+// Stop reaches a grandchild whether or not the child has its own process group. In a terminal, the child has no group of its own.
 func TestStopReachesGrandchildren(t *testing.T) {
 	for _, o := range []Options{{}, {Shell: true}, {Tree: true}, {Tree: true, Shell: true}} {
 		file := filepath.Join(t.TempDir(), "pid")
@@ -33,7 +33,7 @@ func TestStopReachesGrandchildren(t *testing.T) {
 	}
 }
 
-// startScript starts a shell line in a directory that contains the script "app". The script starts a worker, and records
+// startScript runs a shell command line in a directory that contains the script "app". The script starts a worker, and records
 // SIGHUP in the file "hup". startScript returns once the worker is running.
 func startScript(t *testing.T, line string, o Options) (p *Process, workerRuns func() bool) {
 	t.Helper()
@@ -60,7 +60,7 @@ func awaitLine(file string) string {
 	return ""
 }
 
-// In a shell line, SIGHUP reaches the process that handles the signal. It kills neither the shell nor a worker.
+// If the command runs in a shell, SIGHUP reaches the process that handles the signal. SIGHUP kills neither the shell nor a worker.
 func TestForwardToAShellLine(t *testing.T) {
 	for line, want := range map[string]string{
 		"sh app; true": "app",
@@ -79,8 +79,8 @@ func TestForwardToAShellLine(t *testing.T) {
 	}
 }
 
-// A forwarded signal kills a wrapper process and orphans its children. Stop finds those children even without a process
-// group, as in a terminal.
+// A forwarded signal kills a wrapper process and orphans its children. Stop finds those children even if the wrapper has no
+// process group of its own, which is the case in a terminal.
 func TestStopAfterAForwardedSignal(t *testing.T) {
 	p, workerRuns := startScript(t, "sh app; true", Options{})
 	before := workerRuns()

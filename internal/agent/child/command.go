@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// Args returns the arguments that run a configured command. A single string with spaces is a shell line (a command line
-// for /bin/sh), as in Vault's agent. The exception is a string that names an executable file.
+// Args returns the arguments that run a configured command. A single string with spaces is a command line for /bin/sh, as in
+// Vault's agent. The exception is a string that names an executable file.
 func Args(command []string) (args []string, shell bool) {
 	if len(command) == 1 && strings.ContainsAny(command[0], " \t\n") {
 		if _, err := exec.LookPath(command[0]); err != nil {
@@ -45,7 +45,7 @@ func Run(args []string, variables map[string]string, timeout time.Duration) erro
 	}
 	err := cmd.Wait()
 	if ctx.Err() != nil {
-		return fmt.Errorf("%s was killed after %s: raise the timeout in the template's exec block if it needs longer", args[0], timeout)
+		return fmt.Errorf("%s was killed after %s: raise the timeout in the template's exec block if the command needs more time", args[0], timeout)
 	}
 	return err
 }

@@ -34,8 +34,8 @@ func newTree(pid int, grouped bool) tree {
 	return tree{pids: pids}
 }
 
-// recipients returns the processes that should receive a signal meant for a shell line. That is the shell if it traps the signal,
-// and otherwise its children.
+// recipients returns the processes that should receive a signal meant for a shell command line. If the shell traps the signal,
+// the shell is the recipient. Otherwise its children are.
 func recipients(shell int, s syscall.Signal) tree {
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", shell))
 	_, mask, _ := strings.Cut(string(status), "\nSigCgt:")

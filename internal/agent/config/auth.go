@@ -63,7 +63,7 @@ type Password struct {
 	File     CredentialFile
 }
 
-// Cert logs in with a TLS client certificate. Unset files default to those of the vault block.
+// Cert logs in with a TLS client certificate. If a file is not set here, the vault block's file is used.
 type Cert struct {
 	Role                          string
 	CACert, ClientCert, ClientKey string
@@ -207,7 +207,7 @@ func (c CredentialFile) Period() time.Duration {
 	return 500 * time.Millisecond
 }
 
-// requireFields takes pairs of a name and a *string. It returns a function that reports the first empty string.
+// requireFields takes pairs of a name and a *string. The returned function reports the first empty string as a missing setting.
 func requireFields(pairs ...any) func() error {
 	return func() error {
 		for pair := range slices.Chunk(pairs, 2) {

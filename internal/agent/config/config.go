@@ -72,7 +72,7 @@ type Render struct {
 	ExitOnFailure bool          // exit_on_retry_failure
 	Interval      time.Duration // how often secrets without a lease are reread
 	Connections   int           // maximum number of connections to the server
-	Threshold     float64       // fraction of its TTL after which a non-renewable secret is replaced
+	Threshold     float64       // a non-renewable secret is replaced after this fraction of its TTL
 	KeepLeases    bool          // revoke_on_exit = false
 }
 
@@ -132,8 +132,8 @@ func newDecoder() *decoder {
 	}}
 }
 
-// Check returns an error for anything in a configuration that an agent would reject or ignore. It reads only the text
-// argument, not files or the environment. name identifies the configuration in errors.
+// Check returns an error for anything in a configuration that an agent would reject or ignore. Unlike Load, it takes the
+// configuration from text, and applies no overrides from the environment. name identifies the configuration in errors.
 func Check(name string, text []byte) error {
 	d := newDecoder()
 	tree, err := settings.Parse(name, text)
@@ -149,7 +149,7 @@ func Check(name string, text []byte) error {
 	return err
 }
 
-// applyEnvironment overrides the files with the documented environment variables.
+// applyEnvironment lets the documented environment variables override the settings from the files.
 func (d *decoder) applyEnvironment() error {
 	return d.override("environment", os.Getenv, map[string]string{
 		"VAULT_ADDR": "address", "VAULT_CACERT": "ca_cert", "VAULT_CAPATH": "ca_path", "VAULT_CLIENT_CERT": "client_cert",
@@ -168,8 +168,7 @@ func (d *decoder) applyFlags(flags map[string]string) error {
 	return d.override("command line", func(name string) string { return flags[name] }, names)
 }
 
-// override calls value for each key of names. If the result is not empty, override applies it to the setting that names
-// maps the key to.
+// override calls value for each key of names. It applies each non-empty result to the setting called names[key].
 func (d *decoder) override(origin string, value func(string) string, names map[string]string) error {
 	setters := d.server()
 	for name, set := range d.log() {

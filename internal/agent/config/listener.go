@@ -147,7 +147,7 @@ func (c *Config) checkListeners() error {
 			if os.Getenv("VAULT_ADDR") != "" {
 				return errors.New("the listener would forward requests to itself, because VAULT_ADDR points to it: unset VAULT_ADDR")
 			}
-			return errors.New("the listener has the same address as the server: set address in the vault block")
+			return errors.New("the listener has the same address as the server: set the server's address in the vault block")
 		}
 	}
 	return nil

@@ -75,8 +75,8 @@ func retries(to *int) settings.Setter {
 
 func (d *decoder) log() settings.Setters { return d.config.Log.Settings() }
 
-// addConnectionSetters adds the two settings that make a feature open a new connection for each request. They differ only in
-// which side closes the connection, so they are treated alike.
+// addConnectionSetters adds disable_idle_connections and disable_keep_alives. Both make a feature, such as templating, open a
+// new connection for each request. They differ only in which side closes the connection, so they are treated alike.
 func (d *decoder) addConnectionSetters(setters settings.Setters) {
 	set := func(f settings.Field) error {
 		var names []string
@@ -133,7 +133,8 @@ func (d *decoder) exec(f settings.Field) error {
 	return err
 }
 
-// command parses a list of a binary and its arguments, or a string for the shell. child.Args interprets a list of one string.
+// command parses either a list that holds a binary and its arguments, or a string for the shell. If the list has only one
+// string, child.Args decides whether it needs a shell.
 func command(to *[]string) settings.Setter {
 	return func(f settings.Field) error {
 		switch value := f.Value.(type) {

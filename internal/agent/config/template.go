@@ -24,7 +24,7 @@ type Template struct {
 	File              files.Options
 	Command           []string // runs after the file changes; may be nil
 	CommandTimeout    time.Duration
-	MinWait, MaxWait  time.Duration // wait: the quiet period before rendering, and the longest total delay
+	MinWait, MaxWait  time.Duration // from the wait setting: the quiet period before rendering, and the longest total delay
 }
 
 func (d *decoder) template(f settings.Field) error {

@@ -28,7 +28,7 @@ const (
 	fileName          = "agent-cache" // within the configured directory
 	minSaveDelay      = 200 * time.Millisecond
 	tokenPollInterval = 5 * time.Second // how often to check whether Kubernetes has rotated the token
-	claimWindow       = time.Minute     // how long a record of the previous agent is kept unless this agent replaces it
+	claimWindow       = time.Minute     // how long the previous agent's records are kept, unless they are replaced earlier
 )
 
 // File stores records by name. A nil File stores nothing.
@@ -183,7 +183,7 @@ func (f *File) GetInherited(name string, into any) bool {
 		return false
 	}
 	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.UseNumber() // as the client library does for responses
+	decoder.UseNumber() // decode numbers as the client library does in responses
 	return decoder.Decode(into) == nil
 }
 
@@ -236,7 +236,7 @@ func (f *File) Save() {
 	}
 }
 
-// records returns the current records, plus the inherited records while claimWindow has not passed. The caller must hold f.mu.
+// records returns the current records, and also the inherited records until claimWindow has passed. The caller must hold f.mu.
 func (f *File) records() map[string]json.RawMessage {
 	records := map[string]json.RawMessage{}
 	if time.Since(f.opened) < claimWindow {

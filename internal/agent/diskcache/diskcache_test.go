@@ -68,7 +68,7 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// A record that was read stays in the file until it is replaced, because the agent may exit before then.
+// Reading a record does not remove it from the file, because the agent may exit before it stores a replacement.
 func TestEndsAtOnce(t *testing.T) {
 	p := newPersistConfig(t)
 	f, _ := reopen(t, p, "x")
@@ -101,7 +101,7 @@ func TestRefuses(t *testing.T) {
 	}
 }
 
-// TestVector opens the file in docs/format/agent-cache.md.
+// TestVector opens the example file from docs/format/agent-cache.md.
 func TestVector(t *testing.T) {
 	page, err := os.ReadFile("../../../docs/format/agent-cache.md")
 	if err != nil {

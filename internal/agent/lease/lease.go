@@ -20,8 +20,8 @@ type Schedule struct {
 	renewable bool
 }
 
-// New returns the schedule for a TTL in seconds. A TTL of 0 never expires. A non-renewable token or secret is due for replacement
-// after the fraction threshold of its TTL.
+// New returns the schedule for a TTL in seconds. A TTL of 0 never expires. threshold is the fraction of the TTL after which a
+// non-renewable token or secret is due for replacement.
 func New(seconds int, renewable bool, threshold float64) *Schedule {
 	l := &Schedule{threshold: threshold}
 	l.Update(seconds, renewable)

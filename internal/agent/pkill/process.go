@@ -12,12 +12,12 @@ import (
 type process struct {
 	pid, parent int
 	user        int      // effective user ID
-	started     uint64   // clock ticks after boot
+	started     uint64   // start time, in clock ticks after boot
 	name        string   // the kernel's name for the process, at most 15 bytes
 	args        []string // never empty
 }
 
-// readProcesses lists the live processes in pid order, except for the process self.
+// readProcesses lists the live processes in pid order, and omits the process whose pid is self.
 func readProcesses(proc fs.FS, self int) (all []process) {
 	entries, _ := fs.ReadDir(proc, ".") // without /proc, nothing matches
 	for _, entry := range entries {

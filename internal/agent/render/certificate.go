@@ -87,8 +87,9 @@ func (s *Store) existingCertificate(src *source) (pems dependency.PemEncoded, du
 	return pems, leaf.NotBefore.Add(s.replaceAfter(leaf.NotAfter.Sub(leaf.NotBefore)))
 }
 
-// isRevoked reports whether the engine that issues at path has revoked a certificate. With generate_lease, the certificate is
-// revoked when the previous agent exits. If the status cannot be read, the certificate is assumed to be valid.
+// isRevoked reports whether the PKI engine has revoked a certificate. path is the API path that issued the certificate. With
+// generate_lease, the certificate is revoked when the previous agent exits. If the status cannot be read, the certificate is
+// assumed to be valid.
 func isRevoked(ctx context.Context, client *api.Client, path string, pems dependency.PemEncoded) bool {
 	_, leaf, err := parsePEM([]byte(pems.Cert))
 	if err != nil {
@@ -106,7 +107,7 @@ func isRevoked(ctx context.Context, client *api.Client, path string, pems depend
 	return at != "" && at != "0"
 }
 
-// issuePath matches what follows the mount in the path that issues a certificate.
+// issuePath matches the part after the mount in an API path that issues certificates.
 var issuePath = regexp.MustCompile(`(/issuer/[^/]+)?/issue/[^/]+$`)
 
 // pemBundle concatenates all PEM fields of a response.

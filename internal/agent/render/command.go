@@ -13,7 +13,7 @@ import (
 // readWait is how long commands wait for reads in flight, which may belong to the same change.
 const readWait = 5 * time.Second
 
-// command runs after a file of one of its templates has changed. Templates with the same command share one instance.
+// command is a command that runs when one of its templates has changed a file. Templates with the same command share one instance.
 type command struct {
 	args      []string
 	env       map[string]string
@@ -68,7 +68,7 @@ func (r *Renderer) runCommands(ctx context.Context) {
 		if delay := c.limiter.Delay(); delay > 0 {
 			r.dueOrSchedule(time.Now().Add(delay))
 			if !c.postponed {
-				r.logger.Warn("the file changes too often: postponing its command", "destination", c.templates[0].Destination, "next run in", delay.Round(time.Millisecond))
+				r.logger.Warn("a rendered file changes too often: postponing its template's command", "destination", c.templates[0].Destination, "next run in", delay.Round(time.Millisecond))
 			}
 			c.postponed = true
 			continue
@@ -78,7 +78,7 @@ func (r *Renderer) runCommands(ctx context.Context) {
 }
 
 // awaitedBy returns a template that must be written before c may run, or nil. The template either belongs to c, or shares a
-// secret with one of c's templates. It is delayed by its wait setting or by a failed write.
+// secret with one of c's templates. It has not been written yet because of its wait setting or a failed write.
 func (r *Renderer) awaitedBy(c *command) *templateState {
 	for _, p := range r.templates {
 		if (p.stale || p.pending != nil) && slices.ContainsFunc(c.templates, func(own *templateState) bool { return own == p || own.sharesSecret(p) }) {
@@ -88,7 +88,8 @@ func (r *Renderer) awaitedBy(c *command) *templateState {
 	return nil
 }
 
-// flushCommands runs the commands that are still due. The next agent finds their files unchanged, and would never run these commands.
+// flushCommands runs the commands that are still due. The next agent would never run them, because it would find the rendered
+// files unchanged.
 func (r *Renderer) flushCommands() {
 	for _, p := range r.templates {
 		if p.stale && slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {

@@ -13,7 +13,8 @@ import (
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 
-// eventsRetryInterval is the delay before subscribing again if the server does not support events, or denies them to this token.
+// eventsRetryInterval is the delay before subscribing again if the server does not support events, or if this token may not
+// subscribe.
 const eventsRetryInterval = 10 * time.Minute
 
 // WatchEvents rereads secrets as soon as the server reports a change. Secrets without a lease are also reread at their interval,
@@ -73,7 +74,7 @@ func (s *Store) stream(ctx context.Context, token string, tokenChanged <-chan st
 	if err != nil {
 		return err
 	}
-	header := s.client.Headers() // a copy, with the namespace
+	header := s.client.Headers() // a copy that includes the namespace header
 	header.Set("X-Vault-Token", token)
 	openCtx, cancelOpen := context.WithTimeout(ctx, maxRetryDelay)
 	stream, err := eventstream.Open(openCtx, client, s.client.Address(), header)

@@ -5,7 +5,8 @@ import (
 	"time"
 )
 
-// issued is a value that a write created and that has no lease, such as a certificate or a secret ID. It survives a reload.
+// issued is a value that a write request created, such as a certificate or a secret ID. The value has no lease, and survives a
+// reload.
 type issued struct {
 	value any
 	token string // the token that created it; empty if the value does not depend on the login
@@ -21,7 +22,7 @@ func (s *Store) Inherit(previous *Store) {
 	for key, src := range previous.sources {
 		if src.issued.value != nil {
 			s.issued[key] = src.issued
-		} else if unclaimed, ok := previous.issued[key]; ok { // two reloads in quick succession
+		} else if unclaimed, ok := previous.issued[key]; ok { // two reloads came so close together that the previous store never used this value
 			s.issued[key] = unclaimed
 		}
 	}

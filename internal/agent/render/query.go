@@ -49,13 +49,13 @@ func parseQuery(args []string) (query, error) {
 		return q, errors.New("the path of a secret is empty")
 	}
 	for _, arg := range args[1:] {
-		q.kind = write // an empty argument asks for a write without parameters
+		q.kind = write // an empty argument requests a write without parameters
 		if arg == "" {
 			continue
 		}
 		name, value, ok := strings.Cut(arg, "=")
 		if !ok {
-			return q, fmt.Errorf("arguments after the path %s must be key=value", q.path) // omit the argument: it may be a secret
+			return q, fmt.Errorf("arguments after the path %s must be key=value", q.path) // omit the argument from the error: it may be a secret
 		}
 		if q.body == nil {
 			q.body = map[string]any{}
@@ -96,7 +96,7 @@ func (m *mountCache) lookup(ctx context.Context, client *api.Client, path string
 		return mountPoint{}, err
 	}
 	if err != nil || secret == nil {
-		return mountPoint{}, nil // not cached: the permission or the mount may be added later
+		return mountPoint{}, nil // do not cache this result: the permission or the mount may be added later
 	}
 	mount := mountPoint{}
 	mount.path, _ = secret.Data["path"].(string)

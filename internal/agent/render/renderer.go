@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// writeAttempts is how often a file may fail to be written before exit_on_retry_failure applies.
+// writeAttempts is the number of failed writes of a file after which exit_on_retry_failure applies.
 const writeAttempts = 3
 
 // Renderer renders all templates of a configuration in rounds, on one goroutine. A round gives every template the same
@@ -86,7 +86,7 @@ func (r *Renderer) round(ctx context.Context) {
 	r.runCommands(ctx)
 }
 
-// dueOrSchedule reports whether the time at has been reached. If not, it schedules a round for that time.
+// dueOrSchedule reports whether the given time has been reached. If not, it schedules a round for that time.
 func (r *Renderer) dueOrSchedule(at time.Time) bool {
 	if !time.Now().Before(at) {
 		return true

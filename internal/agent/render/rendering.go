@@ -23,7 +23,7 @@ type output struct {
 	files.Options
 }
 
-// write writes all files, and reports whether one has changed, even if a later one failed.
+// write writes all files, and reports whether any file has changed. That result is valid even if write also returns an error.
 func (r *rendering) write(t *config.Template) (changed bool, err error) {
 	outputs := r.extra
 	if t.Destination != "" {

@@ -28,8 +28,9 @@ func (s *sourceSet) unsettled() bool {
 	return false
 }
 
-// release unsubscribes r from the sources that it has not used. After an incomplete execution, it unsubscribes only from failing
-// sources. The template may still need the other sources, and a source that was dropped would have its secret issued again.
+// release unsubscribes r from the sources that it has not used. After an incomplete execution, it unsubscribes only from
+// failing sources that have no lease. The template may still need the other sources, and dropping one of them would cause its
+// secret to be issued again.
 func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -63,7 +63,7 @@ type source struct {
 	query
 	ctx    context.Context //nolint:containedctx // done when no template uses the source any more
 	stop   context.CancelFunc
-	reads  throttle.Limiter // limits all attempts; only poll's goroutine uses the two limiters
+	reads  throttle.Limiter // limits all attempts; only poll's goroutine uses reads and issues
 	issues throttle.Limiter // limits attempts that create something on the server
 	wake   chan struct{}    // triggers an immediate read
 
@@ -131,8 +131,8 @@ func (s *Store) get(q query, r *reader) any {
 	return src.visible
 }
 
-// publish stores a response. Templates are rendered again only if the response has changed, because a template may contain a
-// timestamp and run a command on every change.
+// publish stores a response. Templates are rendered again only if the response has changed. Otherwise, a template that contains
+// a timestamp would run its command after every read.
 func (s *sourceSet) publish(src *source, value any, eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -238,7 +238,7 @@ func (s *Store) poll(src *source) {
 // whether a schedule, an event or a new token triggered it.
 func (s *Store) waitForLimiters(src *source) bool {
 	if delay := src.issues.Delay(); delay > 0 {
-		s.logger.Warn("a secret is issued too often: check its TTL, and the clocks of this machine and the server",
+		s.logger.Warn("a secret is being reissued too often: check its TTL, and that this machine's clock agrees with the server's",
 			"path", src.path, "next try in", delay.Round(time.Millisecond))
 	}
 	if !src.issues.Wait(src.ctx) || !src.reads.Wait(src.ctx) {
@@ -270,8 +270,8 @@ func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer 
 	return false
 }
 
-// Wake rereads the secrets without a lease at eventPath, and the lists of its parent paths. An empty eventPath matches every
-// path. Missing and denied secrets are always reread, because their event path may not be known yet.
+// Wake rereads the secrets at eventPath that have no lease, and the lists of the paths above eventPath. An empty eventPath
+// matches every path. Missing and denied secrets are always reread, because their event path may not be known yet.
 func (s *Store) Wake(eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -284,7 +284,7 @@ func (s *Store) Wake(eventPath string) {
 	}
 }
 
-// metadataPath converts a KV version 2 data path to the metadata path under which it is listed.
+// metadataPath converts the data path of a KV version 2 secret to its metadata path, which list requests use.
 func metadataPath(eventPath string) string {
 	return strings.Replace(eventPath, "/data/", "/metadata/", 1)
 }

@@ -63,9 +63,9 @@ func newTemplateState(t config.Template, store *Store) (*templateState, error) {
 	return p, nil
 }
 
-// readSource reads a template file. It leaves the bytes unchanged whatever their encoding, because they are copied to the
-// destination. Only UTF-16 is converted, because the parser would find no actions in it. For an env_template, a byte-order mark
-// is removed.
+// readSource reads a template file. It converts UTF-16 to UTF-8, because the parser would find no actions in UTF-16. It does
+// not convert other encodings, because the bytes are copied to the destination. For an env_template, a byte-order mark is
+// removed.
 func (p *templateState) readSource(path string) ([]byte, error) {
 	content, err := os.ReadFile(path)
 	if err != nil {

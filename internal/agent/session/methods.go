@@ -52,7 +52,7 @@ func newAuthMethod(c *config.Config, logger hclog.Logger) authMethod {
 	panic("the configuration contains an unimplemented auth method")
 }
 
-// markCredentialsSeen records the current credentials as those of the last login, which a previous agent performed.
+// markCredentialsSeen records that the last login used the current credentials. A previous agent performed that login.
 func markCredentialsSeen(m authMethod) {
 	switch m := m.(type) {
 	case *fileLogin:
@@ -241,7 +241,7 @@ func (m *appRole) unwrap(ctx context.Context, client *api.Client, token string) 
 		return "", fmt.Errorf("cannot unwrap the secret ID: %w", err)
 	}
 	if info == nil || info.Data["creation_path"] != m.wrappingPath {
-		return "", fmt.Errorf("the wrapped secret ID was not created by %s: someone may have intercepted it; generate a new one", m.wrappingPath)
+		return "", fmt.Errorf("the wrapped secret ID was not created by %s: someone may have intercepted it; generate a new secret ID", m.wrappingPath)
 	}
 	secret, err := client.Logical().UnwrapWithContext(ctx, token)
 	if err != nil {

@@ -50,8 +50,8 @@ type Session struct {
 }
 
 // New returns a session for the auth method of c. previous is the session from before a reload, or nil. If previous has
-// the same auth method settings, its token and credentials are kept. A secret ID may be single-use, and its file may have
-// been deleted. Metrics are registered in r with the prefix name.
+// the same auth method settings, its token and credentials are kept. A new login might fail, because a secret ID may be
+// single-use and its file may have been deleted. Metrics are registered in r, with name as their prefix.
 func New(c *config.Config, previous *Session, r *metrics.Registry, name string, logger hclog.Logger) (*Session, error) {
 	client, err := remote.New(c.Server, "auto-auth")
 	if err != nil {
@@ -74,7 +74,7 @@ func New(c *config.Config, previous *Session, r *metrics.Registry, name string, 
 	return s, nil
 }
 
-// inherit takes over the login of the session before a reload, if both sessions have the same credentials.
+// inherit takes over the login of the previous session after a reload, if both sessions have the same credentials.
 func (s *Session) inherit(previous *Session) {
 	old, m := previous.auth.Method, s.auth.Method
 	if old.Type != m.Type || old.Mount != m.Mount || old.Namespace != m.Namespace || old.WrapTTL != m.WrapTTL || !reflect.DeepEqual(old.Way, m.Way) {
@@ -95,8 +95,8 @@ func (s *Session) inherit(previous *Session) {
 	}
 }
 
-// Token returns the current token. It is empty before the first login, and if the token is wrapped for the sinks. next is closed
-// when the token is replaced.
+// Token returns the current token. It is empty before the first login. It is also empty if the login response is wrapped for
+// the sinks. next is closed when the token is replaced.
 func (s *Session) Token() (token string, next <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -315,8 +315,8 @@ const (
 	wakeRecheck                          // the server rejected a request
 )
 
-// awaitCredentials waits until due fires or the token must be rechecked. With enable_reauth_on_new_credentials, it also returns
-// when the credentials change.
+// awaitCredentials waits until the channel due fires or the token must be rechecked. With enable_reauth_on_new_credentials, it
+// also returns when the credentials change.
 func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) wakeReason {
 	var poll <-chan time.Time
 	if period := s.method.pollInterval(); s.auth.ReauthOnChange && period > 0 {

@@ -50,8 +50,8 @@ func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
 	}
 }
 
-// CheckSinks returns an error if a sink cannot be written. With exit_after_auth, the agent calls it before consuming its secret
-// ID. A missing directory is accepted if one of the templates creates it.
+// CheckSinks returns an error if a sink cannot be written. With exit_after_auth, the agent calls CheckSinks before the login
+// consumes the secret ID. A missing directory is accepted if one of the templates creates it.
 func (s *Session) CheckSinks(templates []config.Template) error {
 	for _, sink := range s.auth.Sinks {
 		created := slices.ContainsFunc(templates, func(t config.Template) bool {
@@ -104,7 +104,7 @@ func (s *Session) wrap(ctx context.Context, token string, ttl time.Duration) ([]
 	return json.Marshal(secret.WrapInfo)
 }
 
-// publicKey is what the reader of an encrypted sink writes, and envelope is what it receives. Both use Vault's documented
+// publicKey is what the reader of an encrypted sink writes, and envelope is what that reader receives. Both use Vault's documented
 // formats.
 type publicKey struct {
 	Key []byte `json:"curve25519_public_key"`

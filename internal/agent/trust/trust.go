@@ -17,8 +17,8 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// The client library fails if its environment variables name files that it cannot parse. DefaultConfig moves the paths of a key
-// pair that the library cannot parse to these variables.
+// The client library fails if its environment variables name files that it cannot parse. If the library cannot parse the client
+// key pair, DefaultConfig moves the two paths to these variables instead.
 const movedCert, movedKey = "STRONGROOM_CLIENT_CERT", "STRONGROOM_CLIENT_KEY"
 
 // DefaultConfig wraps api.DefaultConfig, which reads the environment and the files named there. If the library cannot parse a
@@ -80,9 +80,9 @@ func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// convertedCAs returns the CAs of t as plain PEM. It returns nil if the client library can read all the CAs itself, or if
-// reporting an error is left to the library. As in the library, the file takes precedence over the bytes, and the bytes over
-// the directory.
+// convertedCAs returns the CAs of t as plain PEM. It returns nil if the client library can read all the CAs itself, or if the
+// CAs are unusable, in which case the library reports the error. As in the library, the file takes precedence over the bytes,
+// and the bytes over the directory.
 func convertedCAs(t api.TLSConfig) []byte {
 	var all []byte
 	usable, converted := true, false

@@ -33,7 +33,7 @@ type publishedVolume struct {
 	*volume.Volume
 	path      string
 	group     int    // the pod's fsGroup, or -1
-	certStamp string // identifies the certificate files that the volume was opened with
+	certStamp string // identifies the state of the certificate files when the volume was opened
 	tokens    pod.TokenStore
 	logger    hclog.Logger
 	lastSum   [sha256.Size]byte // hash of the files last written
@@ -68,7 +68,7 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	if v != nil && v.certStamp == spec.CertStamp {
-		_ = v.tokens.Put(tokens) // cannot fail: candidate has parsed the same tokens
+		_ = v.tokens.Put(tokens) // cannot fail: the same tokens were already parsed for candidate
 		return &csi.NodePublishVolumeResponse{}, nil
 	}
 	if v != nil {

@@ -15,8 +15,8 @@ import (
 // the link for changes.
 const dataLink = "..data"
 
-// replace atomically replaces the content of dir with files, so a reader sees either all old or all new files. The files belong
-// to group, or to root's group if group is -1.
+// replace atomically replaces the content of dir with files, so a reader sees either all old or all new files. group is the
+// group ID of the files; -1 leaves them in root's group.
 func replace(dir string, files []volume.File, group int) error {
 	newDir, err := os.MkdirTemp(dir, "..")
 	if err != nil {
@@ -62,7 +62,7 @@ func write(to string, f volume.File, group int) error {
 }
 
 // syncLinks creates a link in dir for each of names, pointing to the current file of that name. It removes everything
-// else from dir, except dataLink and the directory named current.
+// else from dir, except dataLink and the directory that the current argument names.
 func syncLinks(dir string, names map[string]bool, current string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

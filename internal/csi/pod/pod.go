@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
-// prefix starts the names of the attributes that Kubernetes adds (https://kubernetes-csi.github.io/docs/pod-info.html).
+// prefix is the common prefix of the attributes that Kubernetes adds (https://kubernetes-csi.github.io/docs/pod-info.html).
 const prefix = "csi.storage.k8s.io/"
 
 // TokensAttribute is the attribute that holds the pod's service account tokens.
@@ -43,7 +43,7 @@ func (w *TokenStore) Put(text string) error {
 		Token string `json:"token"`
 	}
 	if json.Unmarshal([]byte(text), &sent) != nil {
-		return errors.New("the service account tokens are not in the JSON format that Kubernetes uses") // omit the cause: it may quote the tokens
+		return errors.New("the service account tokens are not in the JSON format that Kubernetes uses") // omit the underlying error: it may quote the tokens
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -39,7 +39,7 @@ type Options struct {
 	Defaults   volume.Spec
 	Version    string       // version of this binary
 	Kube       *kube.Client // creates service account tokens; if nil, the driver must send them
-	MaxVolumes int          // how many volumes keep their login; the leases of additional volumes are left to expire
+	MaxVolumes int          // maximum number of volumes that stay logged in; further volumes' leases are left to expire
 	Versioner  *Versioner
 	Logger     hclog.Logger
 }
@@ -90,7 +90,7 @@ func (p *Provider) Mount(ctx context.Context, r *v1alpha1.MountRequest) (*v1alph
 	}
 	ctx, cancel := context.WithTimeout(ctx, mountTimeout)
 	defer cancel()
-	if len(warnings) > 0 && len(r.GetCurrentObjectVersion()) == 0 { // at the first mount, not at each rotation
+	if len(warnings) > 0 && len(r.GetCurrentObjectVersion()) == 0 { // warn only at the first mount, not at each rotation
 		p.warn(ctx, boundPod, "SecretProviderClass "+parameters["secretProviderClass"]+": "+strings.Join(warnings, "; "), logger)
 	}
 	files, err := p.loadFiles(ctx, request{r.GetTargetPath(), boundPod, parameters[pod.TokensAttribute], spec}, logger)
@@ -187,7 +187,7 @@ func (v *cachedVolume) refresh(ctx context.Context, tokens string) ([]volume.Fil
 	return v.Files(ctx)
 }
 
-// cacheVolume stores v as the volume at path until path is deleted. If v replaces another volume, that volume's leases are
+// cacheVolume caches v under path until that path is deleted. If v replaces another volume, that volume's leases are
 // not revoked.
 func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger) {
 	_, err := os.Stat(path)

@@ -162,7 +162,8 @@ func TestProvider(t *testing.T) {
 	t.Run("refuses", func(t *testing.T) { testRefuses(t, w) })
 }
 
-// The driver gets the secrets that the class lists, and their changes. Leases are kept until the pod is deleted.
+// The driver gets the secrets that the SecretProviderClass lists, and later changes to them. Leases are kept until the pod is
+// deleted.
 func testFollows(t *testing.T, w *testEnv) {
 	if v, err := w.driver.Version(t.Context(), &v1alpha1.VersionRequest{Version: "v1alpha1"}); err != nil || v.GetRuntimeVersion() != "1.2.3" {
 		t.Errorf("version: %v, %v", v, err)

@@ -47,7 +47,7 @@ func files(list []Object, secrets []*api.Secret) ([]File, error) {
 	slices.SortStableFunc(all, func(a, b File) int { return strings.Compare(a.Name, b.Name) })
 	for i := 1; i < len(all); i++ {
 		if all[i].Name == all[i-1].Name {
-			return nil, fmt.Errorf("two secrets would be written to the file %s: give one an objectName", all[i].Name)
+			return nil, fmt.Errorf("two secrets would be written to the file %s: give one of them a different objectName", all[i].Name)
 		}
 		if strings.HasPrefix(all[i].Name, all[i-1].Name+"/") {
 			return nil, fmt.Errorf("%s cannot be both a file and a directory: change one objectName", all[i-1].Name)
@@ -84,7 +84,7 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 		}
 		content, err := o.decode(value)
 		if err != nil {
-			return nil, fmt.Errorf("the value of %q is not valid %s: check the encoding field", key, o.Encoding) // omit the cause: it may quote the value
+			return nil, fmt.Errorf("the value of %q is not valid %s: check the encoding field", key, o.Encoding) // omit the underlying error: it may quote the value
 		}
 		result = append(result, File{names[key], mode, content})
 	}

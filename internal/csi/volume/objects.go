@@ -45,8 +45,8 @@ func parseObjects(text string) (list []Object, warnings []string, err error) {
 	return list, warnings, nil
 }
 
-// checkField returns a warning for an ignored field. A misspelt field is an error: without its secretKey or filePermission, a
-// file would expose more than intended.
+// checkField returns a warning for an ignored field. A misspelt field is an error, because ignoring a misspelt secretKey or
+// filePermission would expose more than intended.
 func checkField(field string, value any) (warning string, err error) {
 	if slices.ContainsFunc(objectFields(), func(known string) bool { return strings.EqualFold(known, field) }) {
 		return "", nil

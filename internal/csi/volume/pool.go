@@ -44,7 +44,7 @@ func (s *Spec) AcquireSlot(ctx context.Context) (done func(), err error) {
 // certificate files do. A volume with an outdated stamp must be reopened.
 func (p *Pool) Join(s *Spec) error {
 	server := s.Server
-	server.Namespace = "" // the namespace is only a header
+	server.Namespace = "" // the namespace is only a request header, so it does not affect the connection
 	settings, err := json.Marshal(server)
 	if err != nil {
 		return err

@@ -129,7 +129,7 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	if len(unrecognized) > 0 {
 		return s, errors.New(unrecognized[0] + fmt.Sprintf(": the supported parameters are %s, %s, %s, %s and %s", roleName, secretPath, objects, authMount, namespace))
 	}
-	// Manifests written for Vault have no inline volumes for this driver, so unknown fields need not be tolerated.
+	// Unknown fields are errors here. Tolerating them only helps manifests written for Vault, and those never use this driver.
 	ignored, err := s.parseCommon(attributes)
 	if err == nil && len(ignored) > 0 {
 		err = errors.New(ignored[0])
@@ -141,7 +141,7 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 func checkUnknown(parameters map[string]string, known []string) (unrecognized []string, err error) {
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
 		if strings.Contains(name, "/") || name == "secretProviderClass" || slices.Contains(known, name) {
-			continue // Kubernetes adds the names that contain a slash
+			continue // parameters whose names contain a slash come from Kubernetes
 		}
 		if i := slices.IndexFunc(known, func(k string) bool { return strings.EqualFold(k, name) }); i >= 0 {
 			return nil, fmt.Errorf("unknown parameter %s: use %s", name, known[i])

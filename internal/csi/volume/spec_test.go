@@ -16,7 +16,7 @@ import (
 
 var defaults = Spec{Server: config.Server{Address: "https://here", CACert: "/ca"}, Mount: "auth/kubernetes"}
 
-// A class with every documented parameter.
+// A SecretProviderClass can use every documented parameter.
 func TestClass(t *testing.T) {
 	s, warnings, err := ParseClass(map[string]string{
 		"csi.storage.k8s.io/pod.name": "p", "secretProviderClass": "c", "usePodIdentity": "false",
@@ -57,7 +57,7 @@ func TestClass(t *testing.T) {
 	}
 }
 
-// The error for an invalid parameter names that parameter, and no file can escape the volume.
+// The error for an invalid parameter names that parameter. No file name can point outside the volume.
 func TestClassRefuses(t *testing.T) {
 	object := func(text string) map[string]string {
 		return map[string]string{"roleName": "app", "objects": "- {secretPath: p, " + text + "}"}

@@ -167,7 +167,7 @@ func (v *Volume) explain(err error) error {
 	if readErr := new(render.ReadError); errors.As(err, &readErr) {
 		for i := range v.objects {
 			if o := &v.objects[i]; o.Path == readErr.Path && len(o.Args) > 0 && !o.isWrite() {
-				text += " (its secretArgs are not sent: add method: PUT)"
+				text += " (secretArgs are not sent with GET: add method: PUT)"
 			}
 		}
 	}

@@ -42,7 +42,7 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 	for _, file := range tokens {
 		sinks = append(sinks, object{"type": "file", "config": object{"path": file}})
 	}
-	// The listener is bound before the login, so an application that waits for the token can use it at once.
+	// The listener is bound before the login, so an application can use the listener as soon as the token file exists.
 	auth["sink"], d.files = sinks, append(d.files, tokens...)
 	initConfig = maps.Clone(sidecarConfig)
 	initConfig["exit_after_auth"] = true
@@ -53,8 +53,8 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 	return initConfig, sidecarConfig
 }
 
-// cache returns the block for the persistent cache, or nil. The cache lets an agent keep the init container's token and leases,
-// and keep its own token and leases across a restart.
+// cache returns the block for the persistent cache, or nil. With this cache, the sidecar takes over the init container's token
+// and leases. It also keeps them across its own restarts.
 func (d *builder) cache() object {
 	const annotation = "agent-cache-exit-on-err"
 	n := d.annotations

@@ -104,8 +104,8 @@ func (d *builder) warnOfConfigMapConflicts() {
 	}
 }
 
-// container completes c with the fields that both agent containers share. It then applies the JSON patch from the annotation
-// that the patch argument names.
+// container completes c with the fields that both agent containers share. It then applies the user's JSON patch. The patch
+// argument is the name of the annotation that holds it.
 func (d *builder) container(name string, c object, patch string) any {
 	n := d.annotations
 	c["name"], c["image"], c["volumeMounts"] = name, n.get("agent-image"), d.mounts
@@ -155,8 +155,8 @@ func (d *builder) securityContext() object {
 	number := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
 	user, group := parseAnnotation(n, "agent-run-as-user", number, "a numeric user ID"), parseAnnotation(n, "agent-run-as-group", number, "a numeric group ID")
 	same := n.getBool("agent-run-as-same-user")
-	// A pod that specifies a user overrides the injector's default for agent-set-security-context, but not the pod's own
-	// annotation of that name.
+	// If the pod sets the agent's user or group, the agent gets a security context even if the injector's default is to set none.
+	// Only the pod's own agent-set-security-context annotation can then turn it off.
 	users := []string{"agent-run-as-user", "agent-run-as-group", "agent-run-as-same-user"}
 	named := n.explicit[users[0]]+n.explicit[users[1]] != "" || same && n.explicit[users[2]] != ""
 	if !n.getBool("agent-set-security-context") && (!named || n.explicit["agent-set-security-context"] != "") {
@@ -171,7 +171,7 @@ func (d *builder) securityContext() object {
 		case first.SecurityContext.RunAsUser == nil:
 			n.fail(annotation, "the container %s has no securityContext.runAsUser: add it", first.Name)
 		case *first.SecurityContext.RunAsUser == 0:
-			n.fail(annotation, "the container %s runs as root, but the agent must not run as root: set %sagent-run-as-user", first.Name, Prefix)
+			n.fail(annotation, "the container %s runs as root, but the agent must not run as root: use %sagent-run-as-user instead", first.Name, Prefix)
 		default:
 			user = *first.SecurityContext.RunAsUser
 		}

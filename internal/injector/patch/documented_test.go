@@ -130,7 +130,7 @@ func describe(t *testing.T, c Cluster, sets ...annotations) (text string, warnin
 	return string(spec) + text, change.Warnings
 }
 
-// Each annotation has its effect, has the default of Vault's injector, and is in our guide.
+// Each annotation has the expected effect, has the same default as in Vault's injector, and appears in our guide.
 func TestDocumentedAnnotations(t *testing.T) {
 	guide, err := os.ReadFile("../../../docs/guides/injector.md")
 	if err != nil {
@@ -207,7 +207,7 @@ func TestPodThatDoesNotShareProcesses(t *testing.T) {
 	}
 }
 
-// On OpenShift the injector sets no security context, except for a pod that names a user.
+// On OpenShift the injector sets no security context, unless the pod sets the agent's user.
 func TestUserOverridesTheInjectorsDefault(t *testing.T) {
 	c := cluster(true)
 	c.Defaults["agent-set-security-context"] = "false"

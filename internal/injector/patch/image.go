@@ -2,8 +2,8 @@ package patch
 
 import "regexp"
 
-// foreignImage matches the images of Vault and OpenBao, as the chart does. A private repository called vault may hold Strongroom's
-// image, so in that case the image's tag determines the match.
+// foreignImage matches the images of Vault and OpenBao. The chart has the same check. A private repository called vault may
+// hold Strongroom's image, so in that case the image's tag determines the match.
 var foreignImage = regexp.MustCompile(`^(` +
 	`(.*/)?[^/:]*(openbao|vault-(enterprise|k8s|csi-provider))[^/:@]*(:[^/@]*)?` + // by its name
 	`|(.*[-_/])?(hashicorp|bitnami|chainguard)[a-z]*[-_/]vault(-fips)?(:[^/@]*)?` + // by its vendor

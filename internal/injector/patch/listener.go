@@ -43,7 +43,7 @@ func useAutoAuthToken(n *annotationSet, p *pod, cache bool) string {
 		return value
 	}
 	if p.Spec.HostNetwork {
-		n.warn("agent-cache-enable", "does not use the agent's token for forwarded requests: with hostNetwork, every process on the node could use that token. Set %s to true or false", annotation)
+		n.warn("agent-cache-enable", "does not make the agent add its token to forwarded requests: with hostNetwork, every process on the node could use that token. Set %s to true or false", annotation)
 		return ""
 	}
 	if len(n.getList("agent-inject-containers")) > 0 {

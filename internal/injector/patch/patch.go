@@ -22,7 +22,7 @@ type Cluster struct {
 type Change struct {
 	Patch    []byte   // JSON patch
 	Kind     string   // init_only, sidecar_only or init_and_sidecar
-	Warnings []string // about annotations that have no effect
+	Warnings []string // warnings about annotations that have no effect
 }
 
 const (
@@ -74,7 +74,7 @@ func (d *builder) steps() (steps []operation, kind string) {
 	initContainer, sidecarBase := d.commands()
 	shared := d.secretMounts()
 
-	// A native sidecar also does the init container's work, so the leases it gets at startup stay in use.
+	// A native sidecar also does the init container's work, so the leases that are issued at startup stay in use.
 	patched := n.get("agent-init-json-patch") != ""
 	singleAgent := native && prePopulate && !initOnly && n.get("agent-configmap") == "" && !patched
 	warnOfMissingContainer(n, prePopulate, initOnly)

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Mount paths of the default service account token, and of a token that is meant only for the server.
+// Mount paths of the default service account token, and of a service account token that is used only to log in to Strongroom.
 const (
 	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 	vaultTokenDir     = "/var/run/secrets/vault.hashicorp.com/serviceaccount"
@@ -63,8 +63,8 @@ func (d *builder) copyMounts() {
 	d.annotations.fail(annotation, "the pod has no container %q", name)
 }
 
-// mountServiceAccountToken mounts the pod's service account token in the agent. If the pod does not mount one, the agent gets its
-// own projected token.
+// mountServiceAccountToken mounts the pod's service account token in the agent. If the pod does not mount one and the auth
+// method is kubernetes, the agent gets its own projected token.
 func (d *builder) mountServiceAccountToken() {
 	const annotation = "agent-service-account-token-volume-name"
 	defaultMount := d.pod.findMount("mountPath", serviceAccountDir)

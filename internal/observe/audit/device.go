@@ -269,7 +269,7 @@ func (t *trouble) note(logger hclog.Logger, err error) {
 		}
 		if now.Sub(t.said) >= time.Minute {
 			t.said = now
-			logger.Error("the audit device cannot write records; requests fail unless another device can", "error", err, "failed_writes", t.failed)
+			logger.Error("the audit device cannot write records; requests fail unless another device can write them", "error", err, "failed_writes", t.failed)
 		}
 	}
 }

@@ -97,7 +97,7 @@ func (f *file) settle() error {
 		return fmt.Errorf("the audit directory cannot be used: %w", cause(err))
 	}
 	if folder != within && !strings.HasPrefix(folder, strings.TrimSuffix(within, "/")+"/") {
-		return errors.New("file_path leaves the audit directory through a symbolic link, which is allowed only in the server's configuration")
+		return errors.New("file_path follows a symbolic link out of the audit directory; this is allowed only in the server's configuration")
 	}
 	return nil
 }

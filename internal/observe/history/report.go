@@ -26,9 +26,9 @@ type Report struct {
 	Denied       []*uint64    `json:"denied" help:"Responses with status 403."`
 	ClientErrors []*uint64    `json:"client_errors" help:"Other 4xx responses, and requests that the client cancelled."`
 	ServerErrors []*uint64    `json:"server_errors" help:"5xx responses."`
-	P50          []*float64   `json:"latency_p50" help:"In milliseconds. Null if there were no requests."`
-	P99          []*float64   `json:"latency_p99" help:"In milliseconds. Null if there were no requests."`
-	Leases       []*int       `json:"leases" help:"Leases, including those of tokens."`
+	P50          []*float64   `json:"latency_p50" help:"Median request latency in milliseconds. Null if there were no requests."`
+	P99          []*float64   `json:"latency_p99" help:"99th percentile of request latency in milliseconds. Null if there were no requests."`
+	Leases       []*int       `json:"leases" help:"Number of leases, including token leases."`
 	Tokens       []*int       `json:"tokens" help:"Tokens that have an expiry time."`
 	Nodes        []NodeReport `json:"nodes" help:"The current members, sorted by ID."`
 }
@@ -38,7 +38,7 @@ type NodeReport struct {
 	ID       string    `json:"node_id"`
 	State    string    `json:"state" enum:"active,standby,sealed,unreachable,unsupported" help:"The current state. An unsupported node runs a release that keeps no history."`
 	Requests []*uint64 `json:"requests" help:"Requests that clients sent to this node."`
-	Lag      []*uint64 `json:"lag" help:"Number of committed Raft entries that this node was behind. Null while the node was active or unreachable."`
+	Lag      []*uint64 `json:"lag" help:"How far this node lagged behind, in committed Raft entries. Null while the node was active or unreachable."`
 }
 
 // Node is a member and the history that it sent, if any.
