@@ -3,30 +3,31 @@
 # labels, null removes the key.
 
 global:
-  # The chart refuses an image that looks like HashiCorp's. Set true if your copy of Strongroom's image has such a name or tag.
+  # The chart refuses an image whose name or tag looks like HashiCorp's. Set this to true if the chart refuses your copy of Strongroom's image.
   skipImageCheck: false
 
 nameOverride: ""
 fullnameOverride: ""
 
 # The namespaces that the operator watches. Default: all. With a list, the operator gets Roles in these namespaces and no cluster-wide permissions.
-# The namespaces must already exist, and adding one requires a restart of the operator. The hook that upgrades the CRDs needs cluster-wide
-# permissions, so it is omitted. A cluster administrator must then upgrade the CRDs from files/crds/ in this chart.
+# The namespaces must already exist, and adding one requires a restart of the operator. With a list, the chart also omits the hook that upgrades the
+# CRDs, because the hook needs cluster-wide permissions. A cluster administrator must then upgrade the CRDs from files/crds/ in this chart.
 watchNamespaces: []
 
-# Turns on VaultPolicy, VaultAuthRole and VaultConfig, which manage policies, roles and mounts with the login of a VaultAuth (docs/guides/config-resources.md).
+# Turns on VaultPolicy, VaultAuthRole and VaultConfig. These resources log in through a VaultAuth, and manage policies, roles and mounts on the
+# server. See docs/guides/config-resources.md.
 configResources:
   enabled: false
 
 controller:
-  # Only the replica that holds the Lease is active. The others are on standby.
+  # With one shard, only the replica that holds the leader Lease is active. The others are on standby.
   replicas: 1
 
   # With more than one shard, all replicas are active, and each handles a part of the namespaces. Twice the number of replicas is a good value. Stop
-  # all replicas before you change it.
+  # all replicas before you change the number of shards.
   shards: 1
 
-  # The Deployment's update strategy. With one replica, RollingUpdate starts the new pod, which waits for the Lease, before it stops the old pod.
+  # The Deployment's update strategy. With one replica, RollingUpdate starts the new pod before it stops the old pod. The new pod waits for the Lease.
   strategy: {}
 
   priorityClassName: ""
@@ -37,13 +38,13 @@ controller:
   # A constraint without a labelSelector selects the operator's pods.
   topologySpreadConstraints: []
 
-  # Set one limit, as a number or a percentage. 0 means not set. Without a limit, one pod may be unavailable.
+  # Set either maxUnavailable or minAvailable, as a number or a percentage. 0 means not set. If neither is set, maxUnavailable is 1.
   podDisruptionBudget:
     enabled: false
     maxUnavailable: 0
     minAvailable: 0
 
-  # A list of names, or of maps with a name.
+  # Secrets for pulling images. Each entry is a Secret's name, or a map with the key name.
   imagePullSecrets: []
 
   # Labels for the pods and the Deployment.
@@ -53,16 +54,17 @@ controller:
 
   serviceAccount:
     create: true
-    # Default: RELEASE-controller-manager.
+    # Default: the Deployment's name followed by -controller-manager if create is true, and "default" otherwise.
     name: ""
     annotations: {}
     labels: {}
 
   rbac:
-    # The service accounts that logins can use, by name, in any watched namespace. Default: all. With a list, the operator can request tokens only
-    # for these service accounts.
+    # The names of the service accounts that logins can use. Each name applies in every watched namespace. Default: all. With a list, the operator can
+    # request tokens only for these service accounts.
     serviceAccountNames: []
-    # Additional ClusterRoles that let users view or edit the operator's resources. Each is a list of kinds, such as VaultAuth, or ["*"] for all.
+    # Additional ClusterRoles that let users view or edit the operator's resources. viewerRoles and editorRoles are each a list of kinds, such as
+    # VaultAuth, or ["*"] for all.
     clusterRoleAggregation:
       viewerRoles: []
       editorRoles: []
@@ -85,7 +87,7 @@ controller:
   manager:
     image:
       repository: strongroom-operator
-      # Default: the chart's appVersion. It may be a digest (sha256:…), or end with one.
+      # Default: the chart's appVersion. The tag may be a digest (sha256:…), or end with one.
       tag: ""
       pullPolicy: IfNotPresent
 
@@ -132,8 +134,8 @@ controller:
     globalTransformationOptions:
       excludeRaw: false
 
-    # The name of this cluster in the server's web UI. If it is set, the operator reports to each server which resources use its secrets. Reports
-    # contain kinds, names, paths, versions and states, but never values. If it is empty, nothing is reported.
+    # The name of this cluster in the server's web UI. If the name is set, the operator tells each server which resources use that server's secrets.
+    # Reports contain kinds, names, paths, versions and states, but never values. If the name is empty, nothing is reported.
     reportAs: ""
 
     # Accepted for compatibility with HashiCorp's chart, but ignored. Resources that use the same VaultAuth share a login, which is kept only in
@@ -166,7 +168,7 @@ defaultVaultConnection:
   enabled: false
   # Such as http://vault.vault.svc.cluster.local:8200
   address: ""
-  # Name of a Secret in the release's namespace whose key ca.crt holds the certificates to trust.
+  # The name of a Secret in the release's namespace. The Secret's key ca.crt holds the certificates to trust.
   caCertSecret: ""
   tlsServerName: ""
   skipTLSVerify: false
@@ -177,9 +179,9 @@ defaultVaultConnection:
 # A VaultAuth called default in the release's namespace. Resources in allowedNamespaces can refer to it as NAMESPACE/default.
 defaultAuthMethod:
   enabled: false
-  # The namespace on the server. It is not a Kubernetes namespace.
+  # The Vault namespace to log in to. This is not a Kubernetes namespace.
   namespace: ""
-  # Kubernetes namespaces, or "*".
+  # The Kubernetes namespaces whose resources can use this VaultAuth, or "*" for all.
   allowedNamespaces: []
   # kubernetes, jwt or appRole.
   method: kubernetes
@@ -188,13 +190,14 @@ defaultAuthMethod:
     role: ""
     serviceAccount: default
     tokenAudiences: []
-  # secretRef names a Secret with the key jwt, in the namespace of each resource that logs in. Without it, the service account's token is used.
+  # secretRef names a Secret that holds the JWT under the key jwt. The Secret must be in the namespace of each resource that logs in. Without
+  # secretRef, the service account's token is used.
   jwt:
     role: ""
     secretRef: ""
     serviceAccount: default
     tokenAudiences: []
-  # secretRef names a Secret with the secret ID under the key id, in the namespace of each resource that logs in.
+  # secretRef names a Secret that holds the secret ID under the key id. The Secret must be in the namespace of each resource that logs in.
   appRole:
     roleId: ""
     secretRef: ""
@@ -213,7 +216,7 @@ defaultAuthMethod:
   headers: {}
 
 telemetry:
-  # For the Prometheus operator, which must be installed.
+  # A ServiceMonitor for the operator's metrics. It requires the Prometheus operator.
   serviceMonitor:
     enabled: false
     # Labels that Prometheus uses to select the ServiceMonitor. Default: release=prometheus.
@@ -224,27 +227,27 @@ telemetry:
     bearerTokenFile: ""
     interval: 30s
     scrapeTimeout: 10s
-  # A ConfigMap with the Grafana dashboard, which Grafana's sidecar finds by its label.
+  # A ConfigMap with the Grafana dashboard. Grafana's sidecar finds the ConfigMap by the labels below.
   dashboard:
     enabled: false
     # Default: the release's namespace.
     namespace: ""
     labels:
       grafana_dashboard: "1"
-    # Such as grafana_folder.
+    # Annotations for the ConfigMap, such as grafana_folder.
     annotations: {}
-  # A PrometheusRule, for the Prometheus operator, which must be installed.
+  # A PrometheusRule with the alerts. It requires the Prometheus operator.
   alerts:
     enabled: false
     # Labels that Prometheus uses to select the PrometheusRule.
     selectors: {}
     # Labels that Alertmanager uses to route the alerts.
     labels: {}
-    # How long a resource can fail, and how long a server can be unavailable, before an alert fires.
+    # How long before an alert fires. problemFor applies to failing resources and logins, and outageFor to unavailable servers.
     problemFor: 15m
     outageFor: 2m
-    # Maximum time since a resource last synced successfully. It must exceed the longest refreshAfter. It must also exceed one hour, which is the
-    # polling interval of resources that receive events.
+    # An alert fires if a resource has not synced successfully for this many seconds. The value must exceed the longest refreshAfter. It must also
+    # exceed one hour, which is the polling interval of resources that receive events.
     staleAfterSeconds: 7200
     # Additional rules.
     rules: []
@@ -271,6 +274,6 @@ hooks:
 tests:
   enabled: true
 
-# Not supported by this chart. Setting it to true is an error.
+# This chart has no CSI driver. Setting csi.enabled to true is an error.
 csi:
   enabled: false

@@ -1,9 +1,11 @@
 # The chart's values and their defaults. Names and meanings match the widely used Vault chart (0.34), so you can use a values file written for that
-# chart. The additions include server.tls and server.peerUnseal. Where a value is "YAML or a string", the string is rendered as a template and can
-# use expressions such as {{ .Release.Name }}.
+# chart. This chart's additions include server.tls and server.peerUnseal. Where a value is "YAML or a string", the string is rendered as a template
+# and can use expressions such as {{ .Release.Name }}.
 #
-# An empty (null) value selects the default. It means "none" only for server.affinity, injector.affinity, server.networkPolicy.ingress, and the
+# An empty (null) value selects the default. Null means "none" only for server.affinity, injector.affinity, server.networkPolicy.ingress, and the
 # requests and limits of injector.agentDefaults.
+#
+# In default names such as NAME-tls, NAME is the StatefulSet's name. If the release is called vault, NAME is vault.
 
 global:
   # If false, only the components that are explicitly set to true below are installed.
@@ -12,17 +14,19 @@ global:
   # The namespace to install into. Default: the release's namespace.
   namespace: ""
 
-  # Secrets for pulling images: names, or maps with a name.
+  # Secrets for pulling images. Each entry is a Secret's name, or a map with the key name.
   imagePullSecrets: []
 
-  # The chart refuses images that look like HashiCorp's or OpenBao's. Set true if your copy of Strongroom's image has such a name or tag.
+  # The chart refuses an image whose name or tag looks like HashiCorp's or OpenBao's. Set this to true if the chart refuses your copy of Strongroom's
+  # image.
   skipImageCheck: false
 
-  # Whether the servers use plain HTTP. If you set it to false, add the listener's certificates to the configuration yourself. server.tls does both
-  # for you, and also generates the certificates.
+  # Whether the servers use plain HTTP. If you set it to false, add the listener's certificates to the configuration yourself. Alternatively, use
+  # server.tls, which turns on TLS, configures the listener and generates the certificates.
   tlsDisable: true
 
-  # The address of an external server. If it is set, the chart installs no server, only the service account that the server uses to verify logins.
+  # The address of an external server. If it is set, the chart installs no server, only the service account that the external server uses to verify
+  # logins.
   externalVaultAddr: ""
 
   # Lets OpenShift assign the security contexts, and renders server.route instead of server.ingress.
@@ -34,25 +38,25 @@ global:
 
 # The agent injector. It adds an agent to pods with the annotation vault.hashicorp.com/agent-inject. The agent writes secrets to in-memory files.
 injector:
-  # true, false, or "-" to follow global.enabled. Empty means false, unlike in HashiCorp's chart. However, helm upgrade from that chart keeps its
-  # injector.
+  # true, false, or "-" to follow global.enabled. Empty means false, unlike in HashiCorp's chart. However, if you upgrade from that chart with helm
+  # upgrade, an existing injector stays enabled.
   enabled: ""
 
-  # Every replica renews the certificate. There is no leader, so leaderElector.enabled has no effect.
+  # Every replica can renew the webhook's certificate. There is no leader, so leaderElector.enabled has no effect.
   replicas: 1
   leaderElector:
     enabled: true
 
   port: 8080
 
-  # Serves Prometheus metrics at /metrics on that port.
+  # Serves Prometheus metrics at /metrics on injector.port.
   metrics:
     enabled: false
 
   # An older name for global.externalVaultAddr.
   externalVaultAddr: ""
 
-  # The images of the injector and of the agents. If repository is empty, they use the server's repository and, by default, its tag.
+  # The images of the injector and of the agents. If repository is empty, the server's repository is used, and tag defaults to the server's tag.
   image:
     repository: ""
     tag: ""
@@ -61,11 +65,12 @@ injector:
     repository: ""
     tag: ""
 
-  # Runs agents as native sidecars, so that Jobs can complete and secrets exist before the application starts. auto enables them on Kubernetes 1.32
-  # and newer. Set true if the cluster and all its nodes run 1.29 or newer. false uses an init container and a regular sidecar.
+  # Runs agents as native sidecars, so that Jobs can complete and secrets exist before the application starts. auto uses native sidecars on Kubernetes
+  # 1.32 and newer. Set true if the cluster and all its nodes run 1.29 or newer. false uses an init container and a regular sidecar.
   nativeSidecars: auto
 
-  # Defaults for agents, which a pod's annotations can override. An empty request or limit is not set.
+  # Defaults for agents, which a pod's annotations can override. If a request or limit is empty, the agent's container does not get that request or
+  # limit.
   agentDefaults:
     cpuLimit: 500m
     cpuRequest: 250m
@@ -101,7 +106,7 @@ injector:
   # The mount path of the Kubernetes auth method.
   authPath: auth/kubernetes
 
-  # trace, debug, info, warn or error; standard or json.
+  # logLevel is trace, debug, info, warn or error. logFormat is standard or json.
   logLevel: info
   logFormat: standard
 
@@ -109,8 +114,9 @@ injector:
   revokeOnShutdown: false
 
   webhook:
-    # What happens to an annotated pod while the injector is unreachable. With Fail, the pod waits. With Ignore, it starts without secrets. The
-    # default is Fail, except before Kubernetes 1.30, where the webhook is called for every pod and the default is Ignore.
+    # What happens to an annotated pod while the injector is unreachable. With Fail, the pod is not created until the injector is reachable again.
+    # With Ignore, the pod starts without secrets. The default is Fail on Kubernetes 1.30 and newer. Older versions call the webhook for every pod, so
+    # the default there is Ignore.
     failurePolicy: ""
     matchPolicy: Exact
     timeoutSeconds: 30
@@ -133,10 +139,11 @@ injector:
   objectSelector: {}
   webhookAnnotations: {}
 
-  # The webhook's certificate. If secretName is empty, the injector generates and renews it.
+  # The webhook's certificate. If secretName is empty, the injector generates and renews the certificate.
   certs:
     secretName: null
-    # The CA certificate, in PEM or base64-encoded PEM. Leave it empty if cert-manager injects it through an annotation on the webhook.
+    # The CA certificate, in PEM or base64-encoded PEM. Leave caBundle empty if cert-manager injects the certificate through an annotation on the
+    # webhook.
     caBundle: ""
     certName: tls.crt
     keyName: tls.key
@@ -187,8 +194,8 @@ injector:
   # YAML or a string.
   strategy: {}
 
-# Secrets as volumes; see docs/guides/volumes.md. These pods mount host directories, so their namespace must allow the privileged Pod Security
-# level.
+# Secrets as volumes; see docs/guides/volumes.md. The provider's and the driver's pods mount host directories, so their namespace must allow the
+# privileged Pod Security level.
 csi:
   # The provider "vault" for the Secrets Store CSI driver, on each node. Install the driver first: https://secrets-store-csi-driver.sigs.k8s.io
   enabled: false
@@ -198,7 +205,8 @@ csi:
     enabled: false
     # The driver name that pods refer to. A second release, for another server, needs a different name.
     name: csi.strongroom
-    # The audience of the service account tokens that pods log in with. The auth method's role must have the same audience, or both must be empty.
+    # The audience of the service account tokens that pods log in with. The auth method's role must have the same audience. If this value is empty,
+    # the role must have no audience.
     audience: ""
 
   # Default: the server image, which contains both the provider and the driver.
@@ -213,7 +221,8 @@ csi:
 
   resources: {}
 
-  # The Secret with the HMAC key for the secret versions that the driver stores. The provider creates it.
+  # The name of the Secret that holds the provider's HMAC key. The provider creates this Secret, and uses the key to compute the secret versions that
+  # the Secrets Store CSI driver stores.
   hmacSecretName: ""
 
   hostNetwork: false
@@ -279,13 +288,13 @@ server:
   # With Parallel, the servers do not have to start in order.
   podManagementPolicy: Parallel
 
-  # How an upgrade replaces pods. With OnDelete, you delete the standby pods one by one, unsealing each before the next, and delete the active pod
-  # last. RollingUpdate is safe if pods unseal automatically. The default is RollingUpdate with server.peerUnseal, and OnDelete otherwise. With
-  # server.peerUnseal, helm install uses OnDelete until the first upgrade, so that --wait does not wait for sealed servers.
+  # How an upgrade replaces pods. With OnDelete, you delete the standby pods one by one, and then the active pod. Unseal each new pod before you
+  # delete the next. RollingUpdate is safe if pods unseal automatically. The default is RollingUpdate with server.peerUnseal, and OnDelete otherwise.
+  # With server.peerUnseal, helm install uses OnDelete until the first upgrade, so that --wait does not wait for sealed servers.
   updateStrategyType: ""
 
-  # With Argo CD, set this while you take over a release of HashiCorp's chart. The chart then rejects values that would make the takeover fail. helm
-  # upgrade detects a takeover automatically. See docs/guides/take-over-in-place.md.
+  # With Argo CD, set this while you take over a release of HashiCorp's chart. The chart then rejects values that would make the takeover fail. You do
+  # not need this value with helm upgrade, which detects a takeover automatically. See docs/guides/take-over-in-place.md.
   takeover: false
 
   # trace, debug, info, warn or error. If empty, the server configuration sets the level.
@@ -298,12 +307,12 @@ server:
   # or mounted files. See docs/operations/declarative.md.
   initialize: ""
 
-  # The bucket from which an empty cluster restores itself. Servers that have data ignore it. See docs/operations/restore.md.
+  # The bucket from which an empty cluster restores itself. Servers that have data ignore these settings. See docs/operations/restore.md.
   restore:
     # s3://BUCKET/PREFIX. Empty disables the restore.
     url: ""
-    # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and optionally AWS_ENDPOINT_URL and AWS_REGION. Snapshot schedules without their
-    # own credentials use it too. If empty, the pod's identity is used.
+    # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and optionally AWS_ENDPOINT_URL and AWS_REGION. Snapshot schedules without their own
+    # credentials use this Secret too. If secretName is empty, the pod's identity is used.
     secretName: ""
     # These take precedence over the Secret.
     endpoint: ""
@@ -382,10 +391,11 @@ server:
   #   hostnames:
   #     - chart-example.local
 
-  # Binds the service account to system:auth-delegator. The Kubernetes auth method and server.peerUnseal need it to review tokens.
+  # Binds the service account to system:auth-delegator. The Kubernetes auth method and server.peerUnseal need this binding to review tokens.
   authDelegator:
     enabled: true
-    # Also lets it get namespaces, which Kubernetes roles with bound_service_account_namespace_selector need.
+    # Also lets the service account read namespaces. Roles of the Kubernetes auth method need this if they set
+    # bound_service_account_namespace_selector.
     readNamespaces: false
 
   # Init containers and sidecars, as in a pod spec.
@@ -403,8 +413,8 @@ server:
   # - containerPort: 8300
   #   name: monitoring
 
-  # A server is ready when it is unsealed, unless you set a path. If clients need a certificate, or VAULT_ADDR is set, the probe runs "vault
-  # status".
+  # If path is not set, a server is ready when it is unsealed. The probe is then an HTTP request, unless the listener requires client certificates or
+  # extraEnvironmentVars sets VAULT_ADDR. In those two cases, the probe runs "vault status".
   readinessProbe:
     enabled: true
     # path: /v1/sys/health?standbyok=true
@@ -415,8 +425,8 @@ server:
     successThreshold: 1
     timeoutSeconds: 3
 
-  # Restarts a server that fails the probe. A sealed server fails with this path, so add &sealedcode=204&uninitcode=204 unless your servers unseal
-  # automatically.
+  # Restarts a server that fails the probe. With the default path, a sealed server fails the probe. Append &sealedcode=204&uninitcode=204 to the path
+  # unless your servers unseal automatically.
   livenessProbe:
     enabled: false
     # A command to run instead of the HTTP request.
@@ -429,14 +439,15 @@ server:
     successThreshold: 1
     timeoutSeconds: 3
 
-  # Seconds that a server has to shut down, including preStop. It rarely needs more than one second after preStop. A server that is killed earlier
-  # may not have transferred leadership, or may not have left the cluster after a scale-down.
+  # Seconds that a server has to shut down, including preStop. A server rarely needs more than one second after preStop. A server that is killed
+  # before it finishes may not have transferred leadership, or may not have left the cluster after a scale-down.
   terminationGracePeriodSeconds: 30
 
-  # How long a server waits for its address to be removed from the Services before it transfers leadership and stops.
+  # How long the preStop hook waits, so that Kubernetes can remove the pod from the Services. The hook then sends SIGTERM, and the server transfers
+  # leadership and stops.
   preStopSleepSeconds: 5
 
-  # A command that replaces this wait and the SIGTERM.
+  # A command that replaces the default preStop hook, including its wait and its SIGTERM.
   preStop: []
 
   # A command to run after the container starts.
@@ -479,7 +490,8 @@ server:
   # Restricts who can reach the servers. The servers can always reach each other.
   networkPolicy:
     enabled: false
-    # An empty list allows all egress. If you add rules, the chart also allows the servers and DNS. Remember to allow the Kubernetes API server.
+    # An empty list allows all egress. If you add rules, the chart also allows egress to the other servers and to DNS. Remember to allow the
+    # Kubernetes API server.
     egress: []
     ingress:
       - from:
@@ -502,7 +514,7 @@ server:
     enabled: true
     active:
       enabled: true
-      # The type of this Service. Default: the main Service's type, unless that is LoadBalancer.
+      # The type of this Service. Default: the main Service's type, or ClusterIP if the main Service is a LoadBalancer.
       # type: LoadBalancer
       # YAML or a string; for this Service only.
       annotations: {}
@@ -529,14 +541,15 @@ server:
     publishNotReadyAddresses: true
     # For the types NodePort and LoadBalancer.
     externalTrafficPolicy: Cluster
-    # The node ports of the three Services, for the types NodePort and LoadBalancer.
+    # The node ports of the main, active and standby Services, for the types NodePort and LoadBalancer.
     # nodePort: 30000
     # activeNodePort: 30001
     # standbyNodePort: 30002
     port: 8200
     targetPort: 8200
-    # Applied to all four Services. YAML or a string.
+    # Applied to the main, active, standby and internal Services. YAML or a string.
     annotations: {}
+    # Applied to the main, active and standby Services.
     extraLabels: {}
 
   # A volume for each server's data, and another for its audit log.
@@ -574,7 +587,7 @@ server:
     source: generated
     # Default: NAME-tls.
     secretName: ""
-    # The certificate's lifetime. It is renewed when less than renewBefore remains.
+    # The certificate's lifetime. The certificate is renewed when less than renewBefore remains.
     duration: 8760h
     renewBefore: 2920h
     # When the Job checks whether a generated certificate needs renewal.
@@ -588,8 +601,8 @@ server:
       kind: Issuer
       group: cert-manager.io
 
-  # With global.openshift: OpenShift writes a certificate for the main Service into the Secret, and its CA into the ConfigMap.
-  # Mount both with server.volumes, name the files in the listener, and set global.tlsDisable=false.
+  # With global.openshift: OpenShift writes a certificate for the main Service into the Secret, and the CA certificate into the ConfigMap.
+  # Mount both with server.volumes, point the listener to the mounted files, and set global.tlsDisable=false.
   serviceCA:
     enabled: false
     secretName: vault-tls
@@ -601,8 +614,8 @@ server:
   #   type        shamir, tpm, static, transit, awskms, gcpckms, azurekeyvault or pkcs11
   #   name        required if two seals have the same type
   #   config      the block's settings (docs/reference/configuration.md); they are stored in a ConfigMap
-  #   secretName  a Secret with the settings that secretKeys lists, each under its own name
-  #   disabled    true if the seal is being removed; it can still unseal the cluster until then
+  #   secretName  a Secret that holds the settings listed in secretKeys; each setting's name is its key in the Secret
+  #   disabled    true marks the seal for removal; the seal can still unseal the cluster until the removal is applied
   seals: []
   # - type: tpm
   #   config: {pcrs: "7"}
@@ -630,13 +643,14 @@ server:
   tpm:
     # The resource name that a device plugin uses for the TPM, such as squat.ai/tpm. This needs no privileges.
     resource: ""
-    # If there is no device plugin, runs a privileged container, which can access all of the node's devices. The server still does not run as root.
+    # If there is no device plugin, set this to run a privileged container, which can access all of the node's devices. The server still does not run
+    # as root.
     privileged: false
-    # The ID of the group that owns the device (stat -c %g /dev/tpmrm0). It must be the same on every node. 0 adds no group.
+    # The ID of the group that owns the device (stat -c %g /dev/tpmrm0). The ID must be the same on every node. 0 adds no group.
     group: 0
 
   # The other servers unseal a restarted server, as long as one of them is unsealed. A new server still needs the key shares once, to join. Before
-  # you enable this, read who can obtain the keys: docs/operations/peer-unseal.md. It requires raft and server.authDelegator.
+  # you enable this, read who can obtain the keys: docs/operations/peer-unseal.md. Peer unsealing requires server.ha.raft and server.authDelegator.
   peerUnseal:
     enabled: false
     # The audience and the lifetime of the pods' tokens.
@@ -648,7 +662,7 @@ server:
     enabled: false
     devRootToken: root
 
-  # A single server with a volume. true, false, or "-" to follow global.enabled. dev and ha take precedence.
+  # A single server with a volume. true, false, or "-" to follow global.enabled. server.dev.enabled and server.ha.enabled take precedence.
   standalone:
     enabled: "-"
     # The server's configuration, in HCL or JSON. It is rendered as a template, and HOST_IP, POD_IP and HOSTNAME are replaced in the pod. It is
@@ -680,12 +694,13 @@ server:
     clusterAddr: null
 
     # The servers store the data themselves and replicate it with Raft. No other HA storage is supported. If raft is disabled, you must provide a
-    # complete configuration in config.
+    # complete configuration in server.ha.config.
     raft:
       enabled: false
-      # Sets each server's node ID to its pod name through the environment. The node ID defaults to the pod name anyway.
+      # Uses an environment variable to set each server's node ID to its pod name. The node ID defaults to the pod name anyway.
       setNodeId: false
-      # Same as standalone.config. New servers find the others automatically: unless you write retry_join, the chart adds one for each server.
+      # The server's configuration, with the same rules as server.standalone.config. New servers find the others automatically: unless you write
+      # retry_join, the chart adds one for each server.
       config: |
         ui = true
 
@@ -716,14 +731,14 @@ server:
 
   serviceAccount:
     create: true
-    # Default: the release's name if create is true, and "default" otherwise.
+    # Default: the StatefulSet's name if create is true, and "default" otherwise.
     name: ""
     # Creates a Secret with a non-expiring token for the service account. This is not recommended.
     createSecret: false
     # YAML or a string.
     annotations: {}
     extraLabels: {}
-    # Lets the servers label their pods. The active and standby Services require it.
+    # Lets the servers label their pods. The active and standby Services select pods by these labels.
     serviceDiscovery:
       enabled: true
 
@@ -761,7 +776,7 @@ ui:
   annotations: {}
   extraLabels: {}
 
-# Objects of the Prometheus operator, which must be installed.
+# A ServiceMonitor and a PrometheusRule. Both require the Prometheus operator.
 serverTelemetry:
   serviceMonitor:
     enabled: false

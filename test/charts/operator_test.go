@@ -125,7 +125,7 @@ func TestOperatorBehaviours(t *testing.T) {
 			name: "a connection that nobody sees", set: []string{"watchNamespaces={a}", "defaultVaultConnection.enabled=true", "defaultVaultConnection.address=http://v:8200"},
 			fails: "are created in namespace vault-secrets-operator, which the operator would not watch",
 		},
-		{name: "CSI", set: []string{"csi.enabled=true"}, fails: "the CSI driver is not shipped yet"},
+		{name: "CSI", set: []string{"csi.enabled=true"}, fails: "csi.enabled: this chart has no CSI driver"},
 		{name: "metrics over TLS", set: []string{"telemetry.serviceMonitor.scheme=https"}, fails: "the operator's metrics are served only over http"},
 		{name: "metrics at a port that is not there", set: []string{"metricsService.ports[0].port=8443", "metricsService.ports[0].targetPort=https"}, fails: "the target port must be http, not https"},
 		{name: "a slip that would mean the whole cluster", set: []string{"watchNamespace=a"}, fails: "watchNamespace"},

@@ -30,7 +30,7 @@ func TestVaultRestore(t *testing.T) {
 		{name: "a time without a bucket", set: []string{"server.restore.at=2026-01-02T03:04:05Z"}, file: set, fails: "need server.restore.url"},
 		{name: "pods that start in order", set: with(with(bucket, raft...), "server.podManagementPolicy=OrderedReady"), file: set, fails: "needs server.podManagementPolicy=Parallel"},
 		{name: "one snapshot", set: []string{"server.restore.url=s3://backups/prod/one.snap"}, file: "warnings-configmap.yaml", want: map[string]string{
-			".data.warnings": "server.restore.url: names one snapshot. Set it to the prefix after the restore. Otherwise the next restore ignores all newer snapshots",
+			".data.warnings": "server.restore.url: names a single snapshot. After the restore, set the URL to the prefix that holds the snapshots. Otherwise the next restore ignores all newer snapshots",
 		}},
 		statefulSet("the Secret", bucket, map[string]string{
 			fromSecret("AWS_SECRET_ACCESS_KEY") + ".name": "r2", fromSecret("AWS_SECRET_ACCESS_KEY") + ".optional": "false", fromSecret("AWS_ENDPOINT_URL") + ".optional": "true",

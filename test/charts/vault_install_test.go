@@ -134,7 +134,7 @@ func testVaultInstall(t *testing.T, r release) {
 		t.Errorf("ha with a configuration of the user's: %v", err)
 	}
 	for seals, says := range map[string]string{
-		`[{"type":"tpm"},{"type":"shamir"}]`: "the server's TPM unseals it. Give each other server three of the keys once",
+		`[{"type":"tpm"},{"type":"shamir"}]`: "the TPM unseals the server. Unseal each of the other servers once with three of the keys",
 		`[{"type":"tpm"},{"type":"awskms"}]`: "The servers then unseal themselves.",
 	} {
 		notes, err := release("install", "--dry-run=server", "--set", "server.ha.enabled=true,server.ha.raft.enabled=true,server.tpm.privileged=true", "--set-json", "server.seals="+seals)

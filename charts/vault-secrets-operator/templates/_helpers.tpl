@@ -158,13 +158,13 @@ tolerations:
 {{- define "vso.checks" -}}
 {{- include "strongroom.image.check" (dict "images" (include "vso.images" .) "name" "strongroom-operator" "root" .) -}}
 {{- if not (has (((.Values.controller.controllerConfigMapYaml).metrics).bindAddress | default ":8080") (list ":8080" "0.0.0.0:8080")) -}}
-{{- fail "controller.controllerConfigMapYaml.metrics.bindAddress would not restrict the metrics. Remove it, or put --metrics-bind-address into controller.manager.extraArgs" -}}
+{{- fail "controller.controllerConfigMapYaml.metrics.bindAddress would not change the address that serves the metrics. Remove the value. To set the address, add --metrics-bind-address to controller.manager.extraArgs" -}}
 {{- end -}}
 {{- if eq (toString .Values.controller.rbac.enabled) "false" -}}
 {{- fail "controller.rbac.enabled: the chart always creates the operator's roles. Limit them with watchNamespaces and controller.rbac.serviceAccountNames" -}}
 {{- end -}}
 {{- if .Values.csi.enabled -}}
-{{- fail "csi.enabled: the CSI driver is not shipped yet; use VaultSecret resources, and leave csi.enabled false" -}}
+{{- fail "csi.enabled: this chart has no CSI driver. Leave csi.enabled false. Use VaultSecret resources, or set csi.driver.enabled in the vault chart" -}}
 {{- end -}}
 {{- with .Values.defaultVaultConnection -}}
 {{- if and .enabled (not .address) -}}
@@ -188,7 +188,7 @@ tolerations:
 {{- end -}}
 {{- end -}}
 {{- if and .Values.watchNamespaces (or .Values.defaultVaultConnection.enabled .Values.defaultAuthMethod.enabled) (not (has .Release.Namespace .Values.watchNamespaces)) -}}
-{{- fail (printf "watchNamespaces: defaultVaultConnection and defaultAuthMethod are created in namespace %s, which the operator would not watch; add it to the list" .Release.Namespace) -}}
+{{- fail (printf "watchNamespaces: defaultVaultConnection and defaultAuthMethod are created in namespace %s, which the operator would not watch. Add that namespace to watchNamespaces" .Release.Namespace) -}}
 {{- end -}}
 {{- range .Values.metricsService.ports -}}
 {{- if not (has (toString (default .port .targetPort)) (list "http" "8080")) -}}

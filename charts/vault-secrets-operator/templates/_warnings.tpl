@@ -20,10 +20,10 @@ telemetry.serviceMonitor.port: is not a name in metricsService.ports, so Prometh
 controller.manager.clientCache: the operator keeps its tokens in memory only
 controller.manager.backoffOnSecretSourceError: the operator's retry intervals are fixed
 controller.manager.logging.timeEncoding controller.manager.logging.stacktraceLevel: logs have RFC 3339 times and no stack traces
-controller.kubeRbacProxy: there is no proxy. Metrics contain no secrets, and need no token
+controller.kubeRbacProxy: there is no proxy. The metrics contain no secrets, and scraping them needs no token
 controller.controllerConfigMapYaml: the operator has no configuration file. Use controller.manager.extraArgs
 controller.preDeleteHookTimeoutSeconds: the chart has no pre-delete hook
-csi: this chart has no CSI driver. The chart vault has one: see csi.driver.enabled there
+csi: this chart has no CSI driver. To install one, set csi.driver.enabled in the vault chart
 {{- $method := .Values.defaultAuthMethod.method }}
 defaultAuthMethod.{{ without (list "kubernetes" "jwt" "appRole" "aws" "gcp") $method | join " defaultAuthMethod." }}: defaultAuthMethod.method names another method
 {{- with .Values.controller.rbac.clusterRoleAggregation }}

@@ -31,7 +31,7 @@ spec:
           labels:
             {{- merge (dict "severity" "critical") .labels | toYaml | nindent 12 }}
           annotations:
-            summary: No replica of the operator in {{ $.Release.Namespace }} holds the Lease
+            summary: No replica of the operator in {{ $.Release.Namespace }} holds the leader Lease
             description: Changes on the servers are not synced. The replicas' logs show why they cannot acquire the Lease.
         - alert: StrongroomServerOut
           expr: max(strongroom_operator_servers_out{{ "{" }}{{ $of }}}) > 0
@@ -39,7 +39,7 @@ spec:
           labels:
             {{- merge (dict "severity" "critical") .labels | toYaml | nindent 12 }}
           annotations:
-            summary: {{ "{{ $value }} servers are sealed, unreachable or without a leader" | quote }}
+            summary: {{ "{{ $value }} servers are sealed, are unreachable, or have no active node" | quote }}
             description: Secrets keep their last good values. For details, run kubectl get vaultconnections,vaultauths -A.
         - alert: StrongroomResourceProblem
           expr: sum by (kind, reason) (strongroom_operator_resources{{ "{" }}{{ $of }},reason!~"Valid|DryRun|ServerSealed|ServerUnreachable"}) > 0
@@ -48,7 +48,7 @@ spec:
             {{- merge (dict "severity" "warning") .labels | toYaml | nindent 12 }}
           annotations:
             summary: {{ "{{ $value }} {{ $labels.kind }} resources have the status {{ $labels.reason }}" | quote }}
-            description: Their Secrets keep the last good values. To list them, run kubectl get vault -A. To see how to fix one, run kubectl strongroom explain NAME.
+            description: The Secrets of these resources keep their last good values. To list the resources, run kubectl get vault -A. To see how to fix a resource, run kubectl strongroom explain NAME.
         - alert: StrongroomResourceStale
           expr: max by (kind) (strongroom_operator_oldest_success_seconds{{ "{" }}{{ $of }},kind=~"VaultConnection|VaultAuth|VaultSecret|VaultStaticSecret|VaultPushSecret|VaultPolicy|VaultAuthRole|VaultConfig"}) > {{ int .staleAfterSeconds }}
           for: {{ .problemFor }}
@@ -56,14 +56,14 @@ spec:
             {{- merge (dict "severity" "warning") .labels | toYaml | nindent 12 }}
           annotations:
             summary: {{ "A {{ $labels.kind }} last synced successfully {{ $value | humanizeDuration }} ago" | quote }}
-            description: Either the resource is failing (see kubectl get vault -A), or the operator has stopped reconciling it (see the operator's log). A longer refreshAfter requires a larger telemetry.alerts.staleAfterSeconds.
+            description: Either the resource is failing (see kubectl get vault -A), or the operator has stopped reconciling it (see the operator's log). This alert also fires if the resource's refreshAfter exceeds telemetry.alerts.staleAfterSeconds. In that case, raise staleAfterSeconds.
         - alert: StrongroomLoginsFail
           expr: sum by (result) (increase(strongroom_operator_logins_total{{ "{" }}{{ $of }},result!~"success|ServerSealed|ServerUnreachable"}[15m])) > 0
           for: {{ .problemFor }}
           labels:
             {{- merge (dict "severity" "warning") .labels | toYaml | nindent 12 }}
           annotations:
-            summary: {{ "Logins are failing: {{ $labels.result }}" | quote }}
+            summary: {{ "The operator's logins are failing: {{ $labels.result }}" | quote }}
             description: For details, run kubectl get vaultauths -A.
         - alert: StrongroomRestartsFail
           expr: sum by (kind) (increase(strongroom_operator_restarts_total{{ "{" }}{{ $of }},result="failed"}[15m])) > 0

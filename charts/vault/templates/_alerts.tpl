@@ -8,7 +8,7 @@
   labels: {severity: warning}
   annotations:
     summary: {{ $release }} writes no snapshots to a bucket
-    description: The cluster has no schedule for a bucket, no active server, or no metrics. See docs/operations/backup.md.
+    description: No snapshot schedule writes to a bucket, or the cluster has no active server, or Prometheus gets no metrics from the cluster. See docs/operations/backup.md.
 - alert: StrongroomBackupFailing
   expr: max by (namespace, name) (vault_autosnapshots_consecutive_errors{ {{- $pods }}}) > 0
   for: 15m
@@ -23,7 +23,7 @@
   for: 15m
   labels: {severity: critical}
   annotations:
-    summary: The last good snapshot of {{ $release }} is older than two intervals
+    summary: The last good snapshot of {{ $release }} is older than twice the snapshot interval
     description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/{{ "{{ $labels.name }}" }}"
 {{- end -}}
 
@@ -44,7 +44,7 @@
   labels: {severity: warning}
   annotations:
     summary: The configured seals of {{ $release }} differ from the enrolled seals
-    description: "To list the changes, run: vault status. If they are intended, the key holders must run: vault operator seals apply"
+    description: "To list the changes, run: vault status. If the changes are intended, the key holders must run: vault operator seals apply"
 {{- end -}}
 
 {{/* The alert about KV secrets. The range bridges a failover: a new active server reports after its first check. */}}
@@ -56,6 +56,6 @@
   for: 15m
   labels: {severity: warning}
   annotations:
-    summary: "Secrets in {{ "{{ $labels.mount_point }}" }} of {{ $release }} need attention: {{ "{{ $value }} with {{ $labels.reason }}" }}"
+    summary: "Secrets in {{ "{{ $labels.mount_point }}" }} of {{ $release }} need attention: {{ "{{ $value }} flagged as {{ $labels.reason }}" }}"
     description: "To list them, run this in the Vault namespace {{ "{{ $labels.exported_namespace }}: vault kv stale {{ $labels.mount_point }}" }}"
 {{- end -}}

@@ -17,7 +17,7 @@
   {{- fail "server.tls.enabled: development mode supports only plain HTTP. Use standalone mode (server.dev.enabled=false)" -}}
 {{- end -}}
 {{- if and $server.tls.enabled (eq $server.tls.source "secret") (not $server.tls.secretName) -}}
-  {{- fail "server.tls.source=secret needs server.tls.secretName, a Secret with tls.crt, tls.key and ca.crt" -}}
+  {{- fail "server.tls.source=secret needs server.tls.secretName. Set it to the name of a Secret with tls.crt, tls.key and ca.crt" -}}
 {{- end -}}
 {{- if and (include "vault.serviceCA" .) $server.tls.enabled (eq (include "vault.tls.secretName" .) $server.serviceCA.secretName) -}}
   {{- fail "server.serviceCA and server.tls name the same Secret. Turn one off, or change server.serviceCA.secretName" -}}

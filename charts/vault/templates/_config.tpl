@@ -68,7 +68,7 @@
 {{- $config := .config -}}
 {{- if not (hasKey $config "disable_mlock") }}{{ $_ := set $config "disable_mlock" true }}{{ end -}}
 {{- if and .root.Values.server.tls.enabled (not (contains "tls_cert_file" (toJson $config))) -}}
-  {{- fail "server.tls.enabled with a configuration in JSON: set \"tls_cert_file\": \"/vault/tls/tls.crt\" and \"tls_key_file\": \"/vault/tls/tls.key\" in its listener, or write it in HCL" -}}
+  {{- fail "server.tls.enabled with a configuration in JSON: set \"tls_cert_file\": \"/vault/tls/tls.crt\" and \"tls_key_file\": \"/vault/tls/tls.key\" in the listener, or write the configuration in HCL" -}}
 {{- end -}}
 {{- if .root.Values.server.initialize -}}
   {{- fail "server.initialize with a configuration in JSON: add \"initialize\" to the JSON, or write the configuration in HCL" -}}
@@ -133,7 +133,7 @@
 {{- $variable := get (.Values.server.extraEnvironmentVars | default dict) "VAULT_SEAL_TYPE" | toString | regexFind $missing -}}
 {{- with include "vault.config.seal" (dict "config" $config "types" $missing) | default $variable -}}
   {{- if not (regexMatch (printf "\\bplugin\\b[\\s\"\\[{:]*kms[\\s\"\\[{:]*%s\\b" .) $config) -}}
-    {{- fail (printf "Strongroom has no seal %q, so its servers would not start. Add a KMS plugin for it (docs/operations/auto-unseal.md), or see docs/guides/take-over-in-place.md, Auto-unseal" .) -}}
+    {{- fail (printf "Strongroom has no seal %q, so its servers would not start. Add a KMS plugin for this seal (docs/operations/auto-unseal.md), or see the section Auto-unseal in docs/guides/take-over-in-place.md" .) -}}
   {{- end -}}
 {{- end -}}
 {{- if regexMatch "(?m)^[ \\t]*ha_storage\\b|\"ha_storage\"\\s*:" $config -}}
@@ -141,7 +141,7 @@
 {{- end -}}
 {{- $storage := include "vault.config.storage" $config -}}
 {{- if not (has $storage (list "" "raft" "file" "inmem")) -}}
-  {{- fail (printf "Strongroom has no storage %q, so its servers would not start. Use raft, or file for one server. To move Vault's data, see docs/guides/coming-from-vault.md" $storage) -}}
+  {{- fail (printf "Strongroom has no storage %q, so its servers would not start. Use raft storage. A single server can also use file storage. To move Vault's data, see docs/guides/coming-from-vault.md" $storage) -}}
 {{- end -}}
 {{- if has $storage (list "raft" "file") }}{{ include "vault.config.checkVolume" (dict "config" $config "root" .) }}{{ end -}}
 {{- end -}}
@@ -155,7 +155,7 @@
 {{- $mounted := include "vault.persistent" (dict "storage" "data" "root" .root) -}}
 {{- range $server.volumeMounts }}{{ if hasPrefix (print $directory "/") (print .mountPath "/") }}{{ $mounted = true }}{{ end }}{{ end -}}
 {{- if and $used (not $mounted) (eq (toString $server.dataStorage.enabled) "true") -}}
-  {{- fail (printf "server.ha.config stores data in %s, which is lost with each pod: only server.ha.raft.enabled=true creates volumes. Set it, and move the configuration to server.ha.raft.config. If the servers have data, save a snapshot first. To run without volumes, set server.dataStorage.enabled=false" $directory) -}}
+  {{- fail (printf "server.ha.config stores data in %s, which is lost when a pod is replaced. The chart creates volumes only with server.ha.raft.enabled=true. Set that value, and move the configuration to server.ha.raft.config. If the servers have data, save a snapshot first. To run without volumes, set server.dataStorage.enabled=false" $directory) -}}
 {{- end -}}
 {{- end -}}
 

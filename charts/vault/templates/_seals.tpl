@@ -105,14 +105,14 @@ seal {{ toJson .type }} {
 {{- $seal := .seal -}}
 {{- $config := $seal.config | default dict -}}
 {{- if ne (empty $seal.secretName) (empty $seal.secretKeys) -}}
-  {{- fail (printf "server.seals: %s needs both secretName and secretKeys, which lists the settings to read from that Secret" $seal.name) -}}
+  {{- fail (printf "server.seals: %s needs both secretName and secretKeys. secretKeys lists the settings to read from the Secret" $seal.name) -}}
 {{- end -}}
 {{- $secrets := list "current_key" "previous_key" "token" "secret_key" "session_token" "client_secret" "cert_password" "pin" -}}
 {{- /* credentials may also be a path, or a configuration for workload identity federation. */ -}}
 {{- if regexMatch "(private_key|refresh_token|client_secret)\"? *:" (toString $config.credentials) }}{{ $secrets = append $secrets "credentials" }}{{ end -}}
 {{- range $secrets -}}
   {{- if and (hasKey $config .) (not (regexMatch "^(env|file)://" (toString (get $config .)))) -}}
-    {{- fail (printf "server.seals: %s of %s would be stored in a ConfigMap. Put it into a Secret, and name it in secretName and secretKeys" . $seal.name) -}}
+    {{- fail (printf "server.seals: %s of %s would be stored in a ConfigMap. Put the setting into a Secret, set secretName to the Secret's name, and list the setting in secretKeys" . $seal.name) -}}
   {{- end -}}
 {{- end -}}
 {{- $tpm := .root.Values.server.tpm -}}
@@ -127,7 +127,7 @@ seal {{ toJson .type }} {
   {{- fail "server.tpm.resource makes server.tpm.privileged unnecessary. Set only one" -}}
 {{- end -}}
 {{- if and $server.tpm.privileged (or $server.statefulSet.securityContext.container .Values.global.openshift) -}}
-  {{- fail "server.tpm.privileged changes only the chart's own security context. Set privileged: true in server.statefulSet.securityContext.container instead, and config.device of the seal" -}}
+  {{- fail "server.tpm.privileged changes only the chart's own security context. Instead, set privileged: true in server.statefulSet.securityContext.container, and set config.device in the tpm seal" -}}
 {{- end -}}
 {{- if and $server.tpm.group (or $server.statefulSet.securityContext.pod .Values.global.openshift) -}}
   {{- fail "server.tpm.group changes only the chart's own security context. Set supplementalGroups in server.statefulSet.securityContext.pod instead" -}}

@@ -54,7 +54,7 @@ A private repository called vault may hold either product, so its tag decides. T
 {{- define "strongroom.image.warnings" -}}
 {{- range $value, $image := fromYaml .images -}}
 {{- if eq (include "strongroom.image.origin" (set $image "root" $.root)) "unsure" }}
-{{ $value }}: the name or the tag suggests HashiCorp's image, which does not work with this chart. If it is a copy of {{ $.name }}, set global.skipImageCheck=true
+{{ $value }}: the name or the tag suggests HashiCorp's image, which does not work with this chart. If your image is a copy of {{ $.name }}, set global.skipImageCheck=true
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -29,7 +29,7 @@ helm template and Argo CD cannot, so there server.takeover turns on the checks t
 {{- define "vault.takeover.checks" -}}
 {{- $copied := and (contains "vault-k8s" (toString .Values.injector.image.repository)) (hasSuffix "vault-csi-provider" (toString .Values.csi.image.repository)) -}}
 {{- if and $copied (include "vault.takeover.statefulSet" .) -}}
-  {{- fail "the values contain the defaults of HashiCorp's chart, which name its images. Use --reset-then-reuse-values instead of --reuse-values. In a values file, remove server.image, injector.image, injector.agentImage and csi.image" -}}
+  {{- fail "the values contain the defaults of HashiCorp's chart, including HashiCorp's images. Use --reset-then-reuse-values instead of --reuse-values. In a values file, remove server.image, injector.image, injector.agentImage and csi.image" -}}
 {{- end -}}
 {{- with include "vault.takeover.statefulSet" . -}}
   {{- $with := dict "live" (fromJson .) "root" $ -}}
@@ -41,7 +41,7 @@ helm template and Argo CD cannot, so there server.takeover turns on the checks t
   {{- include "vault.takeover.checkServices" . -}}
 {{- end -}}
 {{- if and .Values.server.takeover (eq (toString .Values.injector.enabled) "") -}}
-  {{- fail "server.takeover: HashiCorp's chart runs an injector by default, and this chart does not. Set injector.enabled=true to keep it, or false to remove it" -}}
+  {{- fail "server.takeover: HashiCorp's chart runs an injector by default, and this chart does not. Set injector.enabled=true to keep the injector, or false to remove it" -}}
 {{- end -}}
 {{- end -}}
 
@@ -66,7 +66,7 @@ helm template and Argo CD cannot, so there server.takeover turns on the checks t
 {{- range $facts -}}
   {{- /* A StatefulSet that was scaled to 0, or a configuration from elsewhere, says nothing. */ -}}
   {{- if and (not (has (toString (index . 1)) (list "" "0"))) (ne (toString (index . 1)) (toString (index . 2))) -}}
-    {{- fail (printf "this upgrade from HashiCorp's chart would change %s from %v to %v. Keep the release's values with --reset-then-reuse-values, and change them after the takeover" (index . 0) (index . 1) (index . 2)) -}}
+    {{- fail (printf "this upgrade from HashiCorp's chart would change %s from %v to %v. Use --reset-then-reuse-values to keep the release's values, and change them after the takeover" (index . 0) (index . 1) (index . 2)) -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -90,7 +90,7 @@ helm template and Argo CD cannot, so there server.takeover turns on the checks t
 {{- $server := .Values.server -}}
 {{- $path := "/v1/sys/health?standbyok=true&sealedcode=204&uninitcode=204" -}}
 {{- if ne (include "vault.updateStrategy" .) "OnDelete" -}}
-  {{- fail "a rolling update would start replacing Vault's pods immediately, and Strongroom cannot join the remaining ones. Set server.updateStrategyType=OnDelete until the takeover is done" -}}
+  {{- fail "a rolling update would start replacing Vault's pods immediately, and Strongroom servers cannot join the remaining Vault servers. Set server.updateStrategyType=OnDelete until the takeover is done" -}}
 {{- end -}}
 {{- with $server.livenessProbe -}}
   {{- if and .enabled (not .execCommand) (contains "sys/health" .path) (not (and (contains "uninitcode=2" .path) (contains "sealedcode=2" .path))) -}}
@@ -99,7 +99,7 @@ helm template and Argo CD cannot, so there server.takeover turns on the checks t
 {{- end -}}
 {{- if and (eq $server.podManagementPolicy "OrderedReady") (gt (int (include "vault.replicas" .)) 1) $server.readinessProbe.enabled -}}
   {{- if not (contains "uninitcode=2" ($server.readinessProbe.path | default "")) -}}
-    {{- fail (printf "with server.podManagementPolicy=OrderedReady only the first server would start, and the takeover needs all. Set server.readinessProbe.path to %q until it is done" $path) -}}
+    {{- fail (printf "with server.podManagementPolicy=OrderedReady only the first server would start, and the takeover needs all servers. Set server.readinessProbe.path to %q until the takeover is done" $path) -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}
@@ -113,7 +113,7 @@ helm template and Argo CD cannot, so there server.takeover turns on the checks t
     {{- $type = $type | default (toString $.Values.server.service.type) -}}
   {{- end -}}
   {{- if and (eq $type "LoadBalancer") (not (get $.Values.server.service $name).type) -}}
-    {{- fail (printf "the Service %s would lose its load balancer. Set server.service.%s.type=LoadBalancer to keep it, or ClusterIP to remove it" $service $name) -}}
+    {{- fail (printf "the Service %s would lose its load balancer. Set server.service.%s.type=LoadBalancer to keep the load balancer, or ClusterIP to remove it" $service $name) -}}
   {{- end -}}
 {{- end -}}
 {{- end -}}

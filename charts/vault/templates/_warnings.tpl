@@ -5,13 +5,13 @@
 {{- include "strongroom.values.ignored" (dict "rules" $rules "implicit" (include "vault.warnings.implicit" .) "open" $open "root" .) -}}
 {{- include "strongroom.image.warnings" (dict "images" (include "vault.images" .) "name" "strongroom" "root" .) -}}
 {{- if and (include "vault.restore.on" .) .Values.server.restore.at }}
-server.restore.at: remove it after the restore. Otherwise the next restore ignores all newer snapshots
+server.restore.at: remove this value after the restore. Otherwise the next restore ignores all newer snapshots
 {{- end -}}
 {{- if and (include "vault.restore.on" .) (regexMatch "\\.snap/*$" (toString .Values.server.restore.url)) }}
-server.restore.url: names one snapshot. Set it to the prefix after the restore. Otherwise the next restore ignores all newer snapshots
+server.restore.url: names a single snapshot. After the restore, set the URL to the prefix that holds the snapshots. Otherwise the next restore ignores all newer snapshots
 {{- end -}}
 {{- if and (include "vault.injector.offByDefault" .) (include "vault.externalAddr" .) (not (include "vault.csi.on" .)) (not .Values.csi.driver.enabled) }}
-injector.enabled: is not set, so this release has neither a server nor an injector. HashiCorp's chart runs an injector by default. Set true to get one, or false
+injector.enabled: is not set, so this release has neither a server nor an injector. HashiCorp's chart runs an injector by default. Set injector.enabled=true to run an injector, or false to silence this warning
 {{- end -}}
 {{- end -}}
 
@@ -40,7 +40,7 @@ ui: {loadBalancerIP: "", loadBalancerSourceRanges: []}
 {{/* The following templates are the rules of strongroom.values.ignored. */}}
 
 {{- define "vault.warnings.unsupported" }}
-global.psp: Kubernetes 1.25 removed PodSecurityPolicy. The servers and the injector meet the Pod Security level restricted
+global.psp: Kubernetes 1.25 removed PodSecurityPolicy. The servers and the injector satisfy the restricted Pod Security profile
 server.enterpriseLicense: Strongroom needs no licence
 server.ha.raft.redundancyZones: Strongroom has no redundancy zones. Spread the servers over zones with server.topologySpreadConstraints
 {{- if include "vault.csi.on" . }}
@@ -49,7 +49,7 @@ csi.agent: the provider renews leases itself, without an agent
 csi.agent: csi.enabled is false
 {{- end }}
 {{- if include "vault.injector.offByDefault" . }}
-{{ without (keys .Values.injector) "externalVaultAddr" | sortAlpha | join " injector." | print "injector." }}: the injector is off by default, unlike in HashiCorp's chart. Set injector.enabled=true, or pods start without their secrets
+{{ without (keys .Values.injector) "externalVaultAddr" | sortAlpha | join " injector." | print "injector." }}: the injector is off by default, unlike in HashiCorp's chart. Set injector.enabled=true, or annotated pods will start without their secrets
 {{- end }}
 injector.leaderElector: the injector's replicas need no leader
 {{- end -}}
@@ -72,7 +72,7 @@ server.standalone.config server.ha.raft server.dataStorage: servers without serv
 server.serviceAccount.createSecret server.serviceAccount.annotations server.serviceAccount.extraLabels: server.serviceAccount.create is false
 {{- end }}
 {{- if not (or .Values.serverTelemetry.prometheusRules.rules (and (or .Values.serverTelemetry.prometheusRules.backupAlerts .Values.serverTelemetry.prometheusRules.sealAlerts .Values.serverTelemetry.prometheusRules.secretAlerts) (ne $mode "dev"))) }}
-serverTelemetry.prometheusRules.enabled: serverTelemetry.prometheusRules.rules is empty
+serverTelemetry.prometheusRules.enabled: serverTelemetry.prometheusRules.rules is empty and no built-in alert applies
 {{- end }}
 {{- end -}}
 

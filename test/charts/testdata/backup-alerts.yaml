@@ -30,7 +30,7 @@ tests:
           - exp_labels: {severity: warning, namespace: vault}
             exp_annotations:
               summary: vault/vault writes no snapshots to a bucket
-              description: The cluster has no schedule for a bucket, no active server, or no metrics. See docs/operations/backup.md.
+              description: No snapshot schedule writes to a bucket, or the cluster has no active server, or Prometheus gets no metrics from the cluster. See docs/operations/backup.md.
 
   - name: the bucket refuses the key
     interval: 1m
@@ -55,5 +55,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, namespace: vault, name: r2}
             exp_annotations:
-              summary: The last good snapshot of vault/vault is older than two intervals
+              summary: The last good snapshot of vault/vault is older than twice the snapshot interval
               description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/r2"

@@ -48,4 +48,4 @@ tests:
           - exp_labels: {severity: warning, namespace: vault}
             exp_annotations:
               summary: The configured seals of vault/vault differ from the enrolled seals
-              description: "To list the changes, run: vault status. If they are intended, the key holders must run: vault operator seals apply"
+              description: "To list the changes, run: vault status. If the changes are intended, the key holders must run: vault operator seals apply"

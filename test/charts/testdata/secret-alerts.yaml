@@ -18,6 +18,6 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, namespace: vault, exported_namespace: root, mount_point: secret/, reason: rotation_due}
             exp_annotations:
-              summary: "Secrets in secret/ of vault/vault need attention: 2 with rotation_due"
+              summary: "Secrets in secret/ of vault/vault need attention: 2 flagged as rotation_due"
               description: "To list them, run this in the Vault namespace root: vault kv stale secret/"
       - {alertname: StrongroomSecretsDue, eval_time: 65m, exp_alerts: []}

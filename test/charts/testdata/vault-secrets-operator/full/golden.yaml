@@ -112,8 +112,8 @@ data:
       {
        "id": 1,
        "type": "stat",
-       "title": "Resources that are well",
-       "description": "Ready with reason Valid.",
+       "title": "Ready resources",
+       "description": "Resources whose Ready condition has the reason Valid.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -153,8 +153,8 @@ data:
       {
        "id": 2,
        "type": "stat",
-       "title": "Resources that are not",
-       "description": "kubectl get vault -A says which and why.",
+       "title": "Resources with problems",
+       "description": "Resources whose reason is neither Valid nor DryRun. To list them with their reasons, run kubectl get vault -A.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -207,8 +207,8 @@ data:
       {
        "id": 3,
        "type": "stat",
-       "title": "Servers that are out",
-       "description": "Sealed, unreachable or without a leader.",
+       "title": "Unavailable servers",
+       "description": "Servers that are sealed, are unreachable, or have no active node.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -261,8 +261,8 @@ data:
       {
        "id": 4,
        "type": "stat",
-       "title": "Replicas that work",
-       "description": "Each shard has one at a time.",
+       "title": "Active replicas or held shards",
+       "description": "Without shards, this is the number of operator replicas that hold the leader Lease. With shards, the series shards counts the shards that replicas hold. One replica at a time holds each shard.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -353,8 +353,8 @@ data:
       {
        "id": 6,
        "type": "timeseries",
-       "title": "Longest since a success",
-       "description": "Of the resource of the kind that has waited longest. One that learns of changes by events is looked at once an hour.",
+       "title": "Longest time since a successful sync",
+       "description": "For each kind, the longest time that any resource has gone without a successful sync. Up to an hour is normal for resources that receive change events, because the operator polls those resources hourly.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -395,7 +395,7 @@ data:
       {
        "id": 7,
        "type": "timeseries",
-       "title": "Looks, by what came of them",
+       "title": "Syncs per second, by kind and result",
        "description": "",
        "datasource": {
         "type": "prometheus",
@@ -437,7 +437,7 @@ data:
       {
        "id": 8,
        "type": "timeseries",
-       "title": "How long a look, and a sync that goes well, take (p50, p99)",
+       "title": "Duration of reconciliations and successful syncs (p50, p99)",
        "description": "",
        "datasource": {
         "type": "prometheus",
@@ -463,7 +463,7 @@ data:
           "uid": "${datasource}"
          },
          "expr": "histogram_quantile(0.5, sum by (le, controller) (rate(controller_runtime_reconcile_time_seconds_bucket{job=~\"$job\"}[$__rate_interval])))",
-         "legendFormat": "{{controller}} p50"
+         "legendFormat": "{{controller}} reconciliation p50"
         },
         {
          "refId": "B",
@@ -472,7 +472,7 @@ data:
           "uid": "${datasource}"
          },
          "expr": "histogram_quantile(0.99, sum by (le, controller) (rate(controller_runtime_reconcile_time_seconds_bucket{job=~\"$job\"}[$__rate_interval])))",
-         "legendFormat": "{{controller}} p99"
+         "legendFormat": "{{controller}} reconciliation p99"
         },
         {
          "refId": "C",
@@ -481,7 +481,7 @@ data:
           "uid": "${datasource}"
          },
          "expr": "histogram_quantile(0.5, sum by (le, kind) (rate(strongroom_operator_sync_seconds_bucket{job=~\"$job\"}[$__rate_interval])))",
-         "legendFormat": "sync of {{kind}} p50"
+         "legendFormat": "{{kind}} successful sync p50"
         },
         {
          "refId": "D",
@@ -490,7 +490,7 @@ data:
           "uid": "${datasource}"
          },
          "expr": "histogram_quantile(0.99, sum by (le, kind) (rate(strongroom_operator_sync_seconds_bucket{job=~\"$job\"}[$__rate_interval])))",
-         "legendFormat": "sync of {{kind}} p99"
+         "legendFormat": "{{kind}} successful sync p99"
         }
        ],
        "options": {
@@ -507,7 +507,7 @@ data:
        "id": 9,
        "type": "timeseries",
        "title": "Requests to servers",
-       "description": "By class of answer; none: no answer.",
+       "description": "Requests per second, by HTTP status class. The class none means that there was no response.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -549,7 +549,7 @@ data:
        "id": 10,
        "type": "timeseries",
        "title": "Logins",
-       "description": "One for each role and service account, renewed.",
+       "description": "Tokens that the operator holds, and its login attempts by result. The operator shares and renews one token for each combination of role and service account.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -574,7 +574,7 @@ data:
           "uid": "${datasource}"
          },
          "expr": "sum(strongroom_operator_sessions{job=~\"$job\"})",
-         "legendFormat": "held"
+         "legendFormat": "tokens held"
         },
         {
          "refId": "B",
@@ -583,7 +583,7 @@ data:
           "uid": "${datasource}"
          },
          "expr": "sum by (result) (increase(strongroom_operator_logins_total{job=~\"$job\"}[$__rate_interval]))",
-         "legendFormat": "made: {{result}}"
+         "legendFormat": "attempts: {{result}}"
         }
        ],
        "options": {
@@ -599,8 +599,8 @@ data:
       {
        "id": 11,
        "type": "timeseries",
-       "title": "Events of servers",
-       "description": "Streams that are open, and events a second.",
+       "title": "Events from servers",
+       "description": "Open event streams, and events received per second.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -651,7 +651,7 @@ data:
        "id": 12,
        "type": "timeseries",
        "title": "Workloads restarted",
-       "description": "Because a Secret changed.",
+       "description": "Restarts of workloads after a Secret changed, by workload kind and result.",
        "datasource": {
         "type": "prometheus",
         "uid": "${datasource}"
@@ -692,7 +692,7 @@ data:
       {
        "id": 13,
        "type": "timeseries",
-       "title": "Resources that wait to be looked at",
+       "title": "Resources queued for reconciliation",
        "description": "",
        "datasource": {
         "type": "prometheus",
@@ -797,8 +797,8 @@ data:
     controller.preDeleteHookTimeoutSeconds: ignored, because the chart has no pre-delete hook
     controller.manager.clientCache: ignored, because the operator keeps its tokens in memory only
     controller.manager.backoffOnSecretSourceError: ignored, because the operator's retry intervals are fixed
-    controller.kubeRbacProxy: ignored, because there is no proxy. Metrics contain no secrets, and need no token
-    controller.manager.image: the name or the tag suggests HashiCorp's image, which does not work with this chart. If it is a copy of strongroom-operator, set global.skipImageCheck=true
+    controller.kubeRbacProxy: ignored, because there is no proxy. The metrics contain no secrets, and scraping them needs no token
+    controller.manager.image: the name or the tag suggests HashiCorp's image, which does not work with this chart. If your image is a copy of strongroom-operator, set global.skipImageCheck=true
 ---
 # Source: vault-secrets-operator/templates/aggregate-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1184,7 +1184,7 @@ spec:
             severity: critical
             team: platform
           annotations:
-            summary: No replica of the operator in vault-secrets-operator holds the Lease
+            summary: No replica of the operator in vault-secrets-operator holds the leader Lease
             description: Changes on the servers are not synced. The replicas' logs show why they cannot acquire the Lease.
         - alert: StrongroomServerOut
           expr: max(strongroom_operator_servers_out{namespace="vault-secrets-operator",job="vault-secrets-operator-metrics-service"}) > 0
@@ -1193,7 +1193,7 @@ spec:
             severity: critical
             team: platform
           annotations:
-            summary: "{{ $value }} servers are sealed, unreachable or without a leader"
+            summary: "{{ $value }} servers are sealed, are unreachable, or have no active node"
             description: Secrets keep their last good values. For details, run kubectl get vaultconnections,vaultauths -A.
         - alert: StrongroomResourceProblem
           expr: sum by (kind, reason) (strongroom_operator_resources{namespace="vault-secrets-operator",job="vault-secrets-operator-metrics-service",reason!~"Valid|DryRun|ServerSealed|ServerUnreachable"}) > 0
@@ -1203,7 +1203,7 @@ spec:
             team: platform
           annotations:
             summary: "{{ $value }} {{ $labels.kind }} resources have the status {{ $labels.reason }}"
-            description: Their Secrets keep the last good values. To list them, run kubectl get vault -A. To see how to fix one, run kubectl strongroom explain NAME.
+            description: The Secrets of these resources keep their last good values. To list the resources, run kubectl get vault -A. To see how to fix a resource, run kubectl strongroom explain NAME.
         - alert: StrongroomResourceStale
           expr: max by (kind) (strongroom_operator_oldest_success_seconds{namespace="vault-secrets-operator",job="vault-secrets-operator-metrics-service",kind=~"VaultConnection|VaultAuth|VaultSecret|VaultStaticSecret|VaultPushSecret|VaultPolicy|VaultAuthRole|VaultConfig"}) > 10000
           for: 5m
@@ -1212,7 +1212,7 @@ spec:
             team: platform
           annotations:
             summary: "A {{ $labels.kind }} last synced successfully {{ $value | humanizeDuration }} ago"
-            description: Either the resource is failing (see kubectl get vault -A), or the operator has stopped reconciling it (see the operator's log). A longer refreshAfter requires a larger telemetry.alerts.staleAfterSeconds.
+            description: Either the resource is failing (see kubectl get vault -A), or the operator has stopped reconciling it (see the operator's log). This alert also fires if the resource's refreshAfter exceeds telemetry.alerts.staleAfterSeconds. In that case, raise staleAfterSeconds.
         - alert: StrongroomLoginsFail
           expr: sum by (result) (increase(strongroom_operator_logins_total{namespace="vault-secrets-operator",job="vault-secrets-operator-metrics-service",result!~"success|ServerSealed|ServerUnreachable"}[15m])) > 0
           for: 5m
@@ -1220,7 +1220,7 @@ spec:
             severity: warning
             team: platform
           annotations:
-            summary: "Logins are failing: {{ $labels.result }}"
+            summary: "The operator's logins are failing: {{ $labels.result }}"
             description: For details, run kubectl get vaultauths -A.
         - alert: StrongroomRestartsFail
           expr: sum by (kind) (increase(strongroom_operator_restarts_total{namespace="vault-secrets-operator",job="vault-secrets-operator-metrics-service",result="failed"}[15m])) > 0

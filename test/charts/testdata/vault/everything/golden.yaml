@@ -974,7 +974,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: vault/vault writes no snapshots to a bucket
-            description: The cluster has no schedule for a bucket, no active server, or no metrics. See docs/operations/backup.md.
+            description: No snapshot schedule writes to a bucket, or the cluster has no active server, or Prometheus gets no metrics from the cluster. See docs/operations/backup.md.
         - alert: StrongroomBackupFailing
           expr: max by (namespace, name) (vault_autosnapshots_consecutive_errors{namespace="vault",pod=~"vault-[0-9]+"}) > 0
           for: 15m
@@ -989,7 +989,7 @@ spec:
           for: 15m
           labels: {severity: critical}
           annotations:
-            summary: The last good snapshot of vault/vault is older than two intervals
+            summary: The last good snapshot of vault/vault is older than twice the snapshot interval
             description: "For the cause, run: vault read sys/storage/raft/snapshot-auto/status/{{ $labels.name }}"
     - name: vault-seal
       rules:
@@ -1006,7 +1006,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: The configured seals of vault/vault differ from the enrolled seals
-            description: "To list the changes, run: vault status. If they are intended, the key holders must run: vault operator seals apply"
+            description: "To list the changes, run: vault status. If the changes are intended, the key holders must run: vault operator seals apply"
     - name: vault-secrets
       rules:
         - alert: StrongroomSecretsDue
@@ -1014,7 +1014,7 @@ spec:
           for: 15m
           labels: {severity: warning}
           annotations:
-            summary: "Secrets in {{ $labels.mount_point }} of vault/vault need attention: {{ $value }} with {{ $labels.reason }}"
+            summary: "Secrets in {{ $labels.mount_point }} of vault/vault need attention: {{ $value }} flagged as {{ $labels.reason }}"
             description: "To list them, run this in the Vault namespace {{ $labels.exported_namespace }}: vault kv stale {{ $labels.mount_point }}"
 ---
 # Source: vault/templates/prometheus-servicemonitor.yaml

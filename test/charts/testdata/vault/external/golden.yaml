@@ -41,7 +41,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
 data:
   warnings: |
-    injector.enabled: is not set, so this release has neither a server nor an injector. HashiCorp's chart runs an injector by default. Set true to get one, or false
+    injector.enabled: is not set, so this release has neither a server nor an injector. HashiCorp's chart runs an injector by default. Set injector.enabled=true to run an injector, or false to silence this warning
 ---
 # Source: vault/templates/server-clusterrolebinding.yaml
 # Lets the servers ask Kubernetes whose a token is, which logins by Kubernetes need.
