@@ -1,5 +1,6 @@
 # The server's image for the pkcs11 seal. The usual image has no C library, so it cannot load a PKCS#11 library.
-# This one is Debian with the server, the plugin and PACKAGES. Use it as the base image for a library that Debian lacks.
+# This image is Debian with the server, the pkcs11 plugin and the Debian packages that PACKAGES lists.
+# If Debian has no package for your library, use this image as a base image and add the library.
 #
 #   docker build -f build/pkcs11.Dockerfile --build-arg PACKAGES=opensc-pkcs11 -t strongroom-pkcs11:0.1.0-dev .
 

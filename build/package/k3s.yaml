@@ -3,17 +3,18 @@
 #   1. On every node, first: copy strongroom.tar and strongroom-operator.tar to /var/lib/rancher/k3s/agent/images/
 #   2. On one server node: copy this file to /var/lib/rancher/k3s/server/manifests/
 #   3. kubectl exec -it -n vault vault-0 -- vault operator init
-#   4. On each pod, once for each of three unseal keys: kubectl exec -it -n vault vault-0 -- vault operator unseal
+#   4. For each pod, run this three times, with a different unseal key each time: kubectl exec -it -n vault vault-0 -- vault operator unseal
 #
 # Each server needs its own node. With fewer than three nodes, the other pods stay Pending until more nodes join.
 #
-# A failed release keeps running and is not retried. Correct the cause, then retry it (NAME is vault or vault-secrets-operator):
+# If a Helm release fails, its pods keep running, and K3s does not retry. Correct the cause, then retry with these commands (NAME is vault or
+# vault-secrets-operator):
 #
 #   kubectl delete secret -n NAME -l owner=helm,name=NAME,status=failed
 #   kubectl delete job -n kube-system helm-install-NAME
 #
-# To change the values, create a HelmChartConfig with the same name and namespace. Set failurePolicy: abort there too, because
-# its default, reinstall, takes precedence. See docs/guides/k3s.md in Strongroom's repository.
+# To change the values, create a HelmChartConfig with the same name and namespace. Set failurePolicy: abort there too, because the HelmChartConfig's
+# default, reinstall, would override the policy in this file. See docs/guides/k3s.md in Strongroom's repository.
 apiVersion: helm.cattle.io/v1
 kind: HelmChart
 metadata:

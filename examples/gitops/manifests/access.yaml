@@ -1,4 +1,4 @@
-# Part 4: storage for secrets, policies and roles.
+# Part 4 of the production guide: the KV mount, the policies and the roles.
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultConfig
 metadata:

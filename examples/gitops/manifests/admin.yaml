@@ -1,4 +1,4 @@
-# A cluster that initializes itself has no root token. This is the login for people, with a generated password.
+# A cluster that initializes itself has no root token. This file creates the user admin, with a generated password, so that people can log in.
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultConfig
 metadata:

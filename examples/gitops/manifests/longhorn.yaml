@@ -1,4 +1,4 @@
-# Part 6: Longhorn's login, and its Secret.
+# Part 6 of the production guide: Longhorn's login, and the Secret that the operator syncs for Longhorn.
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultConnection
 metadata:

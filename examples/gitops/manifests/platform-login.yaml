@@ -1,4 +1,5 @@
-# The login that server.initialize admits. Anyone who can create resources or pods in the namespace vault has full power.
+# The service account and the VaultAuth for the role platform, which server.initialize creates.
+# Anyone who can create resources or pods in the namespace vault has full access to the server.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -1,4 +1,5 @@
-# Part 5: stores the Secret longhorn-r2 on the server. Omit this file to enter the credentials in the web UI instead.
+# Part 5 of the production guide: stores the Secret longhorn-r2 on the server.
+# Omit this file to enter the credentials in the web UI instead.
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultPushSecret
 metadata:

@@ -1,4 +1,4 @@
-# Three servers that initialize and unseal themselves, and admit one login: the service account vault-config.
+# Three servers that initialize and unseal themselves. At first, only the service account vault-config can log in.
 server:
   extraSecretEnvironmentVars:
     - {envName: UNSEAL_KEY, secretName: vault-unseal, secretKey: key}
@@ -25,7 +25,7 @@ server:
         }
 
         service_registration "kubernetes" {}
-  # Runs once, in a new cluster. Everything else is in ../manifests, where it can change.
+  # Runs once, in a new cluster. All other configuration is in ../manifests, where you can change it later.
   initialize: |
     initialize "platform" {
       request "kubernetes" {
