@@ -23,7 +23,7 @@ import (
 )
 
 const importHelp = `
-Imports the data of a Vault or OpenBao cluster: secrets with all versions, policies, mounts, users, tokens, keys
+Imports the data of a Vault or OpenBao cluster: secrets (with all versions), policies, mounts, users, tokens, keys
 and certificates. The target cluster must be new. Clients keep their credentials. PATH is a Raft snapshot, a stopped
 server's data directory (storage "raft" or "file"), a tar archive of that directory, or an 'operator export' file.
 
@@ -78,7 +78,7 @@ func importCommand() *command {
 				case inPlace.given():
 					return c.importInPlace(ctx, client, &inPlace, *dryRun, *failOnLoss)
 				case (len(c.args) == 0) == (old.address == ""):
-					return usagef("Pass either a path (a snapshot, data directory or export), or -from with the address of a running server")
+					return usagef("Pass either the path of a snapshot, data directory or export, or -from with the address of a running server")
 				case old.address != "" && (*dryRun || *failOnLoss):
 					return usagef("-dry-run and -fail-on-loss apply only to files: to test -from, copy to a throwaway server")
 				case old.address != "" && *sealConfig != "":
@@ -99,7 +99,7 @@ func importCommand() *command {
 
 // importFile imports the snapshot, data directory or export that the argument names.
 func (c *call) importFile(ctx context.Context, client *api.Client, identity, sealConfig string, fields url.Values) error {
-	if !signal.Ignored(syscall.SIGHUP) { // SIGHUP is ignored under nohup
+	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP must stay ignored
 		var stop func()
 		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP) // a closed terminal must not leave an unpacked archive behind
 		defer stop()
@@ -118,7 +118,7 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 	}
 	report, err := sendImport(ctx, client, file, fields)
 	if err != nil {
-		return importError(err, "When the cluster is unsealed, 'vault secrets list' shows whether it has the imported mounts. If they are missing, run this command again.")
+		return importError(err, "When the cluster is unsealed, run 'vault secrets list' and look for the imported mounts. If they are missing, run this command again.")
 	}
 	return c.print(report, func() string { return describeImport(report) })
 }
@@ -129,7 +129,7 @@ func importError(err error, howToCheck string) error {
 	_, outcomeUnknown := errors.AsType[*url.Error](err)
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {
 		outcomeUnknown = false
-	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok { // these statuses come from a proxy, so the server's own response is lost
+	} else if resp, ok := errors.AsType[*api.ResponseError](err); ok { // a 502 or 504 comes from a proxy, so the server's own response is lost
 		outcomeUnknown = resp.StatusCode == http.StatusBadGateway || resp.StatusCode == http.StatusGatewayTimeout
 	}
 	if outcomeUnknown || errors.Is(err, context.Canceled) {
@@ -144,14 +144,14 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 	form := multipart.NewWriter(&head)
 	for name, values := range fields {
 		for _, value := range values {
-			_ = form.WriteField(name, value) // a Buffer never fails
+			_ = form.WriteField(name, value) // writing to a Buffer never fails
 		}
 	}
 	if _, err := form.CreateFormFile("snapshot", "old.snap"); err != nil {
 		return nil, err
 	}
 	defer clear(head.Bytes())
-	client.SetCloneToken(true) // otherwise the clone gets only VAULT_TOKEN, and not the token that 'vault login' saved
+	client.SetCloneToken(true) // without this, the cloned client gets only VAULT_TOKEN, not the token that 'vault login' saved
 	client, err := client.CloneWithHeaders()
 	if err != nil {
 		return nil, err

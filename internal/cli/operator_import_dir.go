@@ -50,7 +50,7 @@ func readDataDir(name string) (*foreign.Dir, error) {
 	}
 	defer file.Close()
 	head := make([]byte, 20)
-	_, _ = file.ReadAt(head, 0) // a file that is too short to fill head is not a database
+	_, _ = file.ReadAt(head, 0) // ignore a short read: a file that small is not a database
 	switch {
 	case filepath.Base(name) == "vault.db" || bytes.HasSuffix(head, []byte(boltMagic)):
 		return foreign.ReadDir(name)
@@ -60,7 +60,7 @@ func readDataDir(name string) (*foreign.Dir, error) {
 	return nil, nil
 }
 
-// boltMagic follows the first page's header in a bbolt database.
+// boltMagic is the magic number of a bbolt database. It comes after the first page's header.
 const boltMagic = "\xed\xda\x0c\xed"
 
 // dirWarnings returns the reasons why a directory may be missing writes that its cluster acknowledged.

@@ -21,7 +21,7 @@ func (o *inPlaceOptions) declare(f *flag.FlagSet) {
 	f.Var(&o.lostNodes, "lost-node", "With -in-place: `ID` of a Vault node that is permanently lost. May be repeated.")
 }
 
-// given reports whether the user has set one of the flags.
+// given reports whether the user has set any of the flags.
 func (o *inPlaceOptions) given() bool { return o.enabled || len(o.lostNodes) > 0 }
 
 // importInPlace asks the server to create a cluster from the Vault data in its storage directory.
@@ -44,7 +44,7 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 		return usagef("The server at %s is not Strongroom. Replace Vault with Strongroom on every node first", client.Address())
 	}
 	var keys []string
-	if status.VaultData != "" && status.T > 0 { // otherwise the server rejects the request and gives the reason
+	if status.VaultData != "" && status.T > 0 { // otherwise ask for no keys: the server rejects the request and gives the reason
 		if keys, err = c.readVaultKeys(ctx, status); err != nil {
 			return err
 		}
@@ -80,7 +80,7 @@ func sendInPlace(ctx context.Context, client *api.Client, body map[string]any) (
 	defer resp.Body.Close()
 	var imported struct{ Data *takeover.Report }
 	if err := resp.DecodeJSON(&imported); err != nil || imported.Data == nil {
-		return nil, errors.New("the server's response is incomplete: 'vault status' shows whether it has imported the data")
+		return nil, errors.New("the server's response is incomplete: 'vault status' shows whether the data was imported")
 	}
 	return imported.Data, nil
 }

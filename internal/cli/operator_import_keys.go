@@ -38,8 +38,8 @@ func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfi
 	return url.Values{"unwrapped_key": {base64.StdEncoding.EncodeToString(key)}}, nil
 }
 
-// unwrapOldSealKey returns the plaintext of root.Sealed. It decrypts with the configured seal if there is one, and otherwise asks
-// the user for the plaintext.
+// unwrapOldSealKey returns the plaintext of root.Sealed. It decrypts with the seal in the file sealConfig. If sealConfig is empty
+// or the seal is not supported, it asks the user for the plaintext.
 func (c *call) unwrapOldSealKey(ctx context.Context, sealConfig string, root foreign.Wrapped) ([]byte, error) {
 	if sealConfig == "" {
 		return c.readUnwrappedKey(ctx, root)
@@ -54,7 +54,7 @@ func (c *call) unwrapOldSealKey(ctx context.Context, sealConfig string, root for
 	return key, nil
 }
 
-// readShares prompts for threshold key shares, or reads them from stdin. label is "Unseal Key" or "Recovery Key".
+// readShares prompts for as many key shares as threshold requires, or reads them from stdin. label is "Unseal Key" or "Recovery Key".
 func (c *call) readShares(ctx context.Context, label string, threshold int) ([]string, error) {
 	if c.ReadPassword == nil {
 		text, err := c.pipedSecret(label)
@@ -66,8 +66,8 @@ func (c *call) readShares(ctx context.Context, label string, threshold int) ([]s
 	return promptShares(ctx, c, label+" %d of %d of the old cluster", threshold)
 }
 
-// promptShares prompts for threshold key shares on the terminal. label is a format string that takes the share's number and
-// the threshold.
+// promptShares prompts on the terminal for as many key shares as threshold requires. label is a format string that takes the
+// share's number and the threshold.
 func promptShares(ctx context.Context, c *call, label string, threshold int) ([]string, error) {
 	var keys []string
 	for n := range threshold {

@@ -14,9 +14,9 @@ import (
 // mountLayout lists the API paths of a mount type, in the order in which they are copied. A path that ends in a slash is listed,
 // and each of its objects is copied.
 type mountLayout struct {
-	restrictions []string          // paths that restrict the whole mount; if one is not copied, no objects are copied
+	restrictions []string          // paths that restrict the whole mount; if any of them fails to copy, the paths in objects are skipped
 	objects      []string          // all other paths that can be read and written
-	writeOnly    map[string]string // advice about an unreadable secret; the key is a parameter that shows that the secret is set
+	writeOnly    map[string]string // maps a parameter to advice about an unreadable secret; the advice applies if the parameter is set
 	uncopyable   map[string]string // maps the path of a list to the reason why its objects cannot be copied
 }
 
@@ -53,7 +53,7 @@ var mountLayouts = map[string]mountLayout{
 		"acme/mgmt/account/keyid": "ACME accounts are not copied; the client must register again",
 	}},
 	"ssh":     {objects: []string{"roles/", "config/zeroaddress", "config/ca"}},
-	"totp":    {uncopyable: map[string]string{"keys": "its secret cannot be read; create the key again"}},
+	"totp":    {uncopyable: map[string]string{"keys": "the key's secret cannot be read; create the key again"}},
 	"transit": {restrictions: []string{"config/keys"}, objects: []string{"cache-config", "keys/"}},
 }
 
@@ -104,8 +104,8 @@ func (m *mount) copy(ctx context.Context) error {
 	return nil
 }
 
-// reportIfUnreadable raises an alert and returns true if the token cannot read a secrets engine's configuration. A mount without
-// that configuration grants no extra access, so the content is still copied.
+// reportIfUnreadable raises an alert and returns true if the token cannot read a secrets engine's configuration. The mount's content
+// is still copied, because a secrets engine grants no extra access without its configuration.
 func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 	_, err := read(ctx, m.from, m.path+name)
 	if err == nil || isNotConfigured(err) || isFatal(err) {
@@ -122,7 +122,7 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 	if m.qualifiedType() == m.mountType { // a secrets engine
 		return nil
 	}
-	if m.mountType == "ldap" || m.mountType == "github" { // the configuration is enough to allow logins, and cannot be deleted
+	if m.mountType == "ldap" || m.mountType == "github" { // these methods allow logins with only their configuration, which cannot be deleted
 		if dstData, _ := read(ctx, m.to, m.path+"config"); !isZero(dstData["userdn"]) || !isZero(dstData["upndomain"]) || !isZero(dstData["organization"]) {
 			m.alert(m.path+"config", "this configuration exists on the new server and allows logins without the old server's restriction; disable the auth method on the new server")
 		}
@@ -232,7 +232,7 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 		if isZero(data["roles"]) {
 			return true, nil
 		}
-	case "config/auto-tidy": // the new server needs to tidy only certificates and issuers; the fields deleted below only control Vault's metrics
+	case "config/auto-tidy": // on the new server, only certificates and issuers need tidying; the two deleted fields affect only Vault's metrics
 		data["enabled"] = asBool(data["enabled"]) && (asBool(data["tidy_cert_store"]) || asBool(data["tidy_revoked_certs"]) || asBool(data["tidy_expired_issuers"]))
 		delete(data, "maintain_stored_certificate_counts")
 		delete(data, "publish_stored_certificate_count_metrics")

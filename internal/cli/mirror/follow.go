@@ -132,7 +132,7 @@ func (m *mount) syncSecret(ctx context.Context, relPath string) error {
 	if srcData != nil {
 		return copySecret(ctx, name)
 	}
-	if copied := m.lastState(apiPath); copied != (syncState{}) { // a secret without a saved state was created on the new server
+	if copied := m.lastState(apiPath); copied != (syncState{}) { // a secret without a saved state is kept, because this process did not copy it
 		m.clearState(apiPath)
 		m.removeSecret(ctx, apiPath, copied)
 	}

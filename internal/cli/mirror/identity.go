@@ -12,8 +12,8 @@ import (
 type identityCopy struct{ *namespaceCopy }
 
 // copyIdentities copies entities, groups and their aliases. The new server assigns them new IDs. If a restriction on an entity
-// cannot be copied, the entity is copied as disabled. Skipping the entity would let its user's next login create an unrestricted
-// entity.
+// cannot be copied, the entity is copied as disabled. If the entity were skipped instead, its user's next login would create an
+// unrestricted entity.
 func (r identityCopy) copyIdentities(ctx context.Context) error {
 	groups := map[string]map[string]any{}
 	err := r.eachIdentity(ctx, "group", func(id string, data map[string]any) error {
@@ -42,7 +42,7 @@ func (r identityCopy) copyIdentities(ctx context.Context) error {
 }
 
 // eachIdentity calls fn for each entity or group, and deletes those that the old server no longer has. If an entity or group cannot
-// be read, all logins are withheld, because that object may be disabled or have a deny policy.
+// be read, it might be disabled or have a deny policy. In that case, the content of auth methods is not copied, to prevent logins.
 func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id string, data map[string]any) error) error {
 	ids, listedAll, err := r.listSource(ctx, "identity/"+kind+"/id")
 	if err != nil {
@@ -74,7 +74,7 @@ func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []
 	prefix := "identity/" + kind + "/name/"
 	for apiPath := range r.takeDeleted(prefix, names) {
 		name := strings.TrimPrefix(apiPath, prefix)
-		if slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) }) { // only the case of the name has changed
+		if slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) }) { // the old and new names differ only in letter case
 			continue
 		}
 		if dstData, err := r.lookup(ctx, kind, name); err != nil {
@@ -94,8 +94,8 @@ func (r identityCopy) lookup(ctx context.Context, kind, name string) (map[string
 	return secret.Data, nil
 }
 
-// restrictGroup propagates a group's missing restriction to its members. For an external group, it also withholds the alias's auth
-// method, because any login through that method may join the group.
+// restrictGroup records that a restriction on a group was not copied, and marks the group's members too. For an external group, it
+// also withholds the auth method of the group's alias. Any login through that method may join the group.
 func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause string) {
 	if cause == "" || r.missing.identities[id] != "" {
 		return
@@ -188,7 +188,7 @@ func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, exis
 		return true
 	case i >= 0 && srcAlias["custom_metadata"] == nil:
 		want["custom_metadata"] = map[string]any{}
-	case i < 0 && apiPath == "identity/entity-alias": // these fields are only returned at the alias's own path, and can only be set on creation
+	case i < 0 && apiPath == "identity/entity-alias": // external_id and issuer are returned only at the alias's own path, and can be set only on creation
 		full, err := read(ctx, r.from, apiPath+"/id/"+asString(srcAlias["id"]))
 		if err != nil {
 			r.note(apiPath+"/id/"+asString(srcAlias["id"]), "copied without any external_id or issuer, because the alias cannot be read: "+summarizeError(err))

@@ -42,14 +42,14 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 		case uncovered && dstData == nil:
 			r.alert(apiPath+"/"+name, "not copied, because second factors cannot be read. On the new server, create an enforcement with this name for the same logins and copy again. Or import a snapshot")
 		case uncovered:
-			r.alert(apiPath+"/"+name, "the new server's enforcement with this name covers fewer logins; add the old enforcement's auth method types, auth methods, entities and groups to it, and copy again")
+			r.alert(apiPath+"/"+name, "the new server's enforcement with this name covers fewer logins. Give it the same auth method types, auth methods, entities and groups as on the old server, and copy again")
 		}
 	}
 	return nil
 }
 
-// restrictUncovered withholds the logins that the old enforcement covers and the new server's enforcement does not. It reports
-// whether it withheld any logins.
+// restrictUncovered finds the logins that only the old server's enforcement covers, and withholds them. It reports whether it
+// withheld any logins.
 func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]any, cause string) (found bool) {
 	has := func(field, value string) bool {
 		return value != "" && slices.Contains(asStrings(dstData[field]), value)

@@ -1,5 +1,5 @@
-// Package mirror copies one server to another through the API, and then keeps copying changes. It copies everything that the old
-// server's token can read, and reports each path whose data the API does not return.
+// Package mirror copies one server to another through the API, and then keeps copying changes. It copies everything that the token
+// can read on the old server, and reports each path whose data the API does not return.
 //
 // The package stores no state outside the process. It compares the two servers and copies the differences, so a restarted copy
 // resumes where it stopped.
@@ -120,7 +120,7 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 
 // syncNamespace copies the namespace at nsPath and its descendants. The path is relative to each client's namespace. The mfa
 // argument holds the restrictions inherited from parent namespaces. Restrictions are copied before the objects that they restrict,
-// so that no login ever works without its restrictions.
+// so that nobody can log in before the restrictions apply.
 func (m *Mirror) syncNamespace(ctx context.Context, nsPath string, mfa *restrictions) error {
 	r := &namespaceCopy{
 		Mirror: m, path: nsPath, from: clientInNamespace(m.From, nsPath), to: clientInNamespace(m.To, nsPath), accessors: map[string]string{}, identityIDs: map[string]string{},
@@ -174,7 +174,7 @@ func clientInNamespace(client *api.Client, nsPath string) *api.Client {
 	return client.WithNamespace(path.Join(client.Namespace(), nsPath))
 }
 
-// namespaceCopy is the copy of one namespace from the old server to the new server.
+// namespaceCopy holds the state for copying one namespace from the old server to the new server.
 type namespaceCopy struct {
 	*Mirror
 	path        string // relative to the top-level namespace of the copy; "" or ends in a slash
@@ -252,7 +252,7 @@ func (r *namespaceCopy) saveState(apiPath string, current syncState) {
 	r.states[r.path+apiPath] = current
 }
 
-// clearState makes the next sync copy a path again.
+// clearState deletes the saved state of a path, so that the next sync copies the path again.
 func (r *namespaceCopy) clearState(apiPath string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

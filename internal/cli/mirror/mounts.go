@@ -16,12 +16,12 @@ type mount struct {
 	mountType  string
 	accessor   string // on the old server
 	v2         bool   // KV version 2
-	tuneFailed bool   // its settings could not be copied
+	tuneFailed bool   // the mount's settings could not be copied
 	records    atomic.Int64
 }
 
-// builtinTypes are the mount types that are not copied. Every server already has them, except for Vault's agent registry, which
-// Strongroom does not support.
+// builtinTypes are the mount types that are not copied. The new server already has all of them except Vault's agent registry,
+// which Strongroom does not support.
 var builtinTypes = []string{"system", "cubbyhole", "identity", "token", "agent_registry"}
 
 // enableMounts enables and tunes the old server's mounts on the new server. It returns the mounts whose content must be copied.

@@ -86,8 +86,8 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 	return true, nil
 }
 
-// reportRejected reports that the new server rejected an object. It deletes any earlier copy, because the object may have gained a
-// restriction that the copy lacks.
+// reportRejected reports that the new server rejected an object. It also deletes any earlier copy of the object, because that copy
+// may lack a restriction that was added later.
 func (r *namespaceCopy) reportRejected(ctx context.Context, apiPath string, data map[string]any, err error) {
 	if r.lastState(apiPath) != (syncState{}) {
 		r.withhold(ctx, apiPath, data, "the new server rejected it: "+summarizeError(err))

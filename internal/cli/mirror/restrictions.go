@@ -12,9 +12,9 @@ import (
 )
 
 // restrictions records the old server's restrictions that the new server lacks. The objects that these restrictions apply to are
-// withheld, which means that they are not copied. Each value is a cause, worded to follow "because".
+// withheld, which means that they are not copied. Each string gives the reason, worded to follow "because" in a message.
 type restrictions struct {
-	all        string            // applies to every login in the namespace
+	all        string            // set if a restriction applies to every login in the namespace
 	policies   map[string]string // by name
 	methods    map[string]string // by type or old accessor of an auth method
 	identities map[string]string // by old ID of an entity or a group
@@ -24,8 +24,8 @@ func newRestrictions() *restrictions {
 	return &restrictions{policies: map[string]string{}, methods: map[string]string{}, identities: map[string]string{}}
 }
 
-// policyCause returns the reason to withhold an object that assigns an uncopied policy, or "". Any policy can restrict access,
-// because an exact path in one policy takes precedence over a wildcard in another.
+// policyCause returns a reason to withhold an object if the object assigns a policy that was not copied. Otherwise it returns "".
+// Any policy can restrict access, because an exact path in one policy takes precedence over a wildcard in another.
 func (s *restrictions) policyCause(data map[string]any) string {
 	for _, field := range []string{"policies", "token_policies", "allowed_policies"} {
 		for _, name := range asStrings(data[field]) {
@@ -98,7 +98,7 @@ func (r accessCopy) copyPolicies(ctx context.Context) error {
 	return r.copyListed(ctx, "sys/policies/password", "password policies", "policy")
 }
 
-// copyPolicy copies a policy, with the new accessors in its templates.
+// copyPolicy copies a policy. It replaces the mount accessors in the policy's templates with those of the new server.
 func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool, err error) {
 	data, err := r.readSource(ctx, apiPath)
 	if data == nil {
@@ -119,7 +119,7 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	if replaces {
 		r.replaced.Store(r.path+apiPath, true)
 	}
-	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // repeated in every sync, because only the last sync's report is printed
+	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // every sync repeats this alert, because only the last sync's report is printed
 		r.alert(apiPath, "it replaced a different policy with the same name on the new server. Unless the replaced policy was an earlier copy, check who uses this policy name")
 	}
 	r.countObject("policies")
@@ -137,7 +137,7 @@ func (r accessCopy) replacesOtherPolicy(ctx context.Context, apiPath, rules stri
 	if written == stateOf(map[string]any{"policy": rules}) {
 		return false
 	}
-	dstData, _ := read(ctx, r.to, apiPath) // a token that may not read policies cannot compare them
+	dstData, _ := read(ctx, r.to, apiPath) // if the token cannot read the policy, the comparison is skipped
 	existing := asString(dstData["policy"])
 	if existing == "" || existing == rules || written == stateOf(map[string]any{"policy": existing}) {
 		return false

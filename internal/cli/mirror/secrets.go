@@ -113,7 +113,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 		}
 		return fatalOnly(err)
 	}
-	delete(srcData, "last_read") // a read is not a change
+	delete(srcData, "last_read") // reading a secret does not count as a change
 	current := stateOf(srcData)
 	current.created, current.version = asString(srcData["created_time"]), asInt(srcData["current_version"])
 	changed, previous := m.updateState(apiPath, current)

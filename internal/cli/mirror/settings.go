@@ -123,7 +123,7 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 	return r.copyAuditSettings(ctx)
 }
 
-// reportClusterSettings reports the old server's cluster-wide settings, because they cannot be copied into a namespace.
+// reportClusterSettings reports the old server's cluster-wide settings as lost, because they cannot be copied into a namespace.
 func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
 	const reason = "not copied into a namespace, because it applies to the whole cluster; set it in the root namespace if you need it"
 	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count", "sys/config/ui/headers"} {

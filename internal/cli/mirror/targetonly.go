@@ -6,12 +6,13 @@ import (
 	"strings"
 )
 
-// onlyOnTarget has the same text for every object, so that the report combines the objects into one line.
+// onlyOnTarget is the alert for an object that only the new server has. The text does not name the object, so that the report can
+// combine these alerts into one line.
 const onlyOnTarget = "only the new server has it, and it may grant access. If it was deleted on the old server, delete it on the new server too"
 
 // reportTargetOnly raises an alert for each object below prefix that exists only on the new server. It does nothing unless names
-// is the old server's complete list. It never deletes, because after a restart it cannot distinguish an earlier copy from an
-// object created on the new server.
+// is the old server's complete list. It never deletes these objects. After a restart, an earlier copy looks the same as an object
+// that someone created on the new server.
 func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, prefix string, names []string) {
 	if !listedAll {
 		return

@@ -60,7 +60,7 @@ func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstDa
 			}
 		}
 		if !extendsBackup(asString(backup["backup"]), asString(dstBackup["backup"])) {
-			m.alert(apiPath, "not copied: the new server has a key with this name, and the two keys' versions differ or cannot be compared without a backup. The new server's key is kept, and might not decrypt the old server's data. Restore a backup of the old key under another name")
+			m.alert(apiPath, "not copied: the new server has a key with this name. The two keys have different versions, or cannot be compared without a backup. The new server's key is kept, and might not decrypt the old server's data. Restore a backup of the old key under another name")
 			return false, nil
 		}
 		compared := map[string]any{}
@@ -127,7 +127,7 @@ func keyMaterial(backup string) (versions map[int][sha256.Size]byte, latest int,
 			Latest int                   `json:"latest_version"`
 		} `json:"policy"`
 		Archive struct {
-			Keys []keyVersion `json:"keys"` // starts at Oldest; version 0 is blank
+			Keys []keyVersion `json:"keys"` // the first element is version Oldest; version 0 is an empty placeholder
 		} `json:"archived_keys"`
 	}
 	raw, err := base64.StdEncoding.DecodeString(backup)
