@@ -55,7 +55,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	flags.StringVar(&architectures, "arch", "amd64,arm64", "`architectures` to build for, separated by commas")
 	flags.StringVar(&o.out, "out", "dist", "`directory` to write to")
 	flags.StringVar(&o.programs, "programs", "", "`directory` that caches the binaries, so that the next run links only the binaries that have changed")
-	flags.BoolVar(&o.rootfs, "rootfs", false, "write each image's files as a plain tar file instead of an image, for one architecture; the Dockerfile uses this flag")
+	flags.BoolVar(&o.rootfs, "rootfs", false, "write each image's files to a plain tar file instead of building the image. Supports only one architecture. The Dockerfile uses this flag")
 	if err := flags.Parse(args); err != nil {
 		return o, err
 	}

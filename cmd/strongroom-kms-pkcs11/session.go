@@ -62,7 +62,7 @@ func (w *wrapper) withSession(use func(*session) error) error {
 		return err
 	}
 	if err := lib.Initialize(); err != nil && !is(err, pkcs11.CKR_CRYPTOKI_ALREADY_INITIALIZED) {
-		return status.Errorf(codeUnreachable, "initialize the library: %v; check the library's own configuration, and set its environment variables with env in the plugin block", err)
+		return status.Errorf(codeUnreachable, "initialize the library: %v; check the library's own configuration, and use env in the plugin block to set the library's environment variables", err)
 	}
 	defer lib.Finalize()
 	slot, token, err := findToken(lib, w.config)

@@ -59,15 +59,15 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 		flags.PrintDefaults()
 	}
 	flags.StringVar(&s.kubeconfig, "kubeconfig", "", "kubeconfig `file` (default $KUBECONFIG, or the in-cluster configuration)")
-	flags.StringVar(&s.MetricsAddress, "metrics-bind-address", ":8080", "`address` of Prometheus metrics; 0 turns them off")
-	flags.StringVar(&s.HealthAddress, "health-probe-bind-address", ":8081", "`address` of /healthz and /readyz; 0 turns them off")
+	flags.StringVar(&s.MetricsAddress, "metrics-bind-address", ":8080", "`address` to serve Prometheus metrics on; 0 turns them off")
+	flags.StringVar(&s.HealthAddress, "health-probe-bind-address", ":8081", "`address` to serve /healthz and /readyz on; 0 turns them off")
 	flags.BoolVar(&s.LeaderElection, "leader-elect", false, "enable leader election, so that only one replica is active at a time")
-	flags.StringVar(&s.LeaseNamespace, "leader-election-namespace", "", "`namespace` of the Lease (default the pod's own)")
-	flags.StringVar(&s.LeaseName, "leader-election-id", "strongroom-operator", "`name` of the Lease; replicas of one operator share it")
-	flags.DurationVar(&s.LeaseDuration, "leader-election-lease-duration", 0, "`time` without a Lease renewal after which a replica is considered dead (default 8s)")
+	flags.StringVar(&s.LeaseNamespace, "leader-election-namespace", "", "`namespace` of the leader election Lease (default the pod's namespace)")
+	flags.StringVar(&s.LeaseName, "leader-election-id", "strongroom-operator", "`name` of the leader election Lease; all replicas of an operator use the same name")
+	flags.DurationVar(&s.LeaseDuration, "leader-election-lease-duration", 0, "a replica is considered dead if it has not renewed its Lease for this `time` (default 8s)")
 	flags.IntVar(&s.Shards, "shards", 1, "`number` of shards to divide the namespaces into; with more than one shard, all replicas are active")
 	flags.IntVar(&s.Replicas, "replicas", 1, "expected `number` of replicas, used to distribute the shards evenly")
-	flags.StringVar(&s.OperatorNamespace, "operator-namespace", ownNamespace(), "`namespace` whose resources named \"default\" apply to all other namespaces (default the pod's own)")
+	flags.StringVar(&s.OperatorNamespace, "operator-namespace", ownNamespace(), "`namespace` whose resources named \"default\" apply to all other namespaces (default the pod's namespace)")
 	flags.Func("global-vault-auth-options", "comma-separated `options` for VaultAuths: allow-default-globals lets a VaultAuth inherit from the default VaultAuthGlobal without naming it", func(value string) error {
 		for option := range strings.SplitSeq(value, ",") {
 			if option != "allow-default-globals" {
@@ -87,7 +87,7 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 		return nil
 	})
 	flags.BoolVar(&s.ConfigResources, "config-resources", false, "manage policies, roles and mounts with VaultPolicy, VaultAuthRole and VaultConfig")
-	flags.StringVar(&s.ReportAs, "report-as", "", "`name` of this cluster in reports. A report tells a server which resources use its secrets, and their status. It contains no secret values (default: no reports)")
+	flags.StringVar(&s.ReportAs, "report-as", "", "cluster `name` to use in reports to each Strongroom server. A report lists the resources that use the server's secrets, and the status of each resource. It contains no secret values (default: no reports)")
 	flags.Float64Var(&s.QPS, "kube-client-qps", 0, "average `requests` per second to the API server (default 500)")
 	flags.IntVar(&s.Burst, "kube-client-burst", 0, "maximum burst of `requests` to the API server (default 1000)")
 	flags.IntVar(&s.Concurrency, "concurrency", 0, "`number` of resources of each kind to reconcile concurrently (default 16)")

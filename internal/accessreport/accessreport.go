@@ -14,9 +14,9 @@ const (
 type Holder struct {
 	Kind      string   `json:"kind" enum:"policy,role,group,entity,token"`
 	Name      string   `json:"name" help:"Name of the policy, role, group or entity. For a token, its display name."`
-	Path      string   `json:"path" help:"API path of the holder's record. For a token, the path that issued the token."`
-	Namespace string   `json:"namespace,omitempty" help:"Full path of the holder's namespace. Omitted for the root namespace."`
-	Subjects  []string `json:"subjects,omitempty" help:"For a role, who can log in with it. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT."`
+	Path      string   `json:"path" help:"API path of the policy, role, group or entity. For a token, the path that issued the token."`
+	Namespace string   `json:"namespace,omitempty" help:"Full path of the namespace that contains this policy, role, group, entity or token. Omitted for the root namespace."`
+	Subjects  []string `json:"subjects,omitempty" help:"For a role, the identities that can log in with the role. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT."`
 	Via       []string `json:"via,omitempty" help:"For an entity, the roles that give it this access. The entity must log in with one of these roles."`
 	Entity    string   `json:"entity,omitempty" help:"For a token or a user, the name of its entity."`
 	Tokens    int      `json:"tokens,omitempty" help:"Number of tokens with this name, path, entity and policies."`
@@ -34,7 +34,7 @@ type Rule struct {
 // Grant is the access of one holder.
 type Grant struct {
 	Holder
-	Rules []Rule `json:"rules" help:"The rule that decides the request, listed once for each policy that has the rule."`
+	Rules []Rule `json:"rules" help:"The rule that grants the access. If several policies have this rule, it is listed once for each policy."`
 	Conditions
 }
 
@@ -55,7 +55,7 @@ type Who struct {
 	Request
 	Open   bool    `json:"open" help:"Whether the path is accessible without a policy."`
 	Grants []Grant `json:"grants"`
-	Total  int     `json:"total" help:"Number of grants, including those beyond the limit."`
+	Total  int     `json:"total" help:"Total number of grants, including those that the limit leaves out."`
 }
 
 // Explanation is the response of sys/access/explain and explain-self.
@@ -63,7 +63,7 @@ type Explanation struct {
 	Request
 	Allowed bool   `json:"allowed"`
 	Summary string `json:"summary"`
-	Rules   []Rule `json:"rules" help:"The rule that decides the request. Empty if no rule matches."`
+	Rules   []Rule `json:"rules" help:"The rule that allows or denies the request. Empty if no rule matches."`
 	Conditions
 	Hints      []Hint `json:"hints"`
 	Suggestion string `json:"suggestion,omitempty" help:"A rule that would allow the request, in HCL."`
@@ -82,7 +82,7 @@ type DryRun struct {
 	Exists     bool         `json:"exists" help:"Whether the policy already exists, so that a write would replace it."`
 	Rules      []RuleChange `json:"rules"`
 	Effects    []Effect     `json:"effects"`
-	Total      int          `json:"total" help:"Number of effects, including those beyond the limit."`
+	Total      int          `json:"total" help:"Total number of effects, including those that the limit leaves out."`
 	Incomplete bool         `json:"incomplete" help:"Whether the server stopped before it had checked everyone who has the policy."`
 }
 
@@ -104,14 +104,14 @@ type Effect struct {
 type Change struct {
 	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"Type of change. \"restricted\" means that access now requires certain parameters, response wrapping or a list filter. \"constraints\" means that the existing constraints change."`
 	Action  string   `json:"action" help:"The action, such as read, write, list or read metadata."`
-	Secrets []string `json:"secrets" help:"The affected secrets or folders, up to the limit. Paths are in the form that vault kv accepts."`
+	Secrets []string `json:"secrets" help:"The affected secrets or folders. A long list is truncated. Paths are in the form that vault kv accepts."`
 	Total   int      `json:"total"`
 }
 
 // Review is the response of sys/access/review.
 type Review struct {
 	Findings []Finding      `json:"findings" help:"The findings, with the most urgent types first."`
-	Counts   map[string]int `json:"counts" help:"Number of findings by code, including those beyond the limit."`
+	Counts   map[string]int `json:"counts" help:"Number of findings for each code, including those that the limit leaves out."`
 }
 
 // Finding is something that needs attention.

@@ -28,9 +28,9 @@ func generateConfigCommand() *command {
 		name: "generate-config", synopsis: "Generate an agent configuration",
 		usage: "-type=env-template [options] [FILE]", max: 1, output: plain,
 		help: `
-Generates an agent configuration that runs a program with secrets as environment variables. Each key of each secret
-in -path becomes one variable. The configuration logs in with your current token, so it is suitable only for
-testing.
+Generates an agent configuration that runs a program with secrets as environment variables. -path selects the
+secrets, and each of their keys becomes one variable. The configuration logs in with your current token, so it is
+suitable only for testing.
 
     $ {cmd} -type=env-template -exec="./app --port=80" -path=secret/app -path="secret/team/*" agent.hcl`,
 		setup: func(f *flag.FlagSet) action {
@@ -121,7 +121,7 @@ func (g *generator) secret(ctx context.Context, target kvTarget) error {
 	for _, key := range sortedKeys(data) {
 		name := unfit.ReplaceAllString(strings.ToUpper(filepath.Base(target.key)+"_"+key), "_")
 		if other, twice := g.names[name]; twice {
-			return answerf("%s and %s would both become the variable %s: pass only one of them, and add the other to the file by hand", other, path, name)
+			return answerf("%s and %s would both become the variable %s: pass only one of them, and add the other to the generated configuration by hand", other, path, name)
 		}
 		g.names[name] = path
 		value := holder + "." + key

@@ -143,8 +143,8 @@ func authMoveCommand() *command {
 		name: "move", synopsis: "Change an auth method's path",
 		usage: "[options] SOURCE DESTINATION", min: 2, max: 2, output: plain,
 		help: `
-Moves an auth method to a new path, together with its roles and settings. The service tokens that it issued are
-revoked, because they refer to the old path. Batch tokens stay valid until they expire.
+Moves an auth method to a new path, together with its roles and settings. The service tokens that the method issued
+are revoked, because they refer to the old path. Batch tokens stay valid until they expire.
 
     $ {cmd} auth/approle auth/machines`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -202,7 +202,7 @@ func loginHelp(kind string) (text string, known bool) {
 		"jwt":        "role=ROLE jwt=TOKEN\n\n  Logs in with a signed token. jwt=@file reads the token from a file.",
 		"kubernetes": "role=ROLE jwt=TOKEN\n\n  Logs in with a service account token. jwt=@file reads the token from a file.",
 		"ldap":       "[username=NAME] [password=PASSWORD]\n\n  Logs in as an LDAP user. The user name defaults to $USER. Without password=, the command\n  reads VAULT_LDAP_PASSWORD, or prompts for the password.",
-		"oidc": "[role=ROLE]\n\n  Logs in with a browser, which is then redirected to a listener on this machine.\n\n" +
+		"oidc": "[role=ROLE]\n\n  Logs in through a browser. After the login, the browser is redirected to a listener on this machine.\n\n" +
 			"  role=ROLE\n      The role to use. The default is the auth method's default role.\n" +
 			"  listenaddress=ADDRESS, port=PORT\n      Where to listen for the redirect. The defaults are localhost and 8250.\n" +
 			"  callbackhost=HOST, callbackport=PORT, callbackmethod=SCHEME\n      How the browser reaches the listener. The defaults are localhost, the listener's port, and http.\n" +

@@ -26,14 +26,15 @@ func eventsSubscribeCommand() *command {
 		name: "subscribe", synopsis: "Print events as they happen",
 		usage: "[options] TYPE", min: 1, max: 1, output: plain,
 		help: `
-Prints every event of a type as one line of JSON, until you interrupt the command. In TYPE, "*" is a wildcard.
+Prints each event that matches TYPE as one line of JSON, until you interrupt the command. In TYPE, "*" is a
+wildcard.
 
   $ {cmd} 'kv-v2/data-*'
   $ {cmd} -filter='data_path == secret/data/app' 'kv*'
 
 The token needs the read capability on sys/events/subscribe/TYPE, and the subscribe capability on the paths of the
-events. The command exits with an error if it missed events, such as after a failover. In that case, read the data
-again and resubscribe.`,
+events. The command exits with an error if it missed events, such as after a failover. In that case, read the
+watched paths again and resubscribe.`,
 		setup: func(f *flag.FlagSet) action {
 			var timeout ttl
 			var namespaces list

@@ -17,7 +17,7 @@ func kvGroup() *command {
 		name: "kv", synopsis: "Store and read key/value secrets",
 		help: `
 Stores secrets as keys and values. KV version 2 also keeps old versions. To identify a secret, pass -mount and the
-secret's path within the mount, or one path that contains both:
+secret's path within the mount. Alternatively, pass one path that starts with the mount:
 
     $ {program} kv put -mount=secret app password=s3cret
     $ {program} kv get secret/app`,
@@ -53,7 +53,7 @@ func (t kvTarget) requireV2(what string) error {
 	if t.v2 {
 		return nil
 	}
-	return usagef("%s needs KV version 2, but %s is version 1. To upgrade it, run \"vault kv enable-versioning %[2]s\"", what, cleanPath(t.mount))
+	return usagef("%s needs KV version 2, but %s is version 1. To upgrade the engine, run \"vault kv enable-versioning %[2]s\"", what, cleanPath(t.mount))
 }
 
 // resolveKV asks the server which engine the argument lies in, and splits it there.
@@ -171,7 +171,7 @@ func kvEnableVersioningCommand() *command {
 	return &command{
 		name: "enable-versioning", synopsis: "Upgrade an engine to version 2",
 		usage: "[options] MOUNT", min: 1, max: 1, output: formatted,
-		help: "Upgrades a version 1 engine to version 2, which keeps old versions. This cannot be undone.",
+		help: "Upgrades a KV engine from version 1 to version 2, which keeps old versions of secrets. This cannot be undone.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			path := mountPath(c.args[0])
 			change := api.TuneMountConfigInput{Options: &map[string]string{"version": "2"}}

@@ -51,14 +51,14 @@ Deletes a secret. In KV version 2, the command deletes the current version, or t
 
 func kvUndeleteCommand() *command {
 	return versionsCommand("undelete", "Restore deleted versions", "Undelete", "Versions to restore.", `
-Restores deleted versions. Destroyed versions cannot be restored. KV version 2 only.
+Restores deleted versions of a secret. Destroyed versions cannot be restored. KV version 2 only.
 
     $ {cmd} -mount=secret -versions=3 app`)
 }
 
 func kvDestroyCommand() *command {
 	return versionsCommand("destroy", "Permanently erase versions", "Destroy", "Versions to destroy.", `
-Permanently erases versions. "{program} kv undelete" cannot restore them. KV version 2 only.
+Permanently erases versions of a secret. "{program} kv undelete" cannot restore them. KV version 2 only.
 
     $ {cmd} -mount=secret -versions=11 app`)
 }

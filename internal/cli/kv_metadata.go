@@ -98,7 +98,7 @@ func (m *metadataFlags) declare(f *flag.FlagSet) {
 	f.Var(&m.deleteAfter, "delete-version-after", "Automatically delete each version this long after it is written.")
 	f.Var(&m.rotateAfter, "rotate-after", "Report the secret as due for rotation once its current version is this old, such as 90d. 0 clears the setting.")
 	f.StringVar(&m.expiresAt, "expires-at", "", "Report the secret as expired from this `date` or RFC 3339 time. An expired secret can still be read. An empty value clears the setting.")
-	f.Var(&m.custom, "custom-metadata", "Custom metadata of the secret, as `key=value`. May be given more than once. Custom metadata is not treated as secret.")
+	f.Var(&m.custom, "custom-metadata", "Custom metadata of the secret, as `key=value`. May be given more than once. Do not store secrets in custom metadata.")
 }
 
 // body holds the settings that were given, and nothing else.
@@ -138,7 +138,7 @@ func kvMetadataPutCommand() *command {
 		name: "put", synopsis: "Configure a secret's settings",
 		usage: "[options] KEY", min: 1, max: 1, output: formatted,
 		help: `
-Configures a secret, which does not have to exist yet. -custom-metadata replaces all custom metadata.
+Writes a secret's settings. The secret does not have to exist yet. -custom-metadata replaces all custom metadata.
 
     $ {cmd} -mount=secret -max-versions=5 app`,
 		setup: metadataSetup(false),

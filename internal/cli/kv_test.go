@@ -266,7 +266,7 @@ func TestKVVersions(t *testing.T) {
 		args:    []string{"kv", "undelete", "-versions=1", "old/app"},
 		answers: kvAnswers(nil),
 		code:    1,
-		stderr:  "Undelete needs KV version 2, but old is version 1. To upgrade it, run \"vault kv enable-versioning old\"\n",
+		stderr:  "Undelete needs KV version 2, but old is version 1. To upgrade the engine, run \"vault kv enable-versioning old\"\n",
 	}, {
 		args: []string{"kv", "rollback", "-version=1", "secret/app"},
 		answers: kvAnswers(map[string]answer{
@@ -378,7 +378,7 @@ destroyed        false
 		args:    []string{"kv", "metadata", "get", "old/app"},
 		answers: kvAnswers(nil),
 		code:    1,
-		stderr:  "Metadata needs KV version 2, but old is version 1. To upgrade it, run \"vault kv enable-versioning old\"\n",
+		stderr:  "Metadata needs KV version 2, but old is version 1. To upgrade the engine, run \"vault kv enable-versioning old\"\n",
 	}})
 }
 

@@ -18,8 +18,9 @@ func kvPutCommand() *command {
 		usage: "[options] KEY [DATA]", min: 1, max: -1, output: fielded,
 		help: `
 Replaces a secret with the given values. KV version 2 keeps the previous values as an older version. Pass data as
-key=value, key=@file, key=- for stdin, @file.json, or "-" for JSON on stdin. A file is stored byte for byte. The
-command rejects files that are not UTF-8, so encode those files as base64 first.
+key=value. "key=@file" reads the value from a file, and "key=-" reads it from stdin. "@file.json" and "-" read a
+whole JSON object. A value from a file is stored byte for byte. The command rejects files that are not UTF-8, so
+encode those files as base64 first.
 
     $ {cmd} -mount=secret app username=ada password=s3cret
     $ {cmd} -mount=secret app @app.json`,
@@ -54,7 +55,7 @@ command rejects files that are not UTF-8, so encode those files as base64 first.
 
 func casFlag(f *flag.FlagSet, cas *int) {
 	f.IntVar(cas, "cas", -1, "Write only if the secret's current version is this number. 0 writes only if the secret does not exist. "+
-		"This stops writers from overwriting each other's changes. KV version 2 only.")
+		"This check stops clients from overwriting each other's changes. KV version 2 only.")
 }
 
 // kvData is the data after the key.

@@ -112,7 +112,7 @@ func (p *kvParser) decoded(arg string, content []byte) (string, error) {
 			return "", notText(arg, err)
 		}
 		if strings.HasPrefix(text, "\ufeff") {
-			p.warn(arg, "it starts with a byte-order mark, which is now part of the secret. To leave the mark out, save the file without one.")
+			p.warn(arg, "it starts with a byte-order mark, which is now part of the secret. To prevent this, save the file without the mark.")
 		}
 	default:
 		p.warn(arg, "it is UTF-16 or has a byte-order mark, so it was converted to plain UTF-8.")

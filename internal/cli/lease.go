@@ -64,7 +64,7 @@ Revokes a lease and the secret that it covers. With -prefix, ID is a path, and a
 		setup: func(f *flag.FlagSet) action {
 			var opts api.RevokeOptions
 			f.BoolVar(&opts.Prefix, "prefix", false, "Revoke all leases whose IDs begin with the argument.")
-			f.BoolVar(&opts.Force, "force", false, "With -prefix: drop the leases even if the secrets cannot be revoked. The short form is -f.")
+			f.BoolVar(&opts.Force, "force", false, "With -prefix: delete the leases even if their secrets cannot be revoked. The short form is -f.")
 			f.BoolVar(&opts.Force, "f", false, "")
 			f.BoolVar(&opts.Sync, "sync", false, "Wait until the leases are revoked.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {

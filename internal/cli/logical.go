@@ -183,7 +183,7 @@ func deleteCommand() *command {
 		name: "delete", synopsis: "Delete the data at an API path",
 		usage: "[options] PATH [key=value...]", min: 1, max: -1, output: fielded,
 		help: `
-Deletes the data at a path. It succeeds even if the path has no data.
+Deletes the data at a path. The command succeeds even if the path has no data.
 
     $ {cmd} auth/kubernetes/role/my-role`,
 		setup: func(*flag.FlagSet) action {
@@ -231,7 +231,7 @@ Lists the keys below a path. A key that ends in a slash is a folder.
 		setup: func(f *flag.FlagSet) action {
 			var p page
 			p.declare(f)
-			detailed := f.Bool("detailed", false, "Also print what the server reports about each key (VAULT_DETAILED).")
+			detailed := f.Bool("detailed", false, "Also print the details that the server returns for each key (VAULT_DETAILED).")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if !c.given("detailed") {
 					*detailed, _ = parseBool(c.env("VAULT_DETAILED"))

@@ -21,9 +21,10 @@ the argument, from stdin ("-"), or at a prompt.
     $ {cmd}
     Token (will be hidden):
 
--method selects another auth method, whose arguments have the form key=value. userpass and ldap prompt for a
-missing password. github reads VAULT_AUTH_GITHUB_TOKEN, or prompts. oidc opens a browser and listens for its
-redirect on localhost:8250. "{program} auth help TYPE" lists a method's arguments.
+-method selects another auth method. Pass that method's arguments as key=value. The userpass and ldap methods prompt
+for a missing password. The github method reads VAULT_AUTH_GITHUB_TOKEN, or prompts for a token. The oidc method
+opens a browser, and listens on localhost:8250 for the redirect. "{program} auth help TYPE" lists a method's
+arguments.
 
     $ {cmd} -method=userpass username=ada
     $ {cmd} -method=cert -client-cert=cert.pem -client-key=key.pem name=web

@@ -56,7 +56,7 @@ func printGroup() *command {
 		help: "Prints the settings that other commands use.",
 		sub: []*command{{
 			name: "token", synopsis: "Print the token in use", output: local,
-			help: "Prints the token that commands send: VAULT_TOKEN if it is set, or else the token that \"{program} login\" saved.",
+			help: "Prints the token that other commands send: VAULT_TOKEN if it is set, or else the token that \"{program} login\" saved.",
 			setup: func(*flag.FlagSet) action {
 				return func(_ context.Context, c *call) error {
 					token, err := c.token()

@@ -34,7 +34,7 @@ func (m *mountFlags) declareTune(f *flag.FlagSet, what string) {
 	f.Var(&m.options, "options", "Option for the "+what+", as `key=value`. May be given more than once.")
 	f.IntVar(&m.version, "version", 0, "Version of the "+what+": for kv, 1 or 2.")
 	f.StringVar(&m.pluginVersion, "plugin-version", "", "Version of the plugin to run.")
-	f.BoolVar(&m.overridePinned, "override-pinned-version", false, "Run the version in -plugin-version even if a different version is pinned.")
+	f.BoolVar(&m.overridePinned, "override-pinned-version", false, "Run the plugin version that -plugin-version names, even if a different version is pinned.")
 	f.Var(&m.managedKeys, "allowed-managed-keys", "Managed `key` that the "+what+" may use. May be given more than once.")
 	f.Var(&m.delegated, "delegated-auth-accessors", "`Accessor` of an auth method that the "+what+" may delegate logins to. May be given more than once.")
 	f.StringVar(&m.identityKey, "identity-token-key", "", "Key that signs the identity tokens of the "+what+".")
@@ -44,13 +44,13 @@ func (m *mountFlags) declareTune(f *flag.FlagSet, what string) {
 // declareEnable declares the rest of enable.
 func (m *mountFlags) declareEnable(f *flag.FlagSet, what string) {
 	m.declareTune(f, what)
-	f.StringVar(&m.path, "path", "", "Path of the "+what+". The default is the name of its type.")
+	f.StringVar(&m.path, "path", "", "Path of the "+what+". The default is the type's name, as given in the TYPE argument.")
 	f.BoolVar(&m.forceNoCache, "force-no-cache", false, "Disable caching in a plugin. This flag has no effect on built-in types.")
 	const noEffect = "Accepted for compatibility with Vault. It has no effect in Strongroom."
 	f.BoolVar(&m.local, "local", false, noEffect)
 	f.BoolVar(&m.sealWrap, "seal-wrap", false, noEffect)
 	f.BoolVar(&m.externalEntropy, "external-entropy-access", false, noEffect)
-	f.StringVar(&m.pluginName, "plugin-name", "", "Name of the plugin to run, if the name differs from the TYPE argument.")
+	f.StringVar(&m.pluginName, "plugin-name", "", "Name of the plugin to run. Applies only if the TYPE argument is \"plugin\".")
 }
 
 // input is the body of enable for a mount of the given type.

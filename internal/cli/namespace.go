@@ -97,7 +97,7 @@ func namespaceDeleteCommand() *command {
 		usage: "[options] PATH", min: 1, max: 1, output: plain,
 		help: `
 Deletes a namespace. The namespace stops serving requests immediately. Its tokens and leases are revoked, and its
-data is deleted in the background. Delete its child namespaces first.`,
+data is deleted in the background. You must delete its child namespaces first.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().DeleteWithContext(ctx, childPath(c))
 			if err != nil {
@@ -159,8 +159,9 @@ func namespaceLockCommand() *command {
 		name: "lock", synopsis: "Block all requests to a namespace",
 		usage: "[options] [PATH]", max: 1, output: fielded,
 		help: `
-Blocks all requests to a namespace and to every namespace below it. The command locks the current namespace, or its
-child PATH if you pass one. Save the key that the command prints: you need it to unlock the namespace.`,
+Blocks all requests to a namespace and to every namespace below it. Without PATH, the command locks the current
+namespace. PATH names a namespace below the current one. Save the key that the command prints: you need it to unlock
+the namespace.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().WriteWithContext(ctx, lockPath(c, "lock"), nil)
 			if err != nil {
@@ -175,10 +176,10 @@ func namespaceUnlockCommand() *command {
 	return &command{
 		name: "unlock", synopsis: "Unlock a locked namespace",
 		usage: "[options] [PATH]", max: 1, output: formatted,
-		help: "Unlocks the API of the current namespace, or of a namespace below it.",
+		help: "Unlocks the API of the current namespace. To unlock a namespace below the current one, pass its PATH.",
 		setup: func(f *flag.FlagSet) action {
 			var key string
-			f.StringVar(&key, "unlock-key", "", "The key that \"namespace lock\" printed. A root token does not need the key.")
+			f.StringVar(&key, "unlock-key", "", "The key that \"namespace lock\" printed. With a root token, you do not need the key.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if _, err := client.Logical().WriteWithContext(ctx, lockPath(c, "unlock"), map[string]any{"unlock_key": key}); err != nil {
 					return apiError("Error unlocking namespace", err)

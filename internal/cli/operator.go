@@ -31,7 +31,7 @@ func sealCommand() *command {
 		usage: "[options]", output: plain,
 		help: `
 Seals the server. The server discards the root key, and serves only its status until it is unsealed again. Use this
-command if you suspect a break-in. It needs a root token, or sudo on sys/seal.`,
+command if you suspect a break-in. You need a root token, or sudo on sys/seal.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			if err := client.Sys().SealWithContext(ctx); err != nil {
 				return apiError("Error sealing", err)

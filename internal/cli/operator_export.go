@@ -16,8 +16,8 @@ func exportCommand() *command {
 		name: "export", synopsis: "Export all data to a file that other tools can read",
 		usage: "[options] FILE", min: 1, max: 1, output: plain,
 		help: `
-Exports all of the cluster's data as JSON lines: secrets with all versions, policies, users, tokens, keys and
-leases. The data is decrypted, and the file is then encrypted for the age or PGP keys that you pass.
+Exports all of the cluster's data as JSON lines: every version of every secret, and all policies, users, tokens,
+keys and leases. The data is decrypted, and the file is then encrypted for the age or PGP keys that you pass.
 
     $ {cmd} -age age1… all.age
     $ {cmd} -pgp-key me.asc all.gpg

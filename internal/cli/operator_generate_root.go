@@ -33,13 +33,13 @@ sees the token, encoded with that password. By default, each person needs a toke
 		setup: func(f *flag.FlagSet) action {
 			var g generateRoot
 			f.BoolVar(&g.start, "init", false, "Start a root token generation.")
-			f.BoolVar(&g.status, "status", false, "Only print how many keys have been entered.")
+			f.BoolVar(&g.status, "status", false, "Change nothing, and print how many keys have been entered.")
 			f.BoolVar(&g.cancel, "cancel", false, "Cancel the root token generation and discard the keys entered so far.")
 			f.BoolVar(&g.makeOTP, "generate-otp", false, "Generate and print a one-time password for -init.")
 			f.StringVar(&g.encoded, "decode", "", "Encoded root `token` to decode with the password in -otp. \"-\" reads the token from stdin.")
 			f.StringVar(&g.otp, "otp", "", "One-time `password` for -init or -decode.")
-			f.StringVar(&g.pgpKey, "pgp-key", "", "`File` with a PGP public key that encrypts the root token. Use it instead of -otp.")
-			f.StringVar(&g.nonce, "nonce", "", "Nonce that -init printed. By default, the command looks it up.")
+			f.StringVar(&g.pgpKey, "pgp-key", "", "`File` with a PGP public key that encrypts the root token. Use this flag instead of -otp.")
+			f.StringVar(&g.nonce, "nonce", "", "Nonce that -init printed. By default, the command gets the nonce from the server.")
 			refuseBool(f, "dr-token", "DR replication is not supported. Leave out the flag to generate a root token")
 			refuseBool(f, "recovery-token", "the server has no recovery mode. Leave the flag out to generate a root token")
 			return request(g.run).action()

@@ -34,12 +34,12 @@ server.
 			var status bool
 			f.IntVar(&request.SecretShares, "key-shares", 5, "Number of unseal keys to generate. The short form is -n.")
 			f.IntVar(&request.SecretShares, "n", 5, "")
-			f.IntVar(&request.SecretThreshold, "key-threshold", 3, "Number of keys needed to unseal. The short form is -t.")
+			f.IntVar(&request.SecretThreshold, "key-threshold", 3, "Number of unseal keys needed to unseal the server. The short form is -t.")
 			f.IntVar(&request.SecretThreshold, "t", 3, "")
 			f.Var(&keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per unseal key. Each PGP key encrypts one unseal key.")
 			f.StringVar(&request.RootTokenPGPKey, "root-token-pgp-key", "", "`File` with a PGP public key to encrypt the root token with.")
 			f.IntVar(&request.RecoveryShares, "recovery-shares", 5, "With an auto seal, the number of recovery keys to generate.")
-			f.IntVar(&request.RecoveryThreshold, "recovery-threshold", 3, "Number of recovery keys needed to approve an operation.")
+			f.IntVar(&request.RecoveryThreshold, "recovery-threshold", 3, "Number of recovery keys needed to approve an operation, such as a rekey.")
 			f.Var(&recoveryKeys, "recovery-pgp-keys", "Comma-separated files with PGP public keys, one per recovery key. Each PGP key encrypts one recovery key.")
 			f.BoolVar(&status, "status", false, "Only print whether the server is initialized.")
 			f.Int("stored-shares", 0, "") // it has no effect in Vault either, and old scripts still pass it

@@ -33,9 +33,9 @@ cluster uses unseal keys, the node becomes a member once you unseal it with thos
     $ {cmd} 'provider=k8s namespace=vault label_selector="app.kubernetes.io/name=vault"'`,
 		setup: func(f *flag.FlagSet) action {
 			var request api.RaftJoinRequest
-			f.StringVar(&request.LeaderCACert, "leader-ca-cert", "", "`PEM` certificate of the CA that signed the leader's certificate, or @FILE.")
-			f.StringVar(&request.LeaderClientCert, "leader-client-cert", "", "`PEM` client certificate to present to the leader, or @FILE.")
-			f.StringVar(&request.LeaderClientKey, "leader-client-key", "", "`PEM` private key of the client certificate, or @FILE.")
+			f.StringVar(&request.LeaderCACert, "leader-ca-cert", "", "`PEM` certificate of the CA that signed the leader's certificate. Pass the PEM text or @FILE.")
+			f.StringVar(&request.LeaderClientCert, "leader-client-cert", "", "`PEM` client certificate to present to the leader. Pass the PEM text or @FILE.")
+			f.StringVar(&request.LeaderClientKey, "leader-client-key", "", "`PEM` private key of the client certificate. Pass the PEM text or @FILE.")
 			f.BoolVar(&request.Retry, "retry", false, "Keep retrying if the node cannot join immediately.")
 			f.BoolVar(&request.NonVoter, "non-voter", false, "Join as a permanent non-voter, which replicates all data and serves reads.")
 			f.StringVar(&request.AutoJoinScheme, "auto-join-scheme", "", "Scheme of the addresses that the AUTO_JOIN argument discovers: https or http.")
@@ -115,7 +115,7 @@ func rotateCACommand() *command {
 Rotates the CA that the nodes use to authenticate each other, without downtime. This takes a few seconds if all
 nodes are up. Otherwise the rotation waits for the nodes that are down. -status shows the progress.`,
 		setup: func(f *flag.FlagSet) action {
-			status := f.Bool("status", false, "Show the progress without starting a rotation.")
+			status := f.Bool("status", false, "Show the progress of the CA rotation without starting a new one.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				var secret *api.Secret
 				var err error
@@ -229,13 +229,13 @@ Changes the given autopilot settings. The other settings do not change.
 
     $ {cmd} -cleanup-dead-servers=true -min-quorum=3`,
 		setup: func(f *flag.FlagSet) action {
-			f.Bool("cleanup-dead-servers", false, "Remove nodes that have been unreachable for -dead-server-last-contact-threshold.")
+			f.Bool("cleanup-dead-servers", false, "Remove nodes that have been unreachable for longer than -dead-server-last-contact-threshold.")
 			f.String("last-contact-threshold", "", "A node is considered unhealthy after this `duration` without contact with the leader.")
 			f.String("dead-server-last-contact-threshold", "", "A node is considered dead after this `duration` without contact with the leader. The minimum is 1m.")
 			f.Uint64("max-trailing-logs", 0, "Maximum number of log entries that a healthy node can lag behind the leader.")
 			f.Uint("min-quorum", 0, "Minimum number of voters to keep when removing dead nodes.")
-			f.String("server-stabilization-time", "", "Minimum `duration` that a new node must be healthy before it becomes a voter.")
-			f.Bool("disable-upgrade-migration", false, "Ignored. It applies only to Vault Enterprise upgrades.")
+			f.String("server-stabilization-time", "", "A new node must be healthy for this `duration` before it becomes a voter.")
+			f.Bool("disable-upgrade-migration", false, "Ignored. This flag applies only to Vault Enterprise upgrades.")
 			drTokenFlag(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				data := map[string]any{}

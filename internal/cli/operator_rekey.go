@@ -32,12 +32,12 @@ sys/rekey/*.
     $ {cmd}
     Unseal Key (will be hidden):
 
-With -verify, the new keys take effect only after a threshold of them has been entered:
+With -verify, the new keys take effect only after their holders have entered enough of them to reach the threshold:
 
     $ {cmd} -verify -nonce=VERIFICATION_NONCE
 
 A cluster that initialized itself has no recovery keys. Use a token with sudo to create the first recovery keys.
-These keys always need verification:
+You must always verify these first keys:
 
     $ {cmd} -init -first -target=recovery`,
 		setup: func(f *flag.FlagSet) action {
@@ -46,11 +46,11 @@ These keys always need verification:
 			f.BoolVar(&r.first, "first", false, "With -init -target=recovery, create the first recovery keys of a cluster that initialized itself.")
 			f.BoolVar(&r.status, "status", false, "Only print how many keys have been entered. With -verify, print the progress of the verification.")
 			f.BoolVar(&r.cancel, "cancel", false, "Cancel the rekey and discard the keys entered so far. With -verify, start the verification again.")
-			f.BoolVar(&r.verify, "verify", false, "With -init, require verification of the new keys. Without -init, enter a new key to verify it.")
+			f.BoolVar(&r.verify, "verify", false, "With -init, require verification of the new keys. Without -init, submit one of the new keys for verification.")
 			f.BoolVar(&r.retrieve, "backup-retrieve", false, "Print the encrypted keys that -backup stored.")
 			f.BoolVar(&r.remove, "backup-delete", false, "Delete the encrypted keys that -backup stored.")
 			f.BoolVar(&r.request.Backup, "backup", false, "With -init and -pgp-keys, store a copy of the encrypted keys on the server.")
-			f.StringVar(&r.nonce, "nonce", "", "Nonce of the rekey, or of its verification. By default, the command looks it up.")
+			f.StringVar(&r.nonce, "nonce", "", "Nonce of the rekey, or of its verification. By default, the command gets the nonce from the server.")
 			f.StringVar(&r.target, "target", "barrier", "Keys to replace: \"barrier\" (the unseal keys) or \"recovery\".")
 			f.IntVar(&r.request.SecretShares, "key-shares", 5, "Number of new keys to generate. The short form is -n.")
 			f.IntVar(&r.request.SecretShares, "n", 5, "")
@@ -280,7 +280,7 @@ func (r *rekey) newKeys(res *api.RekeyUpdateResponse) string {
 		}
 	}
 	if res.VerificationRequired {
-		fmt.Fprintf(&b, "\nThe new keys do not work yet. To activate them, key holders must run this command until the threshold is reached:\n\n"+
+		fmt.Fprintf(&b, "\nThe new keys do not work yet. To activate them, their holders must run the command below until the threshold is reached:\n\n"+
 			"    vault operator rekey -target=%s -verify -nonce=%s", r.target, res.VerificationNonce)
 		if !r.first {
 			b.WriteString("\n\nUntil then the current keys stay valid.")

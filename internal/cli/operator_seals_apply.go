@@ -61,10 +61,10 @@ In a script, start with -init, check the plan, and pass its nonce with each key:
     $ {cmd} -nonce=NONCE - < share.txt`,
 		setup: func(f *flag.FlagSet) action {
 			var a sealsApply
-			f.BoolVar(&a.start, "init", false, "Start the change and print its plan, without entering a key.")
-			f.BoolVar(&a.status, "status", false, "Print the plan in progress and how many keys were entered.")
-			f.BoolVar(&a.cancel, "cancel", false, "Cancel the change and discard the keys entered so far.")
-			f.StringVar(&a.nonce, "nonce", "", "Approve or cancel only the plan with this nonce.")
+			f.BoolVar(&a.start, "init", false, "Start the change of seals and print its plan, without entering a key.")
+			f.BoolVar(&a.status, "status", false, "Print the plan of the pending change of seals, and how many keys have been entered.")
+			f.BoolVar(&a.cancel, "cancel", false, "Cancel the change of seals and discard the keys entered so far.")
+			f.StringVar(&a.nonce, "nonce", "", "Approve or cancel the change of seals only if its plan has this nonce.")
 			return request(a.run).action()
 		},
 	}
@@ -190,7 +190,7 @@ func (st *sealChange) outcome() string {
 	lines := []string{"Success! The cluster's seals are now: " + strings.Join(names, ", ") + "."}
 	switch {
 	case len(st.Waiting) > 0:
-		lines = append(lines, "These nodes have not stored their copy of the new seals yet: "+strings.Join(st.Waiting, ", ")+". A node can store its copy only while the node is unsealed.\n"+
+		lines = append(lines, "These nodes have not stored their copy of the new seals yet: "+strings.Join(st.Waiting, ", ")+". Each node stores its copy automatically, but only while it is unsealed.\n"+
 			"Check \"vault operator seals status\" before you restart these nodes.")
 	case perNode:
 		lines = append(lines, "Every node has stored its copy of the new seals.")

@@ -23,7 +23,7 @@ const snapshotPath = "sys/storage/raft/snapshot"
 func snapshotGroup() *command {
 	return &command{
 		name: "snapshot", synopsis: "Save, restore and inspect snapshots",
-		help: "A snapshot contains all of a cluster's data, encrypted as it is in storage.",
+		help: "A snapshot contains all of a cluster's data. The data stays encrypted, exactly as in storage.",
 		sub:  []*command{snapshotInspectCommand(), snapshotListCommand(), snapshotLoadCommand(), snapshotRestoreCommand(), snapshotSaveCommand(), snapshotUnloadCommand(), snapshotVerifyCommand()},
 	}
 }
@@ -33,9 +33,9 @@ func snapshotSaveCommand() *command {
 		name: "save", synopsis: "Save a snapshot of the cluster to a file",
 		usage: "[options] FILE", min: 1, max: 1, output: formatted,
 		help: `
-Saves all of the cluster's data to a file, encrypted as it is in storage. The file appears only after the whole
-snapshot has been downloaded and checked. An existing file with that name is replaced. If the file is a pipe, such
-as /dev/stdout, the snapshot is also checked before it is written to the pipe.
+Saves all of the cluster's data to a file. The data stays encrypted, exactly as in storage. The file appears only
+after the whole snapshot has been downloaded and checked. An existing file with that name is replaced. If the file
+is a pipe, such as /dev/stdout, the snapshot is also checked before it is written to the pipe.
 
     $ {cmd} backup.snap`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -157,8 +157,8 @@ server and no unseal key, and decrypts nothing. 'snapshot verify' decrypts every
     $ {cmd} s3://backups/vault`,
 		setup: func(f *flag.FlagSet) action {
 			details := f.Bool("details", true, "Print the number and size of the records for each key prefix.")
-			depth := f.Int("depth", 2, "Number of path segments to group the keys by.")
-			filter := f.String("filter", "", "Count only the keys that begin with this prefix.")
+			depth := f.Int("depth", 2, "Number of path segments to group the storage keys by.")
+			filter := f.String("filter", "", "Count only the storage keys that begin with this prefix.")
 			selection := declareSelection(f)
 			useFormat := declareLocalFormat(f)
 			return func(ctx context.Context, c *call) error {

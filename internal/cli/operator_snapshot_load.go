@@ -13,15 +13,16 @@ import (
 const snapshotLoadPath = "sys/storage/raft/snapshot-load"
 
 const snapshotLoadHelp = `
-Loads a snapshot of this cluster alongside the live data, and prints its snapshot_id. The commands read, list,
-kv get, kv list and recover accept that ID as -snapshot-id.
+Loads a snapshot of this cluster alongside the live data, and prints its snapshot_id. You can pass that ID as
+-snapshot-id to the commands 'read', 'list', 'kv get', 'kv list' and 'recover'.
 
     $ {cmd} backup.snap
     $ {cmd} -at="2h ago" s3://backups/vault
     $ {cmd} -auto-snapshot-config=offsite -url=s3://backups/vault/NAME.snap
 
-Buckets work as in 'snapshot restore'. -auto-snapshot-config names a snapshot schedule. The server then uses that
-schedule's credentials to download the snapshot. The server loads the newest snapshot unless you pass -url.
+An s3:// argument works as it does in 'snapshot restore'. With -auto-snapshot-config, the server downloads the
+snapshot itself, using the credentials of the snapshot schedule that you name. The server loads that schedule's
+newest snapshot unless you pass -url.
 
 Only one snapshot can be loaded at a time. It is unloaded after 72 hours, or when the active node changes
 or is sealed.`
@@ -32,7 +33,7 @@ func snapshotLoadCommand() *command {
 		usage: "[options] [FILE|s3://BUCKET/PREFIX]", max: 1, output: fielded,
 		help: snapshotLoadHelp,
 		setup: func(f *flag.FlagSet) action {
-			schedule := f.String("auto-snapshot-config", "", "`Name` of a snapshot schedule. The server loads a snapshot that this schedule took.")
+			schedule := f.String("auto-snapshot-config", "", "`Name` of a snapshot schedule. The server loads one of that schedule's snapshots.")
 			url := f.String("url", "", "With -auto-snapshot-config, the `URL` of the snapshot to load. sys/storage/raft/snapshot-auto/snapshots/NAME lists the URLs.")
 			selection := declareSelection(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {

@@ -112,7 +112,7 @@ func stepsAfterRestore(status *sealStatus) string {
 	switch {
 	case status.Type == multiSeal && status.Restore == nil:
 		return sealed + " It unseals itself if it has one of the seals of the\n" +
-			"cluster that took the snapshot. If that cluster had seal \"shamir\", that cluster's key shares also unseal the server. Check with \"vault status\"."
+			"cluster that took the snapshot. If that cluster had a \"shamir\" seal, you can also unseal the server with that cluster's key shares. Check with \"vault status\"."
 	case status.RecoverySeal && status.Restore == nil:
 		return fmt.Sprintf("%s It unseals itself if it has the %s seal of the\n"+
 			"cluster that took the snapshot. Check with \"vault status\". If the server stays sealed, check its log.", sealed, status.Type)

@@ -27,9 +27,10 @@ output of 'operator init'. The command checks every key that you pass.
     $ {cmd} backup.snap
     $ {cmd} -key-file=init.json s3://backups/vault
 
-With an auto seal, pass the server's configuration instead. If that file lacks the token of a transit seal, set the
-token in VAULT_FROM_SEAL_TOKEN. Add -key-file to check the recovery keys too. With several seals, any one of them
-except a TPM can decrypt the snapshot. If seal "shamir" is among them, the key shares are enough.
+With an auto seal, pass the server's configuration file instead of unseal keys. If a transit seal's token is not in
+that file, set the token in VAULT_FROM_SEAL_TOKEN. Add -key-file to check the recovery keys too. If the cluster has
+several seals, any one of them except a TPM can decrypt the snapshot. If one of the seals is "shamir", the key
+shares alone can decrypt the snapshot.
 
     $ {cmd} -config=vault.hcl backup.snap
 
@@ -134,7 +135,7 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys s
 		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Some of the given keys are not valid for this snapshot: %s. The other keys were enough.", keyPositions(rejected)))
 	}
 	if report.DamagedRecords > 0 {
-		return answerf("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. They were already damaged in the cluster that took the snapshot.\n"+
+		return answerf("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. Those records were already damaged in the cluster that took the snapshot.\n"+
 			"A restore would bring them back damaged. Verify an older snapshot, which may have them intact.", report.DamagedRecords, report.Records)
 	}
 	if c.isTable() {

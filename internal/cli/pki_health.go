@@ -32,7 +32,7 @@ The code is 5 if the server is too old for a check, 6 if the token lacks a permi
 			var o healthOptions
 			f.StringVar(&o.file, "health-config", "", "JSON `file` that enables checks and sets their thresholds, in the format that -list prints.")
 			f.BoolVar(&o.list, "list", false, "Print the checks and their default settings without running them.")
-			f.BoolVar(&o.defaultDisabled, "default-disabled", false, "Run only the checks that -health-config enables.")
+			f.BoolVar(&o.defaultDisabled, "default-disabled", false, "Run only the checks that the -health-config file enables.")
 			f.StringVar(&o.indicator, "return-indicator", "default", "Lowest `severity` that affects the exit code: informational (the default), warning, critical or permission.")
 			return o.run
 		},

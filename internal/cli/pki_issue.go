@@ -33,8 +33,9 @@ func pkiIssueCommand() *command {
 		name: "issue", synopsis: "Create an intermediate CA",
 		usage: "[options] PARENT CHILD_MOUNT K=V...", min: 3, max: -1, output: fielded,
 		help: `
-Generates a key in CHILD_MOUNT, signs its CSR with the issuer PARENT, imports the certificate with its chain, and
-prints the new issuer. The K=V arguments are parameters for intermediate/generate and sign-intermediate.
+Generates a key and a CSR in CHILD_MOUNT, and signs the CSR with the issuer PARENT. The command then imports the
+certificate with its chain, and prints the new issuer. The K=V arguments are parameters for intermediate/generate
+and sign-intermediate.
 
     $ {cmd} -issuer_name=web pki/issuer/root pki_int common_name="Web CA" key_type=ec ttl=43800h`,
 		setup: func(f *flag.FlagSet) action {

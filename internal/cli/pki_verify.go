@@ -74,8 +74,8 @@ func pkiListCommand() *command {
 		name: "list-intermediates", synopsis: "List the issuers that a CA signed",
 		usage: "[options] PARENT [CHILD...]", min: 1, max: -1, output: formatted,
 		help: `
-Shows whether PARENT signed each CHILD issuer. A CHILD is an issuer or a whole mount. If you pass no CHILD, the
-command searches all PKI mounts, and the token must be able to read sys/mounts.
+Shows whether PARENT signed each of the given issuers. Each CHILD argument is one issuer or a whole mount. If you
+pass no CHILD, the command searches all PKI mounts, and the token must be able to read sys/mounts.
 
     $ {cmd} -use_names pki/issuer/root`,
 		setup: func(f *flag.FlagSet) action {
@@ -86,7 +86,7 @@ command searches all PKI mounts, and the token must be able to read sys/mounts.
 				"trust_match":     f.Bool("indirect_sign", true, "Require that the child's certificate is valid for a client that trusts PARENT. On by default."),
 				"path_match":      f.Bool("path_match", false, "Require that PARENT is in the child's ca_chain."),
 			}
-			useNames := f.Bool("use_names", false, "Show issuers by name instead of by ID, if they have a name.")
+			useNames := f.Bool("use_names", false, "Show each issuer by its name, if it has one, instead of by its ID.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				return listIntermediates(ctx, c, client, required, *useNames)
 			}).action()

@@ -24,8 +24,8 @@ affects only that namespace.
 			var typeName string
 			f.StringVar(&in.Plugin, "plugin", "", "Name of the plugin in the catalog.")
 			f.Var((*list)(&in.Mounts), "mounts", "`Paths` of the mounts to reload, separated by commas. May be given more than once.")
-			f.StringVar(&typeName, "type", "", "Type of -plugin: auth, secret or database. The default is all three.")
-			f.StringVar(&in.Scope, "scope", "", "Scope of the reload. With \"global\", the command also prints an ID for reload-status.")
+			f.StringVar(&typeName, "type", "", "Type of the plugin that -plugin names: auth, secret or database. The default is all three types.")
+			f.StringVar(&in.Scope, "scope", "", "Scope of the reload. With \"global\", the command also prints an ID that you can pass to \"plugin reload-status\".")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				kind, err := checkReloadFlags(&in, typeName)
 				if err != nil {
@@ -76,7 +76,7 @@ func pluginReloadStatusCommand() *command {
 	return &command{
 		name: "reload-status", synopsis: "Print the result of a global reload",
 		usage: "[options] RELOAD_ID", min: 1, max: 1, output: plain,
-		help: "Prints each node's result of a global reload. Pass the ID that \"{program} plugin reload -scope=global\" printed.",
+		help: "Prints the result of a global reload for each node. Pass the ID that \"{program} plugin reload -scope=global\" printed.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			status, err := client.Sys().ReloadPluginStatusWithContext(ctx, &api.ReloadPluginStatusInput{ReloadID: c.args[0]})
 			if err != nil {

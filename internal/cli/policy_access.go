@@ -112,9 +112,9 @@ func policyExplainCommand() *command {
 		name: "explain", synopsis: "Explain why a request is allowed or denied",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
-Shows the rule that decides a request, or the rule that comes closest to matching, and points out common mistakes.
-The command checks your own token, unless you name a role or another token. The exit code is 0 if the request is
-allowed, and 3 if it is denied.
+Shows the policy rule that allows or denies a request. If no rule matches, the command shows the closest rule. It
+also points out common mistakes. The command checks your own token, unless you name a role or another token. The
+exit code is 0 if the request is allowed, and 3 if it is denied.
 
     $ {cmd} secret/app
     $ {cmd} -role=my-role -capability=list secret/team`,
@@ -123,7 +123,7 @@ allowed, and 3 if it is denied.
 			q.declare(f)
 			subjects := map[string]*string{
 				"role":     f.String("role", "", "Role or user to check. Pass its `name`, or a path such as auth/kubernetes/role/app."),
-				"accessor": f.String("accessor", "", "Check the token with this `accessor`."),
+				"accessor": f.String("accessor", "", "Check the token that has this `accessor`."),
 				"token":    f.String("token", "", "Check this `token`. Prefer -accessor, which keeps the token out of your shell's history."),
 			}
 			return request(func(ctx context.Context, c *call, client *api.Client) error {

@@ -21,9 +21,11 @@ capability.
     $ {cmd} -snapshot-id=ID -recursive -dry-run secret/team
 
 In KV version 2, the snapshot's value becomes a new version. A secret that no longer exists is restored with its
-history. The path may include data/ after the mount. Outside KV version 2, the live value is replaced.
+history. The path may include data/ after the mount. For anything other than a KV version 2 secret, the snapshot's
+value replaces the live value.
 
--recursive recovers the paths that are missing from a folder. It keeps live values, unless you add -overwrite.`
+-recursive recovers the paths that are missing from a folder. Paths that have a live value do not change, unless
+you add -overwrite.`
 
 // recoverOptions are the flags of recover.
 type recoverOptions struct {
@@ -40,9 +42,9 @@ func recoverCommand() *command {
 		setup: func(f *flag.FlagSet) action {
 			var o recoverOptions
 			f.StringVar(&o.snapshotID, "snapshot-id", "", "`ID` of the loaded snapshot.")
-			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot, to recover a copy under a different name. The source and the destination must be on the same mount.")
+			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot. Use this flag to recover a copy under a different name. The source and the destination must be on the same mount.")
 			mountFlag(f, &o.mount)
-			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. If the version was destroyed after the snapshot was taken, its data is restored under the same version number.")
+			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. If the version that you name was destroyed after the snapshot, its data is restored under the same number.")
 			f.IntVar(&o.cas, "cas", -1, "KV version 2: write only if the live secret's current version is this number.")
 			f.BoolVar(&o.recursive, "recursive", false, "Recover a folder, with its subfolders.")
 			f.BoolVar(&o.overwrite, "overwrite", false, "With -recursive, also recover paths that have a live value.")
@@ -196,7 +198,7 @@ func (o *recoverOptions) policy(source, target kvTarget) string {
 type snapshotID string
 
 func (id *snapshotID) declare(f *flag.FlagSet) {
-	f.StringVar((*string)(id), "snapshot-id", "", "Read from the loaded snapshot with this `ID`. The token then also needs the recover capability.")
+	f.StringVar((*string)(id), "snapshot-id", "", "Read from the loaded snapshot that has this `ID`. The token then also needs the recover capability.")
 }
 
 // addTo returns query, which may be nil, with the parameter that names the snapshot.

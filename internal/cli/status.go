@@ -19,7 +19,7 @@ Prints whether the server is sealed, and its role in the cluster. The command ne
 the server is unsealed, 2 if it is sealed, and 1 on an error.
 
 If there are several seals, or the only seal fails, the command also prints each seal's health on this server. It
-then also lists any changes that still need "vault operator seals apply". An unhealthy seal does not change the
+also marks the seals whose changes still need "vault operator seals apply". An unhealthy seal does not change the
 exit code.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			status, err := fetchStatus(ctx, client)

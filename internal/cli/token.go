@@ -46,7 +46,7 @@ type tokenCreate struct {
 }
 
 func (t *tokenCreate) declare(f *flag.FlagSet) {
-	f.StringVar(&t.id, "id", "", "Value to use as the token's ID. The default is a random value, which is safer.")
+	f.StringVar(&t.id, "id", "", "The token's ID, which is the secret value that clients send. The default is a random value, which is safer.")
 	f.StringVar(&t.displayName, "display-name", "", "Name that identifies the token in the audit log.")
 	f.Var(&t.lifetime, "ttl", "Initial lifetime of the token.")
 	f.Var(&t.explicitMax, "explicit-max-ttl", "Hard limit on the token's lifetime, including renewals.")

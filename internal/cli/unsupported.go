@@ -42,7 +42,7 @@ func checkRefused(flags *flag.FlagSet) (err error) {
 
 // drTokenFlag is accepted and unused: the request is authorized by the usual token.
 func drTokenFlag(f *flag.FlagSet) {
-	f.String("dr-token", "", "Ignored. It applies only to Vault Enterprise DR secondaries.")
+	f.String("dr-token", "", "Ignored. This flag applies only to Vault Enterprise DR secondaries.")
 }
 
 // withDRToken is the setup of a command whose only flag is -dr-token.

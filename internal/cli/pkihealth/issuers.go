@@ -17,7 +17,7 @@ func checkIssuerExpiry(_ context.Context, r *run) {
 		}
 		switch status := grade(r.settings, kind+"_expiry", func(d duration) bool { return left <= d.value() }); {
 		case left <= 0:
-			r.report(Critical, i.path, "The %s %s expired on %s. Replace it, then delete it.", kind, i.name, day)
+			r.report(Critical, i.path, "The %s %s expired on %s. Create a replacement, then delete the expired issuer.", kind, i.name, day)
 		case status == OK:
 			r.report(OK, i.path, "The %s %s is valid until %s.", kind, i.name, day)
 		default:
@@ -54,7 +54,7 @@ func (r *run) checkCRL(ctx context.Context, path, setting string, off bool) {
 	case time.Since(from) < until.Sub(from)/100*time.Duration(limit):
 		r.report(OK, path, "The CRL is valid until %s.", expiry)
 	case off:
-		r.report(Informational, path, "The CRL is only valid until %s, but CRLs are disabled at config/crl.", expiry)
+		r.report(Informational, path, "The CRL is only valid until %s, but this kind of CRL is disabled at config/crl.", expiry)
 	default:
 		r.report(Critical, path, "The CRL is only valid until %s. Read %s to renew the CRL, and set auto_rebuild=true at config/crl.", expiry, r.at("crl/rotate"))
 	}
@@ -70,7 +70,7 @@ func checkRootKeys(ctx context.Context, r *run) {
 		case key.text("managed_key_id") != "":
 			r.report(OK, i.path, "The key of the root %s is in an HSM or KMS.", i.name)
 		default:
-			r.report(Informational, i.path, "The server stores the key of the root %s. It is safer to keep the root in an HSM or offline, and to import only its intermediates.", i.name)
+			r.report(Informational, i.path, "The server stores the key of the root %s. It is safer to keep that key in an HSM or offline, and to import only intermediate CAs.", i.name)
 		}
 	}
 }
@@ -99,6 +99,6 @@ func checkRootLeaves(ctx context.Context, r *run) {
 		}
 	}
 	if len(reported) == 0 {
-		r.report(OK, r.at("certs"), "No root signed a leaf. Checked %d of %d certificates.", len(sample), len(serials))
+		r.report(OK, r.at("certs"), "No root CA signed a leaf certificate. Checked %d of %d certificates.", len(sample), len(serials))
 	}
 }

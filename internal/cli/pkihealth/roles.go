@@ -41,7 +41,7 @@ func checkGlobWildcards(ctx context.Context, r *run) {
 func checkNoStore(ctx context.Context, r *run) {
 	var crl object
 	asked := false
-	r.eachRole(ctx, "No role stores certificates, except the roles in allowed_roles.", func(name, path string, role object) {
+	r.eachRole(ctx, "No role stores certificates, except the roles in this check's allowed_roles setting.", func(name, path string, role object) {
 		if role["no_store"] == true || slices.Contains(r.settings["allowed_roles"].([]string), name) {
 			return
 		}
@@ -50,7 +50,7 @@ func checkNoStore(ctx context.Context, r *run) {
 			asked = true
 		}
 		if crl["auto_rebuild"] == true {
-			r.report(Informational, path, "The role stores its certificates. If it issues many short-lived ones, set no_store=true.")
+			r.report(Informational, path, "The role stores its certificates. If the role issues many short-lived certificates, set no_store=true.")
 		} else {
 			r.report(Warning, path, "The role stores its certificates, and each revocation rebuilds the CRL. Set no_store=true on the role, or auto_rebuild=true at config/crl.")
 		}

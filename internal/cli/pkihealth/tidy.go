@@ -56,6 +56,6 @@ func checkCertCount(ctx context.Context, r *run) {
 	case status == OK:
 		r.report(OK, r.at("certs"), "Stored certificates: %d.", len(serials))
 	default:
-		r.report(status, r.at("certs"), "Stored certificates: %d. Run tidy, shorten their TTLs, or set no_store=true in busy roles.", len(serials))
+		r.report(status, r.at("certs"), "Stored certificates: %d. Run tidy, shorten certificate TTLs, or set no_store=true on roles that issue many certificates.", len(serials))
 	}
 }

@@ -21,7 +21,7 @@ func checkAuditKeys(ctx context.Context, r *run) {
 	for _, list := range lists {
 		for _, key := range strings.Fields(list.public) {
 			if !slices.Contains(tune.list(list.name), key) && !slices.Contains(ignored, key) {
-				r.report(Informational, r.tunePath(), "Audit logs hide %s, which is not secret. To see it, add it to %s.", key, list.name)
+				r.report(Informational, r.tunePath(), "Audit logs hide the field %s, which is not secret. To see its value, add the field to %s.", key, list.name)
 			}
 		}
 	}
@@ -81,7 +81,7 @@ func checkACME(ctx context.Context, r *run) {
 		if cluster, ok := r.read(ctx, r.at("config/cluster")); ok && strings.HasPrefix(cluster.text("path"), "https://") {
 			r.report(OK, path, "ACME is on, at %s/acme/directory.", cluster.text("path"))
 		} else if ok {
-			r.report(Warning, r.at("config/cluster"), "ACME is on, but its clients need HTTPS. Set the path parameter to the https:// URL of this mount.")
+			r.report(Warning, r.at("config/cluster"), "ACME is on, but its clients need HTTPS. At config/cluster, set path to this mount's https:// URL.")
 		}
 	}
 }
