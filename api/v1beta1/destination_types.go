@@ -14,13 +14,13 @@ type Destination struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	Name string `json:"name"`
-	// Create makes the operator create and own the Secret, which is deleted with the resource. If create is false, the Secret
-	// must already exist, and only its data is written.
+	// Create makes the operator create and own the Secret. By default, the Secret is then deleted with the resource. If create
+	// is false, the Secret must already exist, and only its data is written.
 	// +optional
 	// +kubebuilder:default=false
 	Create bool `json:"create,omitempty"`
-	// Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller. Requires
-	// create.
+	// Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller as its
+	// owner. Requires create.
 	// +optional
 	// +kubebuilder:default=false
 	Overwrite bool `json:"overwrite,omitempty"`
@@ -66,8 +66,8 @@ type Transformation struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	TransformationRefs []TransformationRef `json:"transformationRefs,omitempty"`
-	// Includes are regular expressions. A source key is kept only if it matches one of them. Includes are applied after
-	// excludes, and do not affect keys from templates.
+	// Includes are regular expressions. If any are set, only the source keys that match at least one expression are kept.
+	// Includes are applied after excludes, and do not affect keys from templates.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Includes []string `json:"includes,omitempty"`
@@ -83,7 +83,7 @@ type Transformation struct {
 
 // Template is a Go template. Its input has .Secrets, .Metadata, .Labels and .Annotations.
 type Template struct {
-	// Name of the template, for transformationRefs.
+	// Name of the template. An entry of transformationRefs can select the template by this name.
 	// +optional
 	Name string `json:"name,omitempty"`
 	// Text of the template.
@@ -112,16 +112,17 @@ type TransformationRef struct {
 
 // TemplateRef selects a template of a SecretTransformation.
 type TemplateRef struct {
-	// Name of the template: either its key in the SecretTransformation's spec.templates, or the value of its name field.
+	// Name of the template: either the template's key in spec.templates of the SecretTransformation, or the template's name
+	// field.
 	// +kubebuilder:validation:MinLength=1
 	Name string `json:"name"`
-	// KeyOverride is the key of the Secret that receives the result. Default: the template's key.
+	// KeyOverride is the Secret key under which the rendered template is stored. Default: the template's key.
 	// +optional
 	KeyOverride string `json:"keyOverride,omitempty"`
 }
 
-// RolloutRestartTarget is a workload to restart when the Secret's data changes. The restart works like `kubectl rollout
-// restart`.
+// RolloutRestartTarget is a workload to restart when the Secret's data changes. The operator restarts the workload as
+// `kubectl rollout restart` does.
 //
 // +kubebuilder:validation:XValidation:rule="has(self.name) != has(self.selector)",message="set exactly one of name and selector"
 type RolloutRestartTarget struct {
@@ -152,9 +153,10 @@ type RestartPolicy struct {
 	MinInterval string `json:"minInterval,omitempty"`
 }
 
-// SyncConfig controls how changes on the server are detected.
+// SyncConfig is accepted so that existing manifests can be applied. It has no effect.
 type SyncConfig struct {
-	// InstantUpdates subscribes to the server's events, in addition to polling.
+	// InstantUpdates is accepted but has no effect. The operator always subscribes to the server's events if it can, in addition
+	// to polling.
 	// +optional
 	InstantUpdates bool `json:"instantUpdates,omitempty"`
 }
@@ -162,43 +164,44 @@ type SyncConfig struct {
 // SyncStatus is the status shared by all kinds that write a Secret. It never contains a secret value.
 type SyncStatus struct {
 	Status `json:",inline"`
-	// LastSyncTime is when the target was last known to match the source. It is updated after every change, and otherwise only
-	// every five minutes, to reduce load on the API server.
+	// LastSyncTime is when the target was last known to match the source. The time is updated after every change. Without a
+	// change, it is updated only every five minutes, to reduce load on the API server.
 	// +optional
 	LastSyncTime *metav1.Time `json:"lastSyncTime,omitempty"`
 	// NextSyncTime is when the source will be checked next. It is set only if the next check is more than a minute away.
 	// +optional
 	NextSyncTime *metav1.Time `json:"nextSyncTime,omitempty"`
 	// Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
-	// subscribe to events, or if the server does not support them.
+	// subscribe to events, or if the server does not support events.
 	// +optional
 	Updates string `json:"updates,omitempty"`
 	// SecretVersion is the version of the secret in the target. It is empty if the engine has no versions.
 	// +optional
 	SecretVersion string `json:"secretVersion,omitempty"`
-	// SourcePath is the API path that the operator read on the server, such as secret/data/longhorn-r2.
+	// SourcePath is the API path that the operator read on the server, such as secret/data/longhorn-r2. For a VaultPushSecret,
+	// it is the path that the operator wrote to.
 	// +optional
 	SourcePath string `json:"sourcePath,omitempty"`
 	// SyncedGeneration is the generation of the spec that was last synced to the target.
 	// +optional
 	SyncedGeneration int64 `json:"syncedGeneration,omitempty"`
-	// Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. The list
-	// applies to the resource's namespace and to each namespace that has a copy. The operator never deletes an object that is
-	// not in this list, whatever labels the object has.
+	// Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. Each entry
+	// stands for the object in the resource's namespace and for its copies in other namespaces. The operator never deletes an
+	// object that is not in this list, whatever labels the object has.
 	// +optional
 	Targets []string `json:"targets,omitempty"`
 	// TargetResourceVersion is the resourceVersion of the target after the last sync.
 	// +optional
 	TargetResourceVersion string `json:"targetResourceVersion,omitempty"`
-	// SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses it to detect edits without contacting the server. The
-	// HMAC key is stored in the target.
+	// SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses the HMAC to detect edits of the target without
+	// contacting the server. The HMAC key is stored in the target.
 	// +optional
 	SecretMAC string `json:"secretMAC,omitempty"`
 	// LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now had when the operator last handled it.
 	// +optional
 	LastSyncRequest string `json:"lastSyncRequest,omitempty"`
-	// RestartedMAC is an HMAC-SHA-256 of the Secret's data at the last restart of rolloutRestartTargets. It covers only the keys
-	// that trigger a restart.
+	// RestartedMAC is an HMAC-SHA-256 of the Secret's data at the last restart of rolloutRestartTargets. Before the first
+	// restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a restart.
 	// +optional
 	RestartedMAC string `json:"restartedMAC,omitempty"`
 	// RestartingMAC is the HMAC for a restart that has not reached all workloads yet. The restart is retried with the same

@@ -23,8 +23,8 @@ type ManagedSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Namespace string `json:"namespace,omitempty"`
-	// Adopt takes over a path that already exists on the server. If the path exists and adopt is false, the status is
-	// AlreadyExists and nothing is written.
+	// Adopt lets this resource take over a path that already exists on the server. If the path exists and adopt is false, the
+	// status is AlreadyExists and nothing is written.
 	// +optional
 	Adopt bool `json:"adopt,omitempty"`
 	// DeletionPolicy specifies whether deleting this resource deletes its path on the server. Default: Delete for policies and
@@ -71,8 +71,8 @@ type ManagedStatus struct {
 	// LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now had when the operator last handled it.
 	// +optional
 	LastSyncRequest string `json:"lastSyncRequest,omitempty"`
-	// Claim is the path on the server that this resource manages or wants to manage. It is set only if the login is allowed to
-	// write to that path.
+	// Claim is the path on the server that this resource manages or wants to manage. Claim is set only if the login is allowed
+	// to write to that path.
 	// +optional
 	Claim *PathClaim `json:"claim,omitempty"`
 	// Applied describes the last successful write.
@@ -101,8 +101,8 @@ type PathClaim struct {
 	AccessRule bool `json:"accessRule,omitempty"`
 }
 
-// AppliedWrite records what the operator needs to detect later changes. It contains neither values from Secrets nor their
-// hashes.
+// AppliedWrite records what the operator needs to detect later changes. The record contains no values from Secrets, and no
+// hashes of such values.
 type AppliedWrite struct {
 	// Generation of the spec that was written.
 	Generation int64 `json:"generation"`
@@ -112,7 +112,8 @@ type AppliedWrite struct {
 	// Fields lists the fields that the spec set. A field that is removed from the spec is reset to its default.
 	// +optional
 	Fields []string `json:"fields,omitempty"`
-	// WriteOnlyFields are fields of the spec that the server does not return. Changes to them cannot be detected.
+	// WriteOnlyFields are fields of the spec that the server does not return. The operator cannot detect when these fields
+	// change on the server.
 	// +optional
 	WriteOnlyFields []string `json:"writeOnlyFields,omitempty"`
 	// ServerFields contains hashes of the server's values for the fields that the spec omits. Fields that have their default

@@ -12,7 +12,7 @@ type SecretTransformationSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	SourceTemplates []SourceTemplate `json:"sourceTemplates,omitempty"`
-	// Includes are regular expressions. A source key is kept only if it matches one of them.
+	// Includes are regular expressions. If any are set, only the source keys that match at least one expression are kept.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Includes []string `json:"includes,omitempty"`

@@ -84,7 +84,7 @@ type KubernetesAuth struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	Audiences []string `json:"audiences,omitempty"`
-	// TokenExpirationSeconds is the lifetime of the service account token, which is used only once, to log in. Default: 600.
+	// TokenExpirationSeconds is the lifetime of the service account token. The token is used for only one login. Default: 600.
 	// +optional
 	// +kubebuilder:validation:Minimum=600
 	TokenExpirationSeconds int64 `json:"tokenExpirationSeconds,omitempty"`
@@ -101,8 +101,8 @@ type JWTAuth struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	SecretRef string `json:"secretRef,omitempty"`
-	// ServiceAccount is the service account that logs in when secretRef is empty. It must be in the namespace of the resource
-	// that uses this VaultAuth. Default: the service account named default.
+	// ServiceAccount is the service account to log in as if secretRef is empty. The service account must be in the namespace of
+	// the resource that uses this VaultAuth. Default: the service account named default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`

@@ -23,9 +23,10 @@ type VaultAuthGlobalRef struct {
 	// MergeStrategy specifies how headers and params are merged.
 	// +optional
 	MergeStrategy *MergeStrategy `json:"mergeStrategy,omitempty"`
-	// AllowDefault uses the VaultAuthGlobal named default if name is empty. If the namespace field is set, the operator looks
-	// only there. Otherwise it looks in the VaultAuth's namespace and then in the operator's namespace. Requires the operator
-	// option --global-vault-auth-options=allow-default-globals.
+	// AllowDefault makes the VaultAuth inherit from the VaultAuthGlobal named default if name is empty. If the namespace field
+	// is set, the operator looks for that VaultAuthGlobal only in that namespace. Otherwise it looks in the VaultAuth's
+	// namespace and then in the operator's namespace. Requires the operator option
+	// --global-vault-auth-options=allow-default-globals.
 	// +optional
 	AllowDefault *bool `json:"allowDefault,omitempty"`
 }
@@ -42,8 +43,8 @@ type MergeStrategy struct {
 	Params string `json:"params,omitempty"`
 }
 
-// VaultAuthGlobalSpec contains the settings that VaultAuths inherit. A VaultAuth's own settings take precedence, followed by
-// the VaultAuthGlobal's settings for the auth method, and then the VaultAuthGlobal's defaults.
+// VaultAuthGlobalSpec contains the settings that VaultAuths inherit. A VaultAuth's own settings take precedence over
+// inherited settings. Within the VaultAuthGlobal, the settings for a specific auth method take precedence over the defaults.
 type VaultAuthGlobalSpec struct {
 	// AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultAuthGlobal; "*" allows all. The
 	// VaultAuthGlobal's own namespace and the operator's namespace are always allowed.

@@ -8,7 +8,7 @@ import (
 // VaultConfigSpec describes a path of the server's API that can be written and read back.
 type VaultConfigSpec struct {
 	ManagedSpec `json:",inline"`
-	// Path of the API, without /v1/, such as sys/mounts/secret or pki/roles/web. It cannot be changed.
+	// Path of the API, without /v1/, such as sys/mounts/secret or pki/roles/web. This field cannot be changed.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="path cannot be changed: create another resource instead"

@@ -8,7 +8,7 @@ type VaultConnectionSpec struct {
 	// +kubebuilder:validation:Pattern=`^https?://[^\s?#@]+$`
 	// +kubebuilder:validation:MaxLength=512
 	Address string `json:"address"`
-	// SkipTLSVerify accepts any certificate. Use it for tests only; it has no effect on http addresses.
+	// SkipTLSVerify accepts any certificate. Use this field only for tests. It has no effect on http addresses.
 	// +optional
 	SkipTLSVerify bool `json:"skipTLSVerify,omitempty"`
 	// CACertSecretRef names a Secret in this namespace that contains the trusted PEM certificates under the key ca.crt.
@@ -33,8 +33,8 @@ type VaultConnectionSpec struct {
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	Timeout string `json:"timeout,omitempty"`
 	// AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultConnection as NAMESPACE/NAME;
-	// "*" allows all. The VaultConnection's own namespace and the operator's namespace are always allowed. For the
-	// VaultConnection named default in the operator's namespace, an empty list allows all namespaces.
+	// "*" allows all. The VaultConnection's own namespace and the operator's namespace are always allowed. If this
+	// VaultConnection is named default and is in the operator's namespace, an empty list allows all namespaces.
 	// +optional
 	// +kubebuilder:validation:MaxItems=256
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
@@ -48,7 +48,8 @@ type VaultConnectionStatus struct {
 	ServerVersion string `json:"serverVersion,omitempty"`
 }
 
-// VaultConnection defines how to reach a server. VaultAuths in its namespace and in allowedNamespaces can use it.
+// VaultConnection defines how to reach a server. VaultAuths can use the VaultConnection if they are in the same namespace,
+// or in a namespace listed in allowedNamespaces.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

@@ -21,7 +21,7 @@ type VaultDynamicSecretSpec struct {
 	// Path of the credentials within the engine, such as creds/app.
 	// +kubebuilder:validation:MinLength=1
 	Path string `json:"path"`
-	// Params are sent with the request. Setting them changes the HTTP method to PUT.
+	// Params are sent with the request. If params is set, the HTTP method is always PUT.
 	// +optional
 	Params map[string]string `json:"params,omitempty"`
 	// RenewalPercent is the percentage of the lease duration after which the lease is renewed. A small random jitter is added.
@@ -71,14 +71,15 @@ type VaultSecretLease struct {
 
 // VaultClientMeta identifies a login. It does not contain the token.
 type VaultClientMeta struct {
-	// CacheKey is unused, and kept for older manifests.
+	// CacheKey is unused. It exists for compatibility with older manifests.
 	// +optional
 	CacheKey string `json:"cacheKey,omitempty"`
-	// ID changes when the operator logs in again. Leases from the previous login have then expired or are about to.
+	// ID changes when the operator logs in again. At that point, the leases of the previous login have expired or will expire
+	// soon.
 	// +optional
 	ID string `json:"id,omitempty"`
-	// Accessor is the token accessor. The operator uses it to renew the token after a restart. The accessor grants no other
-	// access.
+	// Accessor is the token accessor. After the operator restarts, it uses the accessor to renew the token. The accessor grants
+	// no other access.
 	// +optional
 	Accessor string `json:"accessor,omitempty"`
 }
@@ -118,8 +119,8 @@ type VaultDynamicSecretStatus struct {
 	// the lease is revoked.
 	// +optional
 	MadeLease string `json:"madeLease,omitempty"`
-	// FormerLeases are leases that were replaced and are left to expire. If revoke is set, they are revoked when the resource is
-	// deleted.
+	// FormerLeases are leases that newer leases have replaced. The operator lets them expire. If revoke is set, the operator
+	// revokes them when the resource is deleted.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	FormerLeases []string `json:"formerLeases,omitempty"`
@@ -128,8 +129,8 @@ type VaultDynamicSecretStatus struct {
 	StaticCredsMetaData VaultStaticCredsMetaData `json:"staticCredsMetaData,omitempty"`
 }
 
-// VaultDynamicSecret syncs dynamic credentials into a Kubernetes Secret, renews their lease, and replaces them before they
-// expire.
+// VaultDynamicSecret syncs dynamic credentials into a Kubernetes Secret, renews their lease, and replaces the credentials
+// before they expire.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

@@ -20,7 +20,7 @@ type VaultPKISecretSpec struct {
 	// Revoke the certificate when the resource is deleted.
 	// +optional
 	Revoke bool `json:"revoke,omitempty"`
-	// Clear removes the Secret's data when the resource is deleted. It applies only if the Secret is not deleted with the
+	// Clear removes the Secret's data when the resource is deleted. Clear matters only if the Secret itself outlives the
 	// resource.
 	// +optional
 	Clear bool `json:"clear,omitempty"`
@@ -95,7 +95,8 @@ type VaultPKISecretStatus struct {
 	LastRotation int64 `json:"lastRotation,omitempty"`
 }
 
-// VaultPKISecret syncs a certificate from a PKI engine into a Kubernetes Secret, and replaces it before it expires.
+// VaultPKISecret syncs a certificate from a PKI engine into a Kubernetes Secret, and replaces the certificate before it
+// expires.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

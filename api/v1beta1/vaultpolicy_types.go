@@ -24,8 +24,8 @@ type VaultPolicySpec struct {
 
 // PolicyRule is one path block of a policy.
 type PolicyRule struct {
-	// Path is the API path that the rule applies to. It can contain policy wildcards and templates. KV version 2 stores its
-	// values under MOUNT/data/.
+	// Path is the API path that the rule applies to. The path can contain policy wildcards and templates. KV version 2 stores
+	// its values under MOUNT/data/.
 	// +kubebuilder:validation:MinLength=1
 	Path string `json:"path"`
 	// Capabilities on the path, such as read, list or deny.
@@ -53,7 +53,7 @@ type PolicyParameter struct {
 	// Name of the parameter.
 	// +kubebuilder:validation:MinLength=1
 	Name string `json:"name"`
-	// Values that the rule applies to. Default: all.
+	// Values of the parameter that the rule allows or denies. Default: all.
 	// +optional
 	Values []string `json:"values,omitempty"`
 }

@@ -11,7 +11,7 @@ type VaultPushSecretSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// ServiceAccount in this namespace to log in as. Default: the service account in the login settings, or else the service
+	// ServiceAccount in this namespace to log in as. Default: the service account set in the VaultAuth, or else the service
 	// account named default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
@@ -36,12 +36,12 @@ type VaultPushSecretSpec struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
 	Path string `json:"path"`
-	// Includes are regular expressions. A key of the Secret is pushed only if it matches one of them. They are applied before
-	// rewrite.
+	// Includes are regular expressions. If any are set, only the Secret's keys that match at least one expression are pushed.
+	// Includes are applied before rewrite.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions. A key of the Secret is not pushed if it matches one of them. They are applied before
+	// Excludes are regular expressions. A key of the Secret is not pushed if it matches one of them. Excludes are applied before
 	// rewrite.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
@@ -54,8 +54,8 @@ type VaultPushSecretSpec struct {
 	// +optional
 	// +kubebuilder:validation:Enum=Text;Base64
 	Encoding string `json:"encoding,omitempty"`
-	// RefreshAfter is the interval between checks of the server, with 10% jitter. The minimum is 1s. Default: 1m, or 1h while
-	// the operator receives an event from the server for every change.
+	// RefreshAfter is the interval between checks of the server, with 10% jitter. The minimum is 1s. Default: 1m. While the
+	// server notifies the operator of every change through events, the default is 1h.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
@@ -64,12 +64,12 @@ type VaultPushSecretSpec struct {
 	// +optional
 	Overwrite bool `json:"overwrite,omitempty"`
 	// DriftPolicy specifies what happens when someone else writes to the path. Restore writes the Secret's values again. Report
-	// keeps the values on the server and reports the drift in the status. Default: Restore.
+	// leaves the changed values on the server and reports the drift in the status. Default: Restore.
 	// +optional
 	// +kubebuilder:validation:Enum=Restore;Report
 	DriftPolicy string `json:"driftPolicy,omitempty"`
-	// DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete deletes
-	// the latest version, which can be restored. Default: Retain.
+	// DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete
+	// soft-deletes the latest version, so that version can be undeleted. Default: Retain.
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
 }
@@ -105,14 +105,15 @@ type VaultPushSecretStatus struct {
 	// Pushed is the location that this resource pushes to. It is recorded before the first write.
 	// +optional
 	Pushed *PushedPlace `json:"pushed,omitempty"`
-	// Former lists the locations that this resource pushed to earlier. A location stays in the list until the operator has
-	// applied deletionPolicy to it.
+	// Former lists the locations that this resource pushed to earlier. The operator has yet to apply deletionPolicy to them. It
+	// retries while the server is sealed or unreachable. After any other refusal, the operator drops the location and records a
+	// warning event.
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	Former []PushedPlace `json:"former,omitempty"`
 }
 
-// PushedPlace records a location on a server and the login for that location, as the spec gave them.
+// PushedPlace records a location on a server, and the login settings that the spec had for that location.
 type PushedPlace struct {
 	// Address of the server.
 	Address string `json:"address"`
@@ -126,8 +127,8 @@ type PushedPlace struct {
 	// +optional
 	Type string `json:"type,omitempty"`
 	Path string `json:"path"`
-	// Claim is an HMAC-SHA-256 of the data in the pending first write to this location. The HMAC key is stored on the server, in
-	// the secret's custom_metadata. Claim is empty if no first write is pending.
+	// Claim is an HMAC-SHA-256 of the data that the operator is about to write to this location for the first time. The HMAC key
+	// is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
 	// +optional
 	Claim string `json:"claim,omitempty"`
 }

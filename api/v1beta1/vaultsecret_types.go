@@ -19,13 +19,13 @@ type VaultSecretSpec struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=317
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// ServiceAccount in this namespace to log in as. Default: the service account in the login settings, or else the service
-	// account named default.
+	// ServiceAccount in this namespace to log in as. Default: the service account set in the VaultAuth or in spec.vault, or else
+	// the service account named default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
-	// RefreshAfter is the interval between reads of the source, with 10% jitter. The minimum is 1s. Default: 30s, or 1h while
-	// the operator receives an event from the server for every change.
+	// RefreshAfter is the interval between reads of the source, with 10% jitter. The minimum is 1s. Default: 30s. While the
+	// server notifies the operator of every change through events, the default is 1h.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
@@ -55,7 +55,7 @@ type VaultSecretServer struct {
 	// +kubebuilder:validation:Pattern=`^https?://[^\s?#@]+$`
 	// +kubebuilder:validation:MaxLength=512
 	Address string `json:"address"`
-	// SkipTLSVerify accepts any certificate. Use it for tests only; it has no effect on http addresses.
+	// SkipTLSVerify accepts any certificate. Use this field only for tests. It has no effect on http addresses.
 	// +optional
 	SkipTLSVerify bool `json:"skipTLSVerify,omitempty"`
 	// CACert holds the PEM certificates to trust.
@@ -101,8 +101,8 @@ type VaultSecretKubernetesAuth struct {
 type VaultSecretSource struct {
 	// KV is a secret of a KV engine.
 	KV KVSource `json:"kv"`
-	// Generate lists keys of the secret named in kv. Each key gets a random value, unless the key has ever had a value. Generate
-	// requires KV version 2.
+	// Generate lists keys in the secret that the kv field names. The operator generates a random value for each listed key that
+	// has never had a value. Generate requires KV version 2.
 	// +optional
 	// +kubebuilder:validation:MaxItems=32
 	// +listType=map
@@ -149,8 +149,8 @@ type VaultSecretPart struct {
 	// KV is a secret of a KV engine.
 	// +optional
 	KV *KVSource `json:"kv,omitempty"`
-	// Generate lists keys of the secret named in kv. Each key gets a random value, unless the key has ever had a value. Generate
-	// requires KV version 2.
+	// Generate lists keys in the secret that the kv field names. The operator generates a random value for each listed key that
+	// has never had a value. Generate requires KV version 2.
 	// +optional
 	// +kubebuilder:validation:MaxItems=32
 	// +listType=map
@@ -159,16 +159,18 @@ type VaultSecretPart struct {
 	// Find reads all secrets under a prefix of a KV engine.
 	// +optional
 	Find *FindSource `json:"find,omitempty"`
-	// Path is an API path to read with GET. It can belong to any engine, such as pki/cert/ca or identity/oidc/.well-known/keys.
+	// Path is an API path to read with GET, such as pki/cert/ca or identity/oidc/.well-known/keys. The path can belong to any
+	// engine.
 	// +optional
 	// +kubebuilder:validation:MinLength=3
 	// +kubebuilder:validation:MaxLength=1024
 	Path string `json:"path,omitempty"`
-	// Includes are regular expressions. A key is kept only if it matches one of them. They are applied before rewrite.
+	// Includes are regular expressions. If any are set, only the keys that match at least one expression are kept. Includes are
+	// applied before rewrite.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions. A key is dropped if it matches one of them. They are applied before rewrite.
+	// Excludes are regular expressions. A key is dropped if it matches one of them. Excludes are applied before rewrite.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Excludes []string `json:"excludes,omitempty"`
@@ -178,8 +180,8 @@ type VaultSecretPart struct {
 	Rewrite []KeyRewrite `json:"rewrite,omitempty"`
 }
 
-// FindSource selects all secrets under a prefix of a KV engine. Each resulting key is named PATH_KEY, where PATH is the
-// secret's path below the prefix. Characters that are invalid in a Secret key are replaced with _.
+// FindSource selects all secrets under a prefix of a KV engine. Each key of each secret is renamed to PATH_KEY, where PATH
+// is the secret's path below the prefix. Characters that are invalid in a Secret key are replaced with _.
 type FindSource struct {
 	// Path is the mount and the prefix, such as secret/teams/red.
 	// +kubebuilder:validation:MinLength=1
@@ -188,7 +190,7 @@ type FindSource struct {
 	// Version of the KV engine, not of a secret. Default: detected from the server.
 	// +optional
 	Version *intstr.IntOrString `json:"version,omitempty"`
-	// Match is a regular expression for paths below the prefix. Default: all.
+	// Match is a regular expression that selects secrets by their path below the prefix. Default: all secrets.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Match string `json:"match,omitempty"`
@@ -214,9 +216,9 @@ type VaultSecretTarget struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	Name string `json:"name"`
-	// Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller. If
-	// overwrite is false, that Secret is left unchanged. Overwrite applies only in the namespace of the VaultSecret, and never
-	// to copies.
+	// Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller as its
+	// owner. If overwrite is false, that Secret is left unchanged. Overwrite applies only in the namespace of the VaultSecret,
+	// and never to copies.
 	// +optional
 	Overwrite bool `json:"overwrite,omitempty"`
 	// Kind of the target: Secret, or ConfigMap for data that is not secret. Default: Secret.
@@ -246,8 +248,8 @@ type SecretTemplate struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	Type string `json:"type,omitempty"`
-	// StringData maps keys of the Secret to Go templates. A template reads a key of the source with {{ .KEY }} or {{
-	// .Secrets.KEY }}.
+	// StringData maps keys of the Secret to Go templates. In a template, refer to a key of the source as {{ .KEY }} or
+	// {{ .Secrets.KEY }}.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=512
 	StringData map[string]string `json:"stringData,omitempty"`
@@ -280,11 +282,11 @@ type VaultSecretStatus struct {
 	// Copies are the namespaces that have a copy of the target, or are about to get one.
 	// +optional
 	Copies []string `json:"copies,omitempty"`
-	// Generated lists the keys in generate that have had a value. They are never generated again.
+	// Generated records which of the keys listed in generate have had a value. The operator never generates these keys again.
 	// +optional
 	Generated []GeneratedStatus `json:"generated,omitempty"`
-	// StaticRoles maps the path of each static role among the sources to the role's rotation fields. The ttl in the target does
-	// not change until the next rotation.
+	// StaticRoles holds the rotation details of each source that is a static role, keyed by the source's path. The ttl value in
+	// the target does not change until the next rotation.
 	// +optional
 	StaticRoles map[string]VaultStaticCredsMetaData `json:"staticRoles,omitempty"`
 }
@@ -297,7 +299,8 @@ type GeneratedStatus struct {
 	Keys []string `json:"keys"`
 	// Version of the secret.
 	Version int64 `json:"version"`
-	// CreatedTime of that version, as the server reports it. It is used to detect a secret that was restored or recreated.
+	// CreatedTime of that version, as the server reports it. The operator uses this time to detect that the secret was restored
+	// or recreated.
 	// +optional
 	CreatedTime string `json:"createdTime,omitempty"`
 }
@@ -308,7 +311,7 @@ const (
 	ReasonValueConflict   = "ValueConflict"   // a sync would replace a password that may exist only in the target
 )
 
-// VaultSecret copies a secret from the server into a Kubernetes Secret, and keeps it in sync.
+// VaultSecret copies a secret from the server into a Kubernetes Secret, and keeps the Kubernetes Secret in sync.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status

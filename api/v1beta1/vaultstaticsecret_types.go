@@ -24,8 +24,8 @@ type VaultStaticSecretSpec struct {
 	// Type of the engine.
 	// +kubebuilder:validation:Enum=kv-v1;kv-v2
 	Type string `json:"type"`
-	// RefreshAfter is the interval between reads of the source, such as 30s, 1m or 24h. Default: 1m, or 1h while the operator
-	// receives an event from the server for every change.
+	// RefreshAfter is the interval between reads of the source, such as 30s, 1m or 24h. Default: 1m. While the server notifies
+	// the operator of every change through events, the default is 1h.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
@@ -42,7 +42,7 @@ type VaultStaticSecretSpec struct {
 	RestartPolicy *RestartPolicy `json:"restartPolicy,omitempty"`
 	// Destination is the Secret to write to.
 	Destination Destination `json:"destination"`
-	// SyncConfig controls how changes are detected.
+	// SyncConfig is accepted but has no effect. The operator always subscribes to the server's events if it can.
 	// +optional
 	SyncConfig *SyncConfig `json:"syncConfig,omitempty"`
 }
@@ -55,7 +55,7 @@ type VaultStaticSecretStatus struct {
 	LastGeneration int64 `json:"lastGeneration,omitempty"`
 }
 
-// VaultStaticSecret copies a KV secret into a Kubernetes Secret, and keeps it in sync.
+// VaultStaticSecret copies a KV secret into a Kubernetes Secret, and keeps the Kubernetes Secret in sync.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
