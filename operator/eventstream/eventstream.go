@@ -29,7 +29,7 @@ const (
 var streams = []string{"follow/*", "subscribe/kv*", "subscribe/" + onlyKV2}
 
 // ErrNone says that the login may not subscribe to events, or that the server has none.
-var ErrNone = errors.New("the login is not allowed to subscribe to events, or the server does not support them")
+var ErrNone = errors.New("the login is not allowed to subscribe to events, or the server does not support events")
 
 // ErrInvalidToken comes with ErrNone if the server does not know the token, for example after a restore. A new login may subscribe.
 var ErrInvalidToken = errors.New("the server does not recognize the token: log in again")

@@ -42,7 +42,7 @@ func newMetrics() *metrics {
 		}, []string{"kind"}),
 		count: prometheus.NewDesc("strongroom_operator_resources", "Resources by kind and status.", []string{"kind", "reason"}, nil),
 		oldest: prometheus.NewDesc("strongroom_operator_oldest_success_seconds",
-			"Longest time in seconds since a resource of the kind last synced successfully.", []string{"kind"}, nil),
+			"Seconds since the last successful sync of the least recently synced resource, by kind.", []string{"kind"}, nil),
 		states: make(map[target]state),
 	}
 }

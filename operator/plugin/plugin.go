@@ -111,7 +111,7 @@ func (c *call) exportFlags(flags *flag.FlagSet) {
 	flags.StringVar(&c.namespace, "n", "", "Kubernetes `namespace` to write into the manifests (default none)")
 	flags.StringVar(&c.namespace, "namespace", "", "same as -n")
 	flags.StringVar(&c.authRef, "auth-ref", "", "`name` of the VaultAuth to write into the manifests (default: none, so the operator's default applies)")
-	flags.StringVar(&c.serverNamespace, "server-namespace", "", "`namespace` of the server to export (default $VAULT_NAMESPACE, or the root)")
+	flags.StringVar(&c.serverNamespace, "server-namespace", "", "server `namespace` to export (default $VAULT_NAMESPACE, or the root)")
 	flags.StringVar(&c.address, "address", "", "`URL` of the server (default $VAULT_ADDR)")
 	flags.DurationVar(&c.timeout, "timeout", 5*time.Minute, "maximum `time` for the export")
 }

@@ -195,7 +195,7 @@ func change(gvk schema.GroupVersionKind, at time.Time) map[string]any {
 }
 
 func failed(kind, name string, err error) error {
-	why, cure := string(apierrors.ReasonForError(err)), "check that the operator has permission to patch it"
+	why, cure := string(apierrors.ReasonForError(err)), "check that the operator has permission to patch the workload"
 	switch {
 	case meta.IsNoMatchError(err):
 		why, cure = "the cluster has no workloads of this kind", "correct rolloutRestartTargets, or install the CRD for this kind"

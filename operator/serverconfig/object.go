@@ -58,7 +58,7 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		field := o.currentName(name)
 		if _, twice := o.Values[field]; twice {
-			return nil, fmt.Errorf("%s is set twice, once under its old name: keep one", field)
+			return nil, fmt.Errorf("%s is set twice, once under its old name: remove one of the two", field)
 		}
 		if !o.schema.has(field) && !o.schema.acceptsAnyField() && (!isMount(o.Path) || !strings.HasPrefix(field, "options.")) {
 			unknown = append(unknown, field)

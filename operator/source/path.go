@@ -74,7 +74,7 @@ func guess(kv KV) mount {
 func (m mount) locate(kv KV) (api, name string, err error) {
 	if kv.Version != 0 && kv.Version != m.version {
 		return "", "", condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"source.kv.version is %d, but %s on the server is a KV engine of version %d: set it to %d, or omit it",
+			"source.kv.version is %d, but %s on the server is a KV engine of version %d: set the field to %d, or omit it",
 			kv.Version, m.path, m.version, m.version)
 	}
 	key := strings.TrimPrefix(kv.Path, m.path)

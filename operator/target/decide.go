@@ -47,7 +47,7 @@ func Next(live *Live, want Want, again bool) (Step, error) {
 	if live == nil {
 		if want.DataOnly {
 			return "", condition.Problemf(v1beta1.ReasonTargetConflict,
-				"there is no Secret %s, and destination.create is false: create it, or set destination.create: true", want.Name)
+				"there is no Secret %s, and destination.create is false: create the Secret, or set destination.create: true", want.Name)
 		}
 		return Create, nil
 	}
@@ -61,7 +61,7 @@ func Next(live *Live, want Want, again bool) (Step, error) {
 			return Keep, nil
 		case live.Immutable:
 			return "", condition.Problemf(v1beta1.ReasonTargetConflict,
-				"Secret %s is immutable and this resource does not own it: delete it, and set destination.create: true", want.Name)
+				"Secret %s is immutable and this resource does not own it: delete the Secret, and set destination.create: true", want.Name)
 		}
 		return Apply, nil
 	}

@@ -79,7 +79,7 @@ func fromSecret(ctx context.Context, live client.Reader, login Login) (string, e
 	value := strings.TrimSpace(string(secret.Data[login.SecretKey]))
 	if value == "" {
 		return "", condition.Problemf(v1beta1.ReasonCredentialNotFound,
-			"the login reads its credential from key %s of Secret %s, but the Secret or the key is missing in namespace %s: create it", login.SecretKey, login.Secret.Name, login.Secret.Namespace)
+			"the login reads its credential from key %s of Secret %s, but the Secret or the key is missing in namespace %s: create the Secret with that key", login.SecretKey, login.Secret.Name, login.Secret.Namespace)
 	}
 	return value, nil
 }

@@ -144,7 +144,7 @@ func (ss *sessions) open(ctx context.Context, login Login) (*session, error) {
 	key := login.Key()
 	if ss.limits.Delay(key) > 0 {
 		return nil, condition.Problemf(v1beta1.ReasonThrottled,
-			"logins with role %q at auth/%s are postponed, because its tokens expire or are rejected within seconds: check the role's token_ttl and token_num_uses",
+			"logins with role %q at auth/%s are postponed, because the role's tokens expire or are rejected within seconds: check the role's token_ttl and token_num_uses",
 			login.Role, login.Mount)
 	}
 	fresh, err := ss.authenticator.login(ctx, login)

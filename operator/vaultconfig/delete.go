@@ -92,7 +92,7 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 			return err
 		}
 		if !sameServer(claim, now) || claimKey(claim) != claimKey(now) {
-			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the path is on %s, but the login now points to another server or namespace", claim.Address)
+			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the path was written on %s, but the login now points to another server or namespace", claim.Address)
 		}
 		return server{client: client, login: login, namespace: now.Namespace, path: claim.Path}.delete(ctx)
 	})

@@ -57,7 +57,7 @@ func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
 	switch {
 	case errors.Is(err, serverconfig.ErrNotReadable):
 		return schema, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"%s cannot be both written and read back, so the operator cannot manage it: run it once manually, or in an initialize block", s.path)
+			"%s cannot be both written and read back, so the operator cannot manage it: send the request once, either manually or from an initialize block", s.path)
 	case err != nil:
 		return schema, condition.Problemf(v1beta1.ReasonInvalidSpec,
 			"%s does not describe the parameters of %s: correct the path, or upgrade the server to the operator's version", s.login.Address, s.path)
@@ -106,7 +106,7 @@ func (s server) problem(err error, path, capabilities string) error {
 	var problem *condition.Problem
 	switch {
 	case refused.Status == http.StatusForbidden:
-		problem = condition.Problemf(v1beta1.ReasonPermissionDenied, "role %q has no permission for %s: give it a policy with path %q { capabilities = [%s] }",
+		problem = condition.Problemf(v1beta1.ReasonPermissionDenied, "role %q has no permission for %s: give the role a policy with path %q { capabilities = [%s] }",
 			s.login.Role, path, path, capabilities)
 	case refused.NoRoute():
 		problem = condition.Problemf(v1beta1.ReasonMountNotFound, "nothing is mounted at %s on %s: create the mount, for example with a VaultConfig, or correct the spec",

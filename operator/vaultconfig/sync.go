@@ -132,7 +132,7 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 		return "", conflict
 	case exists && !s.status.Claim.Owned && !s.spec.Adopt:
 		return "", condition.Problemf(v1beta1.ReasonAlreadyExists,
-			"%s already exists on the server, and this resource did not create it: set spec.adopt: true to overwrite it with the spec", s.want.Path)
+			"%s already exists on the server, and this resource did not create it: set spec.adopt: true to overwrite the path with the spec", s.want.Path)
 	}
 	if err := s.apply(ctx, schema, state, exists); err != nil {
 		return "", err
@@ -265,7 +265,7 @@ func fingerprint(object *serverconfig.Object, state serverconfig.Values, fields 
 }
 
 func (s *syncRun) driftProblem(fields []string) error {
-	return condition.Problemf(v1beta1.ReasonDrift, "writing %s did not restore %s: put the value that `vault read %s` shows into the spec, or correct the value on the server",
+	return condition.Problemf(v1beta1.ReasonDrift, "writing %s did not restore %s: copy the value from `vault read %s` into the spec, or correct the value on the server",
 		s.want.Path, strings.Join(fields, ", "), s.want.Path)
 }
 

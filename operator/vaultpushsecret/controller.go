@@ -257,7 +257,7 @@ func (r *Reconciler) push(ctx context.Context, push, before *v1beta1.VaultPushSe
 		says = fmt.Sprintf("version %d of %s", version, says)
 	}
 	if former := push.Status.Former; len(former) > 0 {
-		says += fmt.Sprintf("; the previous path %s/%s will be handled according to deletionPolicy when its server responds", former[0].Mount, former[0].Path)
+		says += fmt.Sprintf("; the previous path %s/%s will be deleted or retained, according to deletionPolicy, when its server responds", former[0].Mount, former[0].Path)
 	}
 	return says, soon, nil
 }

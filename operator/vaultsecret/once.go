@@ -138,9 +138,9 @@ func (g *generator) checkTarget(ctx context.Context) error {
 func (g *generator) conflict(s *generatedSecret, key string, lost []string) error {
 	holds := fmt.Sprintf("%s may hold the password that is in use (in %.200s)", g.targetName(), strings.Join(lost, ", "))
 	if !s.latest.Has(key) {
-		return refuse(s, key, "%s: write that value with %s, or delete %s to generate a new value", holds, writeCommand(s.latest, key), g.targetName())
+		return refuse(s, key, "%s: write that password to the server with %s, or delete %s to generate a new value", holds, writeCommand(s.latest, key), g.targetName())
 	}
-	return condition.Problemf(v1beta1.ReasonValueConflict, "%s, and that password differs from key %q of %s: write that password with %s, or delete %s to accept the server's value",
+	return condition.Problemf(v1beta1.ReasonValueConflict, "%s, and that password differs from key %q of %s: write that password to the server with %s, or delete %s to accept the server's value",
 		holds, key, s.latest.Name, writeCommand(s.latest, key), g.targetName())
 }
 
