@@ -74,7 +74,7 @@ export async function totpKey() {
   await page.locator('input[value=Old]').fill('New')
   await page.getByRole('checkbox', { name: /^Generate/ }).check({ force: true })
   await page.getByRole('button', { name: 'Write', exact: true }).click()
-  await page.getByRole('alertdialog').getByText('Its shared secret cannot be exported').waitFor()
+  await page.getByRole('alertdialog').getByText('The key’s shared secret is lost, because it cannot be exported').waitFor()
   await both(page, 'replace-totp-key')
   equal(sent, [], 'requests before the confirmation')
   await confirm(page, 'Replace', 'ada')

@@ -172,7 +172,7 @@ export async function seal(note) {
     await share('New unseal keys', key)
   }
   const dialog = page.getByRole('dialog', { name: 'Save these now' })
-  await dialog.getByText('Until then, the old shares stay valid').waitFor()
+  await dialog.getByText('The old shares stay valid until the new shares are verified').waitFor()
   await both(page, 'rekey-done')
   const fresh = []
   for (let i = 1; i <= n; i++) {

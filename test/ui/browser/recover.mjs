@@ -146,7 +146,7 @@ async function others(page) {
   await confirm(page, 'Recover')
   await page.getByRole('alert').filter({ hasText: 'changed the live secret in the meantime' }).waitFor()
   equal((await api('GET', 'flat/one')).data, { a: 'written-meanwhile' }, 'a KV 1 value that the confirmation did not show')
-  await recoverOne(page, 'secret', 'Its current content is lost')
+  await recoverOne(page, 'secret', 'The live content is lost')
   equal((await api('GET', 'flat/one')).data, { a: 'old' }, 'the KV 1 secret')
   for (const [kind, mount, want] of [['policy', 'sys/policies/acl/', 'path \\"lost\\"'], ['role', 'auth/robots/role/', '"token_ttl":77']]) {
     await click(page, 'link', 'Snapshot')

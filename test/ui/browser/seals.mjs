@@ -41,7 +41,7 @@ const row = (page, name, text) => page.getByRole('row').filter({ has: page.getBy
 
 export async function withShares() {
   const node = setting.multiseal.withShares
-  const kept = await initialize(node, 'seals-shares', 'They can also unseal a server whose seals fail', 'unseal the cluster and decrypt every snapshot')
+  const kept = await initialize(node, 'seals-shares', 'The shares can also unseal a server whose seals fail', 'unseal the cluster and decrypt every snapshot')
   await appendFile(node.config, `seal "static" {\n  name = "spare"\n  current_key_id = "spare"\n  current_key = "${'ab'.repeat(32)}"\n}\n`)
   await loseKeys(node)
 

@@ -40,7 +40,7 @@ export function explain(error: unknown): { what: string; next?: string } {
     case 0:
       return {
         what: 'The server did not respond.',
-        next: 'Check that it is running and that you are connected (a port-forward may have ended), then try again.',
+        next: 'Check that the server is running and that you are connected (a port-forward may have ended), then try again.',
       }
     case 403:
       return {

@@ -30,6 +30,6 @@ function said(e: unknown) {
   const name = e instanceof DOMException ? e.name : ''
   if (name === 'NotAllowedError') return 'The browser did not return a passkey: the dialog was closed or timed out. Try again.'
   if (name === 'InvalidStateError') return 'This device already has a passkey for your account.'
-  if (name === 'SecurityError') return `Passkeys are not enabled for ${location.origin}. An administrator must add this origin to the passkey method.`
+  if (name === 'SecurityError') return `Passkeys are not enabled for ${location.origin}. An administrator must add this origin to the passkey MFA method.`
   return `The browser could not use a passkey: ${e instanceof Error ? e.message : e}`
 }

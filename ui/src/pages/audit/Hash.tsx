@@ -38,7 +38,7 @@ export function Hash({ onFind }: { onFind?: (hash: string) => void }) {
             label="Value"
             value={input}
             onChange={(v) => change(() => setInput(v))}
-            hint="A secret value, a token or an accessor. The server does not store it."
+            hint="A secret value, a token or an accessor. The server does not store what you enter."
           />
         </div>
         {at && !may && <Note>Your token is not allowed to compute hashes for {at}.</Note>}

@@ -59,7 +59,7 @@ export function Headers() {
               onClose={() => end('')}
               run={(confirmed) => remove(`${path}/${ending}`, confirmed).then(changed)}
             >
-              New records no longer contain it.
+              New records no longer contain this header.
             </Confirm>
           )}
         </div>

@@ -79,7 +79,7 @@ export function AppRole({ at, role }: { at: string; role: string }) {
       )}
       {made && (
         <Dialog title={made.wrapped ? 'A wrapped secret ID' : 'A new secret ID'} onClose={() => setMade(undefined)}>
-          <Note kind="warn">{made.wrapped ? 'This token can be unwrapped once, within 10 minutes, to get the secret ID.' : 'It is not shown again.'}</Note>
+          <Note kind="warn">{made.wrapped ? 'This token can be unwrapped once, within 10 minutes, to get the secret ID.' : 'This ID is not shown again.'}</Note>
           <div className="row">
             <span className="mono">{'•'.repeat(20)}</span>
             <CopyButton text={made.secret_id} what={made.wrapped ? 'wrapping token' : 'secret ID'} secret label="Copy" />

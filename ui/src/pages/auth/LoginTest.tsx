@@ -90,6 +90,6 @@ export function LoginTest({ at, type }: { at: string; type: string }) {
 function refused(e: unknown, kubernetes: boolean) {
   if (!isForbidden(e)) return e
   return new Error(
-    `The method did not accept this token. ${kubernetes ? 'Check that the role lists its service account and namespace, that the token has not expired, and that the server may create TokenReviews in the Kubernetes API.' : 'Check its expiry and issuer, and the claims that the role requires.'} See the server log for details.`,
+    `The method did not accept this token. ${kubernetes ? 'Check that the role lists the token’s service account and namespace, that the token has not expired, and that the server may create TokenReviews in the Kubernetes API.' : 'Check the token’s expiry and issuer, and the claims that the role requires.'} See the server log for details.`,
   )
 }

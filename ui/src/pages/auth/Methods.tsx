@@ -30,7 +30,7 @@ export default function Methods() {
     <Loaded of={found}>
       {() => (
         <div>
-          <PageHead title="Auth methods" about="Auth methods verify the identity of users and applications. Their roles assign policies.">
+          <PageHead title="Auth methods" about="Auth methods verify the identity of users and applications. The roles of an auth method assign policies.">
             {mayEnable && (
               <Button look="primary" icon="plus" onPress={() => setAsk({ what: 'enable' })} data-create>
                 Enable method

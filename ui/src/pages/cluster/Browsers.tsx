@@ -191,7 +191,7 @@ function Headers() {
               onClose={() => end('')}
               run={(confirmed) => remove(`${path}/${ending}`, confirmed).then(changed)}
             >
-              The UI no longer sends it.
+              The UI no longer sends this header.
             </Confirm>
           )}
         </Card>

@@ -154,7 +154,7 @@ function Ceremony({
           onClose={() => cancel(undefined)}
           run={(confirmed) => remove(verify ?? begin, confirmed).then(again)}
         >
-          New shares entered so far must be entered again. The shares themselves do not change.
+          The new shares that were already entered must be entered again. The shares themselves do not change.
         </Confirm>
       )}
     </Card>
@@ -277,7 +277,7 @@ export function Rekey({ recovery, n, t }: { recovery: boolean; n: number; t: num
         >
           <p>
             {made.verification_required
-              ? 'These shares are not shown again. Give each one to its owner, who must then enter it here. Until then, the old shares stay valid.'
+              ? 'These shares are not shown again. Give each share to its owner, who must then enter it here. The old shares stay valid until the new shares are verified.'
               : 'The old shares no longer work. The new ones are not shown again: give each one to its owner.'}
           </p>
           {!!made.pgp_fingerprints?.length && (
@@ -324,7 +324,7 @@ export function GenerateRoot() {
           </ActForm>
         )}
       />
-      <Unsaved when={!!otp}>Only this page has the one-time password. Without it, nobody can decode the new token.</Unsaved>
+      <Unsaved when={!!otp}>Only this page has the one-time password. Without that password, nobody can decode the new token.</Unsaved>
       {token && (
         <Made title="A root token" items={[{ name: 'Root token', value: token }]} onClose={() => setToken('')}>
           It has full access and is not shown again.

@@ -51,7 +51,7 @@ export function Nodes() {
                   : `The cluster can survive the loss of ${pilot.failure_tolerance} more.`}
               </Note>
             ))}
-          {all.length === 1 && <Note>This cluster has one node. If it stops, no secrets are served. Three nodes survive the loss of one.</Note>}
+          {all.length === 1 && <Note>This cluster has one node. If it stops, no secrets are served. A cluster of three nodes survives the loss of one.</Note>}
           <div className="card">
             <div className="card-head">
               <h2>Nodes</h2>

@@ -45,7 +45,7 @@ export function Seal() {
         />
       </Card>
       {data.seals && (
-        <Card title="Seals" about="Each node checks its own seals. These are the results of the node that serves this page.">
+        <Card title="Seals" about="Each node checks its own seals. These results come from the node that serves this page.">
           <div className="stack-s">
             <SealWarnings status={data} />
             <SealTable seals={data.seals} />

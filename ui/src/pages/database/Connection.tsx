@@ -42,7 +42,7 @@ export function Connection({ mount, name }: { mount: string; name: string }) {
         <>
           <Reconnect mount={mount} name={name} />
           <RotateButton mount={mount} path={`rotate-root/${name}`} account={name} rotate={(ok) => writeIn('database', mount, `rotate-root/${name}`, {}, ok)}>
-            The connection user gets a new password that only this server knows. Other applications that use this account lose access.
+            The connection’s database user gets a new password that only this server knows. Other applications that use this account lose access.
           </RotateButton>
         </>
       }

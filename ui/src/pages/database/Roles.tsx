@@ -46,7 +46,7 @@ export function Role({ mount, name }: { mount: string; name: string }) {
       toFields={toFields}
       form={{
         above: !name && (
-          <TypeSelect type={example} onChange={type ? undefined : choose} hint="Selects the example statements. The type follows the selected connection." />
+          <TypeSelect type={example} onChange={type ? undefined : choose} hint="Selects the example statements. Choosing a connection sets this type." />
         ),
         first: ['db_name', 'creation_statements', 'default_ttl', 'max_ttl'],
         needs: ['db_name', 'creation_statements'],
@@ -61,7 +61,7 @@ export function Role({ mount, name }: { mount: string; name: string }) {
       {check(name)}
       {mayGenerate && (
         <LeasedCredentials
-          about="Creates a database user for you. It is deleted when its lease expires."
+          about="Creates a database user for you. The user is deleted when its lease expires."
           generate={() => readIn('database', mount, `creds/${name}`)}
           facts={(c) => [
             ['User', <Copyable text={c.username} what="user" />],

@@ -6,7 +6,7 @@ export const connections: Collection = {
   many: 'Connections',
   one: 'connection',
   about: 'A database’s address, and the account that manages the database’s users.',
-  deleted: 'The server needs this connection to delete the database users that it created. Their leases remain until a connection with this name exists again.',
+  deleted: 'The server can no longer delete the users created through this connection. Their leases remain until a connection with this name exists again.',
 }
 export const roles: Collection = {
   id: 'roles',

@@ -37,7 +37,7 @@ function Methods() {
       one="method"
       may={may}
       none="Start by creating a method: passkeys, or codes from an authenticator app."
-      gone="Users can no longer sign in with this method. Their passkeys or secrets for it are deleted."
+      gone="Users can no longer sign in with this method. Their passkeys or authenticator secrets for this method are deleted."
       columns={[
         { head: 'Kind', cell: (m) => kinds[m.type] ?? m.type },
         { head: 'Enrollment', cell: (m) => (m.enable_self_enrollment ? 'at the next sign-in' : 'by an administrator') },

@@ -84,7 +84,7 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
           }}
         >
           {of === 'entity'
-            ? 'Its policies and group memberships are removed immediately. The next sign-in creates a new entity without them.'
+            ? 'The entity’s policies and group memberships are removed immediately. The next sign-in creates a new entity without them.'
             : 'Members lose the group’s policies on their next request.'}
         </Confirm>
       )}
@@ -127,7 +127,7 @@ function Form({ of, it, may, onDone }: { of: Of; it: Entity | Group; may: boolea
       >
         <div className="form-grid">
           <TextField label="Name" value={name} onChange={setName} />
-          <TextArea label="Policies" hint="One per line, in addition to the policies of the token." value={policies} onChange={setPolicies} rows={2} code />
+          <TextArea label="Policies" hint="One per line. They are added to a token’s own policies." value={policies} onChange={setPolicies} rows={2} code />
           <TextArea label="Metadata" hint="key=value, one per line." value={metadata} onChange={setMetadata} rows={2} code />
           {internal && <Pick label="Member entities" of="entity" value={entities} onChange={setEntities} disabled={!may} />}
           {internal && <Pick label="Member groups" of="group" value={groups} onChange={setGroups} without={it.id} disabled={!may} />}
@@ -299,7 +299,7 @@ function GroupAlias({ it, may, onDone }: { it: Group; may: boolean; onDone: () =
           onClose={() => setAsk(undefined)}
           run={(confirmed) => remove(`identity/group-alias/id/${alias.id}`, confirmed).then(onDone)}
         >
-          Its members leave the group at their next sign-in.
+          Members lose their membership of this group at their next sign-in.
         </Confirm>
       )}
     </Card>

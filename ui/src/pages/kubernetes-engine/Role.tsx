@@ -10,7 +10,7 @@ export const roles: Collection = {
   id: 'roles',
   many: 'Roles',
   one: 'role',
-  about: 'Defines the service account and the namespaces of generated tokens.',
+  about: 'Defines the service account and the namespaces that tokens are generated for.',
   deleted: 'Existing tokens and service accounts are kept until their leases expire.',
 }
 

@@ -9,7 +9,7 @@ import { Copyable, LeasedCredentials } from '../engines/Credentials'
 // Not from the OpenAPI document: a policy may deny that, and its hints are not written for a form.
 const schema: Schema = {
   properties: {
-    kubernetes_namespace: { type: 'string', description: 'Namespace of the service account. Optional if the role allows only one.' },
+    kubernetes_namespace: { type: 'string', description: 'Namespace of the service account. Optional if the role allows only one namespace.' },
     ttl: { type: 'string', format: 'duration', description: 'Leave empty to use the role’s default.' },
     audiences: { type: 'array', description: 'Leave empty to use the role’s default.' },
     cluster_role_binding: { type: 'boolean', description: 'Grant the ClusterRole in all namespaces.' },

@@ -91,7 +91,7 @@ function Recent({ since }: { since: string }) {
   if (now() - Date.parse(since) > settles) return null
   return (
     <Note>
-      The active node took over <When at={since} />. Reports are kept only in memory, so some may be missing. The operators resend them within five minutes.
+      The active node took over <When at={since} />. Reports are kept only in memory, so some may be missing. Operators report again within five minutes.
     </Note>
   )
 }
@@ -110,7 +110,7 @@ function TurnOn({ since }: { since: string }) {
       <Recent since={since} />
       <div className="card">
         <Empty icon="wheel" title="No operator reports to this server">
-          <p>Give the cluster a name, and the operator reports which resources use secrets. It sends kinds, names, paths, versions and states, never values.</p>
+          <p>If you set a cluster name, the operator reports which resources use secrets. It sends kinds, names, paths, versions and states, never values.</p>
         </Empty>
         <div className="card-body">
           <Snippet

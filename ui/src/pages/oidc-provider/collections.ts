@@ -23,7 +23,7 @@ export const clients = collection('client', {
 
 export const providers = collection('provider', {
   many: 'Providers',
-  about: 'A provider is an issuer URL, with the clients and scopes that it supports.',
+  about: 'A provider defines an issuer URL, the allowed clients and the supported scopes.',
   deleted: 'Nobody can sign in to the applications that use this provider’s issuer URL. The provider’s access tokens stop working.',
   createNeeds: 'update',
   builtIn: 'default',
@@ -32,20 +32,20 @@ export const providers = collection('provider', {
 export const assignments = collection('assignment', {
   many: 'Assignments',
   about: 'An assignment lists the groups and entities that may sign in to a client.',
-  deleted: 'Its list of groups and entities is lost. An assignment that a client uses cannot be deleted.',
+  deleted: 'Its list of groups and entities is lost. You cannot delete an assignment while a client uses it.',
   builtIn: 'allow_all',
 })
 
 export const scopes = collection('scope', {
   many: 'Scopes',
   about: 'A scope adds claims, such as a name or groups, to ID tokens. To use a scope, add it to a provider.',
-  deleted: 'Its template is lost. A scope that a provider uses cannot be deleted.',
+  deleted: 'Its template is lost. You cannot delete a scope while a provider uses it.',
 })
 
 export const keys = collection('key', {
   many: 'Keys',
   about: 'A key signs ID tokens, and is rotated automatically.',
-  deleted: 'Its private keys are lost, and tokens that it signed can no longer be verified. A key that a client or role uses cannot be deleted.',
+  deleted: 'Its private keys are lost, and tokens that it signed can no longer be verified. You cannot delete a key while a client or role uses it.',
   createNeeds: 'update',
   builtIn: 'default',
 })

@@ -30,7 +30,7 @@ export const providerForm: FormLayout = {
   hints: {
     issuer: {
       description:
-        'A URL that reaches every node of this cluster. The provider’s path is appended. Leave empty to use the active node’s address, which changes after a failover.',
+        'A URL that works whichever node is active. The provider’s path is appended. Leave empty to use the active node’s address, which changes after a failover.',
       example: 'https://vault.example.com:8200',
     },
     allowed_client_ids: { title: 'Allowed clients', description: 'The applications that may use this provider.', input: ClientsInput },

@@ -44,7 +44,7 @@ export function AcmeTab({ mount, may }: { mount: string; may: May }) {
                 values.eab_policy === 'not-required' && stored.eab_policy !== 'not-required'
                   ? {
                       title: 'Let anyone register?',
-                      text: 'Anyone who can reach the server can get a certificate for a name by proving that they control it.',
+                      text: 'Anyone who can reach the server can get a certificate for a name by proving control of that name.',
                       action: 'Save',
                     }
                   : undefined

@@ -23,7 +23,7 @@ export function CreateIntermediate({ mount }: { mount: string }) {
       <PageHead
         above={<Back mount={mount} />}
         title="Create an intermediate"
-        about="An issuer that is signed by another CA, so that the root is not needed for daily use."
+        about="An intermediate is an issuer signed by another CA. With an intermediate, the root is not needed for daily use."
       />
       <div className="stack">
         {csr ? (

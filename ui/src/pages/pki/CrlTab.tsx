@@ -94,7 +94,7 @@ function CurrentCrl({ mount, issuer }: { mount: string; issuer: Issuer }) {
             </div>
           </>
         ) : (
-          <p className="muted">{issuer.label} publishes no CRL, because its settings do not let it sign CRLs.</p>
+          <p className="muted">{issuer.label} publishes no CRL, because its settings do not allow CRL signing.</p>
         )
       }
     </Loaded>

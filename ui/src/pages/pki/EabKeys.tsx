@@ -97,7 +97,7 @@ function UnusedKeys({ mount, mayDelete }: { mount: string; mayDelete: boolean })
           onClose={() => setDeleting(undefined)}
           run={(ok) => remove(`${mount}eab/${deleting}`, ok).then(refresh)}
         >
-          No client can register with it afterwards.
+          No client can register with this key afterwards.
         </Confirm>
       )}
     </>

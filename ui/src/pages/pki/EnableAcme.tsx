@@ -55,7 +55,7 @@ function Form({ mount, config, storedUrl, roles, may }: Props) {
     const who = form.props.values.eab_policy === 'not-required' ? 'Anyone who can reach the server' : 'Anyone with an EAB key'
     await guard.confirm({
       title: 'Enable ACME?',
-      text: `${who} can get a certificate for a name by proving that they control it.`,
+      text: `${who} can get a certificate for a name by proving control of that name.`,
       action: 'Enable',
       look: 'primary',
     })
@@ -89,7 +89,7 @@ function RemainingSteps({ mount, url }: { mount: string; url?: string }) {
   const commands = [url && write('config/cluster', shellQuote(`path=${url}`)), !mayTune && tune].filter(Boolean)
   return (
     <>
-      {mayTune && <p className="muted small">This also allows the response headers {acmeHeaders.join(', ')} on this mount.</p>}
+      {mayTune && <p className="muted small">Enabling ACME also allows the response headers {acmeHeaders.join(', ')} on this mount.</p>}
       {commands.length > 0 && <Snippet title="An administrator must also run this once" text={commands.join('\n')} />}
     </>
   )

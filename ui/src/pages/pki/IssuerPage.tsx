@@ -81,7 +81,7 @@ function Details({ mount, issuer, chain }: { mount: string; issuer: Issuer; chai
         of={[
           ...certificateFacts(issuer),
           ['Revoked', chain.revocation_time > 0 && <When at={chain.revocation_time * 1000} />],
-          ['Key', issuer.key_id ? 'stored in this engine' : 'not on this server, so it cannot sign'],
+          ['Key', issuer.key_id ? 'stored in this engine' : 'not on this server, so the issuer cannot sign'],
           ['ID', <Copyable text={issuer.id} what="ID" />],
           ['Public URL', <Copyable text={`${base}/issuer/${issuer.issuer_name || issuer.id}/pem`} what="URL" />],
         ]}

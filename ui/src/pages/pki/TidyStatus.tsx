@@ -36,7 +36,7 @@ export function TidyStatus({ mount, mayCancel }: { mount: string; mayCancel: boo
           onClose={() => ask(false)}
           run={(confirmed) => writeIn('pki', mount, 'tidy-cancel', {}, confirmed).then(() => found.refetch())}
         >
-          Entries that it has already deleted are not restored. The next run starts from the beginning.
+          Entries that this run has already deleted are not restored. The next run starts from the beginning.
         </Confirm>
       )}
     </Card>

@@ -34,7 +34,7 @@ export const crlHints: Hints = {
   expiry: { title: 'CRL lifetime', description: 'How long clients may cache a CRL, such as 72h.' },
   auto_rebuild: { title: 'Rebuild only on a schedule', description: 'A revocation appears in the next scheduled CRL, not immediately. This suits large CAs.' },
   auto_rebuild_grace_period: { title: 'Rebuild before expiry', description: 'Replace a CRL this long before it expires, such as 12h.' },
-  enable_delta: { title: 'Publish delta CRLs', description: 'Short lists of the latest revocations. They need “Rebuild only on a schedule”.' },
+  enable_delta: { title: 'Publish delta CRLs', description: 'Short lists of the latest revocations. Requires “Rebuild only on a schedule”.' },
   delta_rebuild_interval: { title: 'Delta CRL interval', description: 'The maximum delay before a revocation appears in a delta CRL, such as 15m.' },
   max_crl_entries: { title: 'Max CRL entries', description: 'The maximum number of certificates that a CRL may list. -1 means no limit.' },
   disable: { title: 'Disable the CRL', description: 'Publishes an empty CRL.' },
@@ -83,7 +83,7 @@ export function acmeHints(roles: string[]): Hints {
     allowed_issuers: 'Names of the issuers that may sign. * allows all.',
     profiles: 'Roles that clients may choose as a profile in the default directory.',
     max_ttl: { description: 'Maximum lifetime of a certificate.', example: '90d' },
-    allow_role_ext_key_usage: { title: 'Use the role’s extended key usages', description: 'Otherwise, certificates are only for TLS servers.' },
+    allow_role_ext_key_usage: { title: 'Use the role’s extended key usages', description: 'If this is off, certificates are only for TLS servers.' },
     dns_resolver: { description: 'The DNS server for challenges. Leave empty to use the system’s resolver.', example: '10.0.0.53:53' },
     challenge_permitted_ip_ranges: {
       title: 'Permitted challenge targets',

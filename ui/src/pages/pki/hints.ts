@@ -32,7 +32,7 @@ export const leafHints: Hints = {
   serial_number: { title: 'Subject serial number', description: 'An attribute of the subject. The certificate’s own serial number is always random.' },
   user_ids: 'UID attributes of the subject.',
   exclude_cn_from_sans: { title: 'Omit the common name from the SANs', description: 'Use this if the common name is not a host name or an email address.' },
-  remove_roots_from_chain: { title: 'Omit the root from the chain', description: 'Clients that trust the root already have it.' },
+  remove_roots_from_chain: { title: 'Omit the root from the chain', description: 'Clients that trust the root do not need it in the chain.' },
   ttl: { description: 'Certificate lifetime. Leave empty to use the role’s default.', example: '24h or 30d' },
   not_after: { title: 'Expiry date', description: 'A fixed date in UTC, instead of a TTL.', example: '2035-12-31T23:59:59Z' },
 }
@@ -61,7 +61,7 @@ export const caHints: Hints = {
   skid: { title: 'Subject key ID', description: 'In hexadecimal. Leave empty to compute it from the key.' },
   enforce_leaf_not_after_behavior: {
     title: 'Apply the issuer’s rule for certificates that would outlive it',
-    description: 'Otherwise, a certificate that would outlive the issuer is shortened.',
+    description: 'If this is off, a certificate that would outlive the issuer gets a shorter lifetime.',
   },
 }
 

@@ -20,8 +20,8 @@ const nameHints: Hints = {
   enforce_hostnames: 'Accepts only valid host names and email addresses.',
   require_cn: { title: 'Require a common name', description: 'Turn this off for clients that send only SANs, such as cert-manager.' },
   cn_validations: { title: 'Common name formats', description: 'Use hostname, email or both. To accept any string, enter “disabled” and nothing else.' },
-  use_csr_common_name: { title: 'Use the CSR’s common name', description: 'Otherwise, the request must provide it separately.' },
-  use_csr_sans: { title: 'Use the CSR’s SANs', description: 'Otherwise, the request must provide them separately.' },
+  use_csr_common_name: { title: 'Use the CSR’s common name', description: 'If this is off, the request must provide the common name.' },
+  use_csr_sans: { title: 'Use the CSR’s SANs', description: 'If this is off, the request must provide the SANs.' },
   serial_number_source: {
     description: 'Where the serial number in the subject comes from.',
     labels: { 'json-csr': 'The request, or else the CSR', json: 'Only the request' },

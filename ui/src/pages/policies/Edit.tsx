@@ -121,7 +121,7 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
             required
             code
             autoFocus
-            hint="Lower case. Roles and tokens refer to it by this name."
+            hint="Lower case. Roles and tokens refer to the policy by this name."
             problem={exists ? 'A policy with this name already exists.' : undefined}
           />
         )}

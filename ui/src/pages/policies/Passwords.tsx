@@ -36,7 +36,7 @@ export function PasswordList() {
             id={(n) => n}
             empty={
               <Empty icon="key" title="No password policies yet">
-                <p>They define the length and the characters of generated passwords.</p>
+                <p>Password policies define the length and the characters of generated passwords.</p>
               </Empty>
             }
             columns={[
@@ -136,7 +136,7 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
             void navigate({ to: '/policies', ignoreBlocker: true })
           }}
         >
-          Engines that use it can no longer generate passwords.
+          Engines that use this policy can no longer generate passwords.
         </Confirm>
       )}
     </div>
@@ -160,7 +160,7 @@ function Sample({ name, stale }: { name: string; stale: boolean }) {
     >
       {act.problem !== undefined && <Problem error={act.problem} />}
       {made === undefined ? (
-        <p className="muted">Generated with this policy. It is not stored.</p>
+        <p className="muted">This password was generated with the policy, and is not stored.</p>
       ) : (
         <div className="row" role="status">
           <code className="break">{made}</code>

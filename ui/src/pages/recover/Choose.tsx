@@ -26,7 +26,7 @@ export function Choose() {
       {mayList && <Scheduled />}
       {mayUpload && <Upload />}
       {mayList === false && mayUpload === false && (
-        <Note>No snapshot is loaded, and your token is not allowed to load one. Ask an administrator to load it.</Note>
+        <Note>No snapshot is loaded, and your token is not allowed to load one. Ask an administrator to load a snapshot.</Note>
       )}
     </>
   )

@@ -65,7 +65,7 @@ export function Unload({ id }: { id: string }) {
             client.removeQueries({ queryKey: ['in-snapshot'] })
           }}
         >
-          Nobody can browse it or recover from it until it is loaded again. The snapshot itself and all live data are kept.
+          Nobody can browse this snapshot or recover from it until it is loaded again. The snapshot itself and all live data are kept.
         </Confirm>
       )}
     </>

@@ -174,7 +174,7 @@ function Effect(props: { source: Source; data: Data; version?: number; live?: Se
         </p>
       ) : (
         <p>
-          The live {source.kind} is replaced with the copy from {time}. Its current content is lost.
+          The live {source.kind} is replaced with the copy from {time}. The live content is lost.
         </p>
       )}
       {live?.data && !inPlace && (

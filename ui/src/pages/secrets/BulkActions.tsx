@@ -94,7 +94,7 @@ function BulkDelete({ kv, folder, selection, names, forGood, onClose }: Props & 
         </ul>
         {deleted > 0 && (
           <p role="status">
-            {deleted} of {names.length} deleted. Cancel keeps the rest.
+            {deleted} of {names.length} deleted. If you cancel, the remaining secrets are kept.
           </p>
         )}
       </div>

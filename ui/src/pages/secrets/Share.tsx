@@ -27,8 +27,8 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
       {!wrapped ? (
         <>
           <p className="muted">
-            Creates a link that shows this version of the secret once. The recipient does not need to sign in. If the link does not work, someone else has
-            opened it or it has expired.
+            Creates a link that shows this version of the secret once. The recipient does not need to sign in. If the link does not work for the recipient, it
+            has expired or someone else has opened it.
           </p>
           <Select
             label="Valid for"

@@ -60,7 +60,7 @@ export function dataOf(draft: Draft): { data?: Data; problem?: string } {
     return { data: Object.fromEntries(used.map((r) => [r.key, r.json ? parse(r.value) : r.value])) }
   } catch {
     const wrong = used.find((r) => r.json && !isJSON(r.value))
-    return { problem: `“${wrong?.key}” must be JSON, such as 12, true or ["a"]. To store text, remove the key and add it again.` }
+    return { problem: `“${wrong?.key}” must be JSON, such as 12, true or ["a"]. To store text instead, remove the key and add it again.` }
   }
 }
 

@@ -19,7 +19,7 @@ export interface Target {
   stores: boolean
 }
 
-const totpKey = 'Its shared secret cannot be exported, so it is lost. Authenticator apps that use this key must be set up again.'
+const totpKey = 'The key’s shared secret is lost, because it cannot be exported. Authenticator apps that use this key must be set up again.'
 
 /** What a confirmation says is lost, by action, engine type and pattern. */
 const losses: Record<string, string> = {
@@ -34,7 +34,7 @@ const losses: Record<string, string> = {
 
 const general: Record<string, string> = {
   Delete: 'The data at this path is deleted.',
-  Replace: 'The fields that you changed are overwritten. If the server stores secrets at this path that it never returns, they are lost.',
+  Replace: 'The fields that you changed are overwritten. Any write-only secrets stored at this path are lost.',
 }
 
 const nameOf = ({ pattern, path }: Target) => (pattern.endsWith('}') ? path.slice(path.lastIndexOf('/') + 1) : '')

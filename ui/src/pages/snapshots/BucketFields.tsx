@@ -115,7 +115,7 @@ function Timing(props: Props) {
         <TextField
           {...field('retain')}
           label="Snapshots to keep"
-          hint={draft.onChange ? 'Hourly, daily and weekly snapshots are kept in addition.' : undefined}
+          hint={draft.onChange ? 'Hourly, daily and weekly snapshots are kept in addition to this number.' : undefined}
           inputMode="numeric"
           required
         />
@@ -128,7 +128,7 @@ function Timing(props: Props) {
       </Check>
       {draft.onChange && (
         <div className="form-grid">
-          <TextField {...field('delay')} label="Delay after a change" hint="A large or busy cluster waits longer." required />
+          <TextField {...field('delay')} label="Delay after a change" hint="In a large or busy cluster, the delay is longer." required />
         </div>
       )}
     </Card>

@@ -84,7 +84,7 @@ function HostSetup({ keyFile, isNewKey }: Files) {
   return (
     <>
       <p>
-        Save {isNewKey ? 'both files, with mode 600,' : 'the certificate'} in <code>/etc/ssh/</code> on the host. Then add this, and reload sshd.
+        Save {isNewKey ? 'both files, with mode 600,' : 'the certificate'} in <code>/etc/ssh/</code> on the host. Then add the lines below, and reload sshd.
       </p>
       <Snippet title="sshd_config" text={lines.join('\n')} />
     </>

@@ -26,8 +26,8 @@ const common: Hints = {
 }
 
 const ofCertificates: Hints = {
-  allow_user_certificates: 'Sign user keys, so that hosts accept them.',
-  allow_host_certificates: 'Sign host keys, so that clients recognize them.',
+  allow_user_certificates: 'Sign user keys, so that hosts accept those users.',
+  allow_host_certificates: 'Sign host keys, so that clients recognize those hosts.',
   allowed_domains: { description: 'Host domains, separated by commas. A single * allows any.', example: 'example.com' },
   allow_subdomains: 'Allow hosts below these domains.',
   allow_bare_domains: 'Allow the domains themselves.',

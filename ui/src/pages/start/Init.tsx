@@ -87,7 +87,7 @@ export default function Init({ onFounding }: { onFounding: (on: boolean) => void
               All data is encrypted. This server unseals automatically with its <b>{autoSeals(status)}</b> seal. The recovery key shares authorize operations
               such as creating a root token or changing the seal.{' '}
               {status.shares_unseal
-                ? 'They can also unseal a server whose seals fail, and decrypt every snapshot. If enough owners combine their shares, they can therefore decrypt a stolen disk.'
+                ? 'The shares can also unseal a server whose seals fail, and decrypt every snapshot. Anyone with enough shares can therefore decrypt a stolen disk.'
                 : status.type === 'multiseal'
                   ? 'They do not replace the seals: if the keys of all seals are lost, the data is lost.'
                   : 'They do not replace the seal: if its key is lost, the data is lost.'}

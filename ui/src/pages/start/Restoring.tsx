@@ -40,7 +40,7 @@ export function Restoring({ status: { restore, warnings } }: { status: SysSealSt
 export function RestoreInstead() {
   return (
     <div className="stack-s">
-      <p className="small muted">Lost a cluster? Don’t create keys. Restore a snapshot from a bucket or a file, then enter the lost cluster’s unseal keys:</p>
+      <p className="small muted">Lost a cluster? Don’t create keys. Restore its snapshot here from a bucket or a file, then enter the old unseal keys:</p>
       <Snippet title="Restore command" text={'vault operator raft snapshot \\\n  restore s3://BUCKET/PREFIX'} plain />
     </div>
   )

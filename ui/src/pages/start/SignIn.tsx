@@ -119,7 +119,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
         {reason && (
           <Note kind="warn">
             {reason}
-            {locked && ' Your page stays open with your changes.'}
+            {locked && ' The page stays open, and your unsaved changes are kept.'}
           </Note>
         )}
       </div>

@@ -40,7 +40,7 @@ export default function Unseal({ status }: { status: SysSealStatus }) {
         <h1>This node was removed</h1>
         <Note kind="bad">
           It is no longer part of its cluster and cannot be unsealed. To rejoin, stop it, delete its data and start it again. Its data is in the subdirectory
-          “strongroom” of the storage directory. If there is no such subdirectory, the data is the whole storage directory.
+          “strongroom” of the storage directory. If there is no such subdirectory, delete everything in the storage directory.
         </Note>
       </div>
     )

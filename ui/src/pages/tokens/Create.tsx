@@ -24,7 +24,7 @@ export function Create() {
           setMade(auth ?? undefined)
         }}
       >
-        <p className="muted">The new token is a child of your token. It can have only policies that you have, and it is revoked together with your token.</p>
+        <p className="muted">The new token is a child of your token, and is revoked with it. Without “sudo”, you can grant only policies that you have.</p>
         <div className="form-grid">
           <TextField label="Name" hint="Shown in the audit log." value={values.name} onChange={set('name')} />
           <TextArea
@@ -44,7 +44,7 @@ export function Create() {
       </ActForm>
       {made && (
         <Dialog title="New token" onClose={() => setMade(undefined)}>
-          <Note kind="warn">It is not shown again.</Note>
+          <Note kind="warn">The token is not shown again.</Note>
           <div className="row">
             <span className="mono">{'•'.repeat(20)}</span>
             <CopyButton text={made.client_token} what="token" secret label="Copy" />

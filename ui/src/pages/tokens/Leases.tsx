@@ -153,7 +153,7 @@ function Lease({ id, onClose, onEnd }: { id: string; onClose: () => void; onEnd:
             ]}
           />
           {isToken && data.renewable && (
-            <p className="small muted">This lease belongs to a token. To renew the lease, use the token, or use the token’s accessor under “Look up”.</p>
+            <p className="small muted">This lease belongs to a token. Renew the token instead, either directly or by its accessor under “Look up”.</p>
           )}
           <div className="row-top">
             {mayRenew && data.renewable && !isToken && (

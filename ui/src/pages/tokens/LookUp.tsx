@@ -40,7 +40,7 @@ export function LookUp({ given }: { given: string }) {
           onSubmit={() => {
             setFound(undefined)
             return look().catch((e) => {
-              throw isForbidden(e) ? new Error('There is no such token, or your token is not allowed to look it up. It may have expired or been revoked.') : e
+              throw isForbidden(e) ? new Error('There is no such token, or you are not allowed to look it up. The token may have expired or been revoked.') : e
             })
           }}
         >

@@ -25,7 +25,7 @@ const operations: Operation[] = [
   {
     id: 'datakey',
     label: 'Data key',
-    about: 'Generates a key for an application and encrypts it with this key. Store the ciphertext with the data.',
+    about: 'Generates a data key for an application, and encrypts it with this transit key. Store the ciphertext with the data.',
     needs: 'supports_decryption',
   },
   { id: 'sign', label: 'Sign', about: 'Uses the latest version of the key.', field: 'input', needs: 'supports_signing' },
