@@ -81,7 +81,7 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 		if r.Region != "" && r.Region != b.config.Region {
 			return fail(ErrRegion, "the region %q is wrong; set it to %q", b.config.Region, b.credentials.sanitize(r.Region))
 		}
-		return fail(ErrRegion, "the region %q is wrong; set the bucket's region, which is auto for R2", b.config.Region)
+		return fail(ErrRegion, "the region %q is wrong; set it to the bucket's region, which is auto for R2", b.config.Region)
 	case is(codeNotS3):
 		return notS3(b.endpoint.Host, r.StatusCode)
 	case is("RequestTimeTooSkewed", "ExpiredRequest"), skew.Abs() > 15*time.Minute && mentions("date", "time", "expired"):
@@ -118,9 +118,9 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 	if failure, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		remedy := "configure the CA certificate that signed it"
 		if _, ok := errors.AsType[x509.HostnameError](failure.Err); ok {
-			remedy = "use a host name that it is valid for"
+			remedy = "use a host name that the certificate is valid for"
 		} else if invalid, ok := errors.AsType[x509.CertificateInvalidError](failure.Err); ok && invalid.Reason == x509.Expired {
-			remedy = "renew it, or check this machine's clock"
+			remedy = "renew the certificate, or check this machine's clock"
 		}
 		return &causeError{ErrCertificate, fmt.Sprintf("the TLS certificate of %s is not trusted; %s (%s)", host, remedy, detail)}
 	}
@@ -128,7 +128,7 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 		return &causeError{ErrEndpoint, fmt.Sprintf("%s does not use TLS; check the port, or use http:// in the endpoint", host)}
 	}
 	if strings.HasSuffix(detail, "tls: handshake failure") {
-		return &causeError{ErrEndpoint, fmt.Sprintf("%s refused the TLS handshake; check the host name, and for R2 the account ID in the host name", host)}
+		return &causeError{ErrEndpoint, fmt.Sprintf("%s refused the TLS handshake; check the host name, including the account ID if you use R2", host)}
 	}
 	if strings.Contains(detail, "malformed HTTP") {
 		return &causeError{ErrEndpoint, fmt.Sprintf("%s does not speak HTTP; check the endpoint's scheme and port", host)}

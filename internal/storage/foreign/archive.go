@@ -20,10 +20,10 @@ import (
 
 // These limits bound how much is read into memory at a time.
 const (
-	maxMetadataFile = 1 << 20  // bytes of each file other than state.bin
-	maxRecord       = 32 << 20 // bytes of one record; Vault's default limit is 1 MiB
+	maxMetadataFile = 1 << 20  // size in bytes of each archive file other than state.bin
+	maxRecord       = 32 << 20 // size in bytes of one record; Vault's default limit is 1 MiB
 	maxKey          = 32 << 10
-	maxEmptyKeys    = 1000 // keys without a value
+	maxEmptyKeys    = 1000 // number of keys that have no value
 )
 
 // An index block ends after this many records or bytes.
@@ -32,7 +32,7 @@ const (
 	blockBytes   = 16 << 10
 )
 
-// nativeSnapshotMagic is the start of the state in Strongroom's own snapshots.
+// nativeSnapshotMagic is the start of state.bin in Strongroom's own snapshots.
 const nativeSnapshotMagic = "SRSTATE"
 
 // archiveError converts an error from gzip or tar to an ErrDamaged.
@@ -45,7 +45,7 @@ func archiveError(err error) error {
 
 var errNativeSnapshot = damagedSnapshot("it is a Strongroom snapshot; use 'vault operator raft snapshot restore'")
 
-// errorTrackingReader remembers the errors of its reader, so that they are not mistaken for a damaged snapshot.
+// errorTrackingReader remembers a read error, so that an I/O failure is not reported as a damaged snapshot.
 type errorTrackingReader struct {
 	reader io.Reader
 	err    error
@@ -201,7 +201,7 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 		head = binary.AppendUvarint(head[:0], uint64(len(key)))
 		head = append(head, key...)
 		head = binary.AppendUvarint(head, uint64(len(value)))
-		_, _ = out.Write(head) // Flush returns any error
+		_, _ = out.Write(head) // the later Flush reports any write error
 		if _, err := out.Write(value); err != nil {
 			return fmt.Errorf("foreign: receive snapshot: %w", err)
 		}

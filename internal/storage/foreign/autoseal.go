@@ -13,7 +13,7 @@ import (
 
 // Wrapped is a value that an auto seal has encrypted.
 type Wrapped struct {
-	SealType   string // as in the seal stanza
+	SealType   string // the type as written in the seal stanza
 	KeyID      string // identifies the seal's key, in a format that depends on the seal
 	Ciphertext []byte
 	IV         []byte
@@ -30,7 +30,7 @@ func (w Wrapped) Sealed() []byte {
 	return w.Ciphertext
 }
 
-// Accepts reports whether unwrapped, the plaintext of Sealed, yields a root key.
+// Accepts reports whether a root key can be obtained from unwrapped, which is the plaintext of w.Sealed().
 func (w Wrapped) Accepts(unwrapped []byte) bool {
 	plain, err := WithKey(unwrapped)(context.Background(), w)
 	defer plain.Zero()
@@ -51,10 +51,10 @@ var errInterruptedMigration = fmt.Errorf("%w: a seal migration was interrupted, 
 	"Finish the migration in Vault and copy the data again, or use a snapshot from before the migration", ErrSeal)
 
 // ErrMultiSeal is returned for the data of a Vault Enterprise cluster with several seals, whose format is not public.
-var ErrMultiSeal = fmt.Errorf("%w: the data is protected by several seals of Vault Enterprise. In Vault, remove enable_multiseal and all but one seal. "+
+var ErrMultiSeal = fmt.Errorf("%w: the data is protected by several seals, a feature of Vault Enterprise. In Vault, remove enable_multiseal and all but one seal. "+
 	"Wait until Vault has rewrapped its data, then copy the data again. Or copy the running server with 'vault operator import -from'", ErrSeal)
 
-// Credentials unseal a snapshot. They are either unseal key shares, or the key that the auto seal has unwrapped.
+// Credentials holds what unseals a snapshot: either unseal key shares, or the key that the auto seal has unwrapped.
 type Credentials struct {
 	Shares    [][]byte
 	Unwrapped secret.Bytes // the plaintext of Wrapped.Sealed
@@ -84,7 +84,7 @@ func parseWrapped(sealType string, b []byte) (Wrapped, error) {
 	return w, nil
 }
 
-// WithSeal returns an Unwrapper that uses a seal with the old cluster's key.
+// WithSeal returns an Unwrapper that decrypts with a seal. That seal must have the old cluster's key.
 func WithSeal(auto seal.Auto) Unwrapper {
 	return func(ctx context.Context, w Wrapped) (secret.Bytes, error) {
 		unwrapped, err := w.DecryptSealed(ctx, auto)
@@ -100,7 +100,7 @@ func WithSeal(auto seal.Auto) Unwrapper {
 	}
 }
 
-// DecryptSealed returns the plaintext of Sealed. That plaintext is the argument for WithKey, and the caller zeroes it.
+// DecryptSealed returns the plaintext of w.Sealed(), which can be passed to WithKey. The caller zeroes the plaintext.
 func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secret.Bytes, err error) {
 	if auto.Type() != w.SealType {
 		return nil, fmt.Errorf("%w: it has type %q, but the configured seal has type %q", ErrSeal, w.SealType, auto.Type())

@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// transitKey decrypts with the backup of a transit key. test/compat does the same through a server.
+// transitKey decrypts with the backup of a transit key. The tests in test/compat decrypt through a server instead.
 func transitKey(t testing.TB, name string) Unwrapper {
 	var backup struct {
 		Policy struct {
@@ -109,7 +109,7 @@ func TestInterruptedSealMigration(t *testing.T) {
 	}
 }
 
-// These messages were not recorded from a real server. They follow go-kms-wrapping's definitions.
+// These Protocol Buffers messages were not recorded from a real server. They follow go-kms-wrapping's definitions.
 func TestStaticAndCloudSeals(t *testing.T) {
 	sealing, err := ReadSeal(bytes.NewReader(fileBytes(t, "testdata/transit.snap")))
 	check(t, err)

@@ -20,7 +20,7 @@ const (
 	boltBranch    = 0x01
 	boltLeaf      = 0x02
 	boltMaxDepth  = 32
-	boltMaxPage   = 4 * maxRecord // a leaf with up to four elements is never split
+	boltMaxPage   = 4 * maxRecord // bbolt never splits a leaf of up to four elements, so a page can hold four records
 	boltMinPage   = 512
 	boltLargePage = 64 << 10
 )
@@ -40,7 +40,7 @@ type boltFile struct {
 // pairFunc is called with a key and its value, and returns false to stop.
 type pairFunc func(key, value []byte) (bool, error)
 
-// openBolt opens a database. Like bbolt, it uses the newest valid one of the two meta pages.
+// openBolt opens a database. Like bbolt, it reads both meta pages and uses the newest one that is valid.
 func openBolt(name string, reader io.ReaderAt, size int64) (*boltFile, error) {
 	db := readBoltMeta(reader, 0)
 	for offset := uint64(boltMinPage); offset <= boltLargePage; offset *= 2 {
@@ -199,7 +199,7 @@ func boltElements(page []byte) (elements []boltElement, leaf bool) {
 	}
 	elements = make([]boltElement, count)
 	for i := range elements {
-		e := page[boltHeader*(i+1):] // an element's offset is relative to itself
+		e := page[boltHeader*(i+1):] // the offset in an element is counted from the start of that element
 		field := func(n int) uint64 { return uint64(le.Uint32(e[4*n:])) }
 		offset, keySize, valueSize := field(1), field(2), field(3)
 		if pageType == boltBranch {

@@ -77,10 +77,10 @@ type Info struct {
 	Initialized bool
 	Seal        Seal      // zero unless Initialized
 	Recovery    Seal      // the recovery shares of an auto seal; zero if there are none
-	ClusterName string    // only newer versions store it unencrypted
+	ClusterName string    // only newer Vault versions store the name unencrypted
 	Fingerprint string    // a hash of the encrypted cluster ID, the same on all nodes; "" before the first unseal
 	Modified    time.Time // modification time of vault.db; zero for the file backend
-	TakenOver   bool      // the directory also has a Strongroom member's data; false if the path names vault.db or core
+	TakenOver   bool      // the directory also has a Strongroom member's data; never set if ReadDir was given vault.db or core
 
 	// The remaining fields are set only for Raft.
 	NodeID  string   // "" if Vault's configuration set node_id, which Vault then does not store
@@ -89,7 +89,7 @@ type Info struct {
 	// voters, the voter with the highest Last (by term, then index) has every acknowledged write.
 	Last    Position
 	HasLog  bool     // false if raft/raft.db is missing: writes after Applied are then unknown
-	Pending int      // writes after Applied, which are replayed from the log
+	Pending int      // number of writes after Applied, which are replayed from the log
 	Servers []Server // the cluster's members as of Last
 }
 
@@ -116,9 +116,9 @@ func Inspect(dir string) (Info, error) {
 	return d.Info, d.Close()
 }
 
-// ReadDir opens a data directory. The path may also name the directory's vault.db or core, to select the Raft or file backend.
-// ReadDir returns ErrInUse while Vault runs on Raft data. It cannot detect a running Vault with the file backend, which has
-// no lock. Damaged data returns an ErrDamaged.
+// ReadDir opens a data directory. To select a backend, pass the path of vault.db for Raft, or of core/ for the file backend.
+// ReadDir returns ErrInUse if a running Vault has the Raft data open. The file backend has no lock, so ReadDir cannot tell
+// whether Vault is using it. ReadDir returns an ErrDamaged if the data is damaged.
 func ReadDir(path string) (*Dir, error) {
 	path = filepath.Clean(path)
 	stat, err := os.Stat(path)
@@ -150,7 +150,7 @@ func readEitherBackend(path string) (*Dir, error) {
 		return d, err
 	}
 	d.Close()
-	if !d.Initialized { // Raft was only the ha_storage
+	if !d.Initialized { // Vault used Raft only as its ha_storage, so the data is in the file backend
 		return readFileDir(path)
 	}
 	return nil, damagedDir("%s has data from both the raft and the file backend. Check which one Vault's configuration uses. "+

@@ -19,7 +19,7 @@ func (r SealRecords) Snapshot() *Snapshot {
 
 // SealRecords copies the seal records into memory. They stay valid after Close.
 func (d *Dir) SealRecords() (SealRecords, error) {
-	s := recordFile{cached: cachedBlock{number: 1}} // its only block is in memory, so it needs no file
+	s := recordFile{cached: cachedBlock{number: 1}} // the only block is cached in memory, so no file is needed
 	for _, key := range slices.Sorted(slices.Values([]string{sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath})) {
 		value, err := d.backend.get(key)
 		if err != nil {
@@ -36,8 +36,8 @@ func (d *Dir) SealRecords() (SealRecords, error) {
 	return SealRecords{s}, nil
 }
 
-// EncryptedRootKey returns the stored ciphertext of the root key. For a cluster from before Vault 1.3, it returns that of the
-// keyring. The value is the same on all nodes of a cluster, and a rekey replaces it.
+// EncryptedRootKey returns the stored ciphertext of the root key. For a cluster from before Vault 1.3, it returns the
+// ciphertext of the keyring. The value is the same on all nodes of a cluster, and a rekey replaces it.
 func (d *Dir) EncryptedRootKey() ([]byte, error) {
 	value, err := d.backend.get(storedKeysPath)
 	if value == nil && err == nil {

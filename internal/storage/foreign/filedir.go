@@ -110,13 +110,13 @@ func (f fileDir) list(prefix string) ([]string, error) {
 	var names []string
 	for _, e := range entries {
 		name, isDir := e.Name(), e.IsDir()
-		if prefix == "" && (name == "lost+found" || strings.HasPrefix(name, ".")) { // these belong to the file system
+		if prefix == "" && (name == "lost+found" || strings.HasPrefix(name, ".")) { // these entries belong to the file system, not to Vault
 			continue
 		}
 		if prefix == "" && name == "strongroom" { // this server's data, after an in-place import
 			continue
 		}
-		if e.Type()&fs.ModeSymlink != 0 { // Vault follows symlinks; the OS limit on links in a path stops loops
+		if e.Type()&fs.ModeSymlink != 0 { // Vault follows symlinks; a symlink loop ends at the OS limit on links in a path
 			stat, err := os.Stat(filepath.Join(dir, name))
 			if err != nil {
 				return nil, damagedDir("%v", err)

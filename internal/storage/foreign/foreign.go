@@ -47,7 +47,7 @@ func damagedRecord(format string, args ...any) error {
 
 // Snapshot is an open snapshot. It is not safe for concurrent use.
 type Snapshot struct {
-	Taken time.Time // the time of its last entry, according to the archive; zero if unknown
+	Taken time.Time // the modification time of meta.json in the archive; zero if unknown
 	recordFile
 	ring      keyring
 	keys      map[uint32]secret.Bytes
@@ -62,9 +62,9 @@ type recordFile struct {
 	// blocks is a sparse index that starts at the first record. Each block covers a few records, so the index of a million records
 	// takes a few megabytes.
 	blocks   []block
-	readBits []uint64     // one bit per record, set once it is read or skipped
+	readBits []uint64     // one bit per record, set once the record is read or skipped
 	hidden   map[int]bool // indexes of the records that are leftover temporary files
-	empty    []string     // keys without a value, which are not records
+	empty    []string     // keys that have no value; they do not count as records
 	cached   cachedBlock
 }
 
@@ -205,7 +205,7 @@ func (s *Snapshot) MarkUnread(key string) error {
 	return err
 }
 
-// Skip marks the records whose keys begin with prefix as known and not needed.
+// Skip marks the records whose keys begin with prefix as not needed, so that Unread leaves them out.
 func (s *Snapshot) Skip(prefix string) error {
 	for r, err := range s.recordsFrom(prefix) {
 		if err != nil {

@@ -175,7 +175,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// Any state either opens or fails with ErrDamaged.
+// Whatever state.bin contains, the snapshot either opens or fails with ErrDamaged.
 func FuzzState(f *testing.F) {
 	f.Add([]byte{})
 	f.Add(append(encodeRecord("a", []byte("1")), encodeRecord("core/seal-config", []byte(`{"secret_threshold":1}`))...))

@@ -102,8 +102,8 @@ func (s *Snapshot) Unseal(shares [][]byte) error {
 // UnsealKey returns the key that Unseal reconstructed from the shares, or nil with an auto seal. Close zeroes it.
 func (s *Snapshot) UnsealKey() secret.Bytes { return s.unsealKey }
 
-// rootKey returns the key that encrypts the keyring. Since Vault 1.3, it is stored encrypted with the unseal key. In earlier
-// versions, it is the unseal key itself.
+// rootKey returns the key that encrypts the keyring. Since Vault 1.3, the root key is stored encrypted with the unseal key.
+// In earlier versions, the root key is the unseal key itself.
 func (s *Snapshot) rootKey(key secret.Bytes) (secret.Bytes, error) {
 	r, found, err := s.getRaw(storedKeysPath)
 	if err != nil {

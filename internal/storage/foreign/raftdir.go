@@ -53,7 +53,7 @@ func (r *raftDir) load(statePath string, info *Info) (err error) {
 	if err := readApplied(r.state, info); err != nil {
 		return err
 	}
-	if filepath.Base(statePath) != stateFile { // a renamed copy: the files next to it may belong to another node
+	if filepath.Base(statePath) != stateFile { // this is a renamed copy of vault.db, so nearby files may belong to another node
 		return nil
 	}
 	dir := filepath.Dir(statePath)

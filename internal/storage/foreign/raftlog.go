@@ -15,12 +15,12 @@ import (
 const (
 	opDelete  = 1
 	opPut     = 2
-	opRestore = 4 // follows a snapshot restore, and changes no record
+	opRestore = 4 // logged after a snapshot restore; changes no record
 )
 
 const (
 	maxPending  = 64 << 20 // limit on the total bytes of the entries that are replayed
-	chunkWindow = 128      // how many applied entries are searched for the first chunks of a large write
+	chunkWindow = 128      // how many applied entries to search for the start of a write that spans entries
 	chunkPrefix = "raftchunking/"
 )
 

@@ -68,7 +68,7 @@ func readSeal(state *bufio.Reader) (c Sealing, err error) {
 			return c, err
 		}
 		switch key {
-		case storedKeysPath: // sorts before sealPath
+		case storedKeysPath: // this key sorts before sealPath, so it is read first
 			stored = bytes.Clone(value)
 		case sealPath:
 			if c.Seal, err = parseSeal(value); err != nil {

@@ -70,7 +70,7 @@ func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err er
 // writeSnapshot writes the snapshot archive. The state must have the given size and checksum.
 func (d *Dir) writeSnapshot(w io.Writer, size int64, sum [sha256.Size]byte) error {
 	buffered := bufio.NewWriterSize(w, 64<<10)
-	gz, _ := gzip.NewWriterLevel(buffered, gzip.NoCompression) // the level is valid; ciphertext does not compress
+	gz, _ := gzip.NewWriterLevel(buffered, gzip.NoCompression) // fails only for an invalid level; ciphertext does not compress
 	files := tar.NewWriter(gz)
 	modified := d.Modified
 	if modified.IsZero() {

@@ -4,7 +4,7 @@ import "strings"
 
 // The file backend writes a record to a temporary file and then renames it. The temporary name has a random number or ".temp"
 // appended. A crash leaves that file behind, and 'operator migrate' copies it to other backends. A real record could have the same
-// kind of name. But a temporary file's value decrypts only with the path that lacks the suffix.
+// kind of name. But a temporary file's value decrypts only under the record's real path, without the suffix.
 
 // maxTempDigits is the maximum length of the random suffix.
 const maxTempDigits = 10
@@ -46,7 +46,7 @@ func (k keyring) isTempFile(r record) bool {
 	return false
 }
 
-// tempTargets returns the keys for which key could be a temporary name.
+// tempTargets returns the keys of the records whose temporary file could have the name key.
 func tempTargets(key string) (targets []string) {
 	if target, ok := strings.CutSuffix(key, ".temp"); ok {
 		return []string{target}

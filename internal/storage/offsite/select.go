@@ -42,7 +42,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	}
 	candidates := filter(all, q.matches)
 	if len(candidates) == 0 {
-		return Snapshot{}, refuse(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; that prefix has %s", c.URL(), describeClusters(all))
+		return Snapshot{}, refuse(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; that prefix has snapshots of these clusters: %s", c.URL(), describeClusters(all))
 	}
 	if slices.ContainsFunc(candidates, func(s Snapshot) bool { return s.ClusterID != candidates[0].ClusterID }) {
 		return Snapshot{}, refuse(ErrAmbiguous, "%s has snapshots of several clusters: %s; choose one with -cluster-id (cluster_id in a restore block), or name a snapshot",

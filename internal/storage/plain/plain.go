@@ -29,7 +29,7 @@ type Header struct {
 	ServerVersion string    `json:"server_version"`
 }
 
-// Record is one stored value. Exactly one of Record, JSON, Text and Base64 is set.
+// Record is one stored value. Exactly one of the fields Record, JSON, Text and Base64 is set.
 type Record struct {
 	Key    string          `json:"key"`             // the storage key, as described in docs/format/
 	Mount  string          `json:"mount,omitempty"` // path of the mount that owns the record

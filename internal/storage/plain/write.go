@@ -48,8 +48,8 @@ func (w *Writer) writeLine() error {
 	return nil
 }
 
-// Put writes one record. mountPath is the path of the mount that owns the record, or "" if no mount does. The argument record,
-// if not nil, is the value in a readable format that the mount's engine can convert back.
+// Put writes one record. mountPath is the path of the mount that owns the record, or "" if no mount does. If the record argument
+// is not nil, it holds the value in a readable format. The mount's engine can convert that format back to the stored value.
 func (w *Writer) Put(key string, value []byte, mountPath, mountType string, record json.RawMessage) error {
 	w.appendField(`{"key":`, key)
 	if mountPath != "" {

@@ -145,7 +145,7 @@ func replaceMembers(h *home, f *fsm, log raft.LogStore, members raft.Configurati
 		return fmt.Errorf("read the log: %w", err)
 	}
 	if last == 0 && meta.Index == 0 {
-		return errors.New("this node has no data; let it join instead")
+		return errors.New("this node has no data; let it join the cluster instead")
 	}
 	for i := meta.Index + 1; i <= last; i++ {
 		l := new(raft.Log)

@@ -30,7 +30,7 @@ func (t *trouble) report(err error) {
 	t.fresh = true
 	if time.Since(t.logged) >= troubleEvery {
 		t.logged = time.Now()
-		t.logger.Error("state: background work failed and will be retried; the log keeps all entries until it succeeds", "error", err)
+		t.logger.Error("state: background work failed and will be retried; the log keeps all entries until that work succeeds", "error", err)
 	}
 }
 

@@ -169,7 +169,7 @@ type allowance struct {
 
 func (a *allowance) Write(b []byte) (int, error) {
 	if int64(len(b)) > a.left {
-		return 0, fmt.Errorf("the snapshot does not fit within local_max_space (%d bytes): raise it, or keep fewer snapshots", a.limit)
+		return 0, fmt.Errorf("the snapshot does not fit within local_max_space (%d bytes): raise that limit, or keep fewer snapshots", a.limit)
 	}
 	n, err := a.to.Write(b)
 	a.left -= int64(n)

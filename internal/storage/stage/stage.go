@@ -74,8 +74,8 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 		next, stop := iter.Pull2(s.base.Keys(ctx, prefix, after))
 		defer stop()
 		baseKey, baseErr, more := next()
-		// yieldBaseKeysBefore yields the base keys that sort before key, and skips key itself. If key is "", it yields all the
-		// rest.
+		// yieldBaseKeysBefore yields the base keys that sort before key, and skips key itself. If key is "", it yields all
+		// remaining base keys.
 		yieldBaseKeysBefore := func(key string) bool {
 			for ; more && (baseErr != nil || key == "" || baseKey <= key); baseKey, baseErr, more = next() {
 				if baseErr != nil {

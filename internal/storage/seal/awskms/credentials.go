@@ -107,7 +107,7 @@ func (c *client) containerIdentity() (aws.CredentialsProvider, error) {
 		address = "http://169.254.170.2" + path
 	}
 	if u, err := url.Parse(address); err != nil || u.Scheme != "https" && !isLocalAgent(u.Hostname()) {
-		return nil, errors.New("AWS_CONTAINER_CREDENTIALS_FULL_URI must be an https URL, or name a loopback address or the agent of EKS or ECS")
+		return nil, errors.New("AWS_CONTAINER_CREDENTIALS_FULL_URI must be an https URL, or point to a loopback address or to the EKS or ECS agent")
 	}
 	token := c.env.ContainerAuthorizationToken
 	if path := os.Getenv(containerTokenFile); path != "" {

@@ -83,7 +83,7 @@ func (s *Seal) sign(ctx context.Context, version string, message []byte) ([]byte
 func (s *Seal) verify(ctx context.Context, version string, message, signature []byte) error {
 	if len(signature) == 0 {
 		return s.failed("verify", fmt.Errorf("%w: the stored copy of the unseal key has no signature, but signed = true is set. "+
-			"If the copy is older than that setting, remove the setting. Otherwise the data may be forged", secret.ErrOpen))
+			"If the copy was stored before you added that setting, remove the setting. Otherwise the data may be forged", secret.ErrOpen))
 	}
 	var out struct {
 		Valid *bool `json:"value"`

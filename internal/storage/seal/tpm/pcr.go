@@ -38,7 +38,7 @@ func parsePCRs(list string) ([]uint8, error) {
 		case err != nil || index >= pcrCount:
 			return nil, fmt.Errorf(`pcrs: %q is not a list of numbers from 0 to 23, such as "7" or "0,2,7"`, list)
 		case index == debugPCR || index == applicationPCR:
-			return nil, fmt.Errorf("pcrs: any process can reset PCR %d, so it protects nothing: remove it", index)
+			return nil, fmt.Errorf("pcrs: any process can reset PCR %d, so it protects nothing: remove that PCR from the list", index)
 		}
 		pcrs = append(pcrs, uint8(index))
 	}
@@ -121,7 +121,7 @@ func (c *conn) readMeasuredPCRs(list []uint8) (pcrs []pcr, err error) {
 func checkStable(earlier, now []pcr) error {
 	for _, p := range now {
 		if slices.ContainsFunc(earlier, func(e pcr) bool { return e.index == p.index && e.value != p.value }) {
-			return failure(seal.ErrRefused, "PCR %d changed while the server was running, so the key is not sealed to its new value: find out what extends the PCR. If that happens routinely, remove the PCR from pcrs", p.index)
+			return failure(seal.ErrRefused, "PCR %d changed while the server was running, so the key is not sealed to the PCR's new value: find out what extends the PCR. If that happens routinely, remove the PCR from pcrs", p.index)
 		}
 	}
 	return nil
