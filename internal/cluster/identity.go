@@ -252,7 +252,7 @@ func LoadIdentity(path string) (*Identity, error) {
 			return id, nil
 		}
 	}
-	return nil, fmt.Errorf("cluster: %s is damaged (%w); remove that file together with the storage directory and let the node join again", path, err)
+	return nil, fmt.Errorf("cluster: %s is damaged (%w); remove the directory that contains that file, and let the node join again", path, err)
 }
 
 // Save writes the identity to path, readable by the owner only, as a whole or

@@ -276,7 +276,7 @@ func (l *Listener) check() error {
 	case t.MaxVersion != 0 && t.MaxVersion < t.MinVersion:
 		return fmt.Errorf("%s: listener: tls_max_version is below tls_min_version: no client would be able to connect", l.at)
 	case t.RequireClientCert && t.DisableClientCertPrompt:
-		return fmt.Errorf("%s: listener: tls_require_and_verify_client_cert needs client certificates, which tls_disable_client_certs turns off: keep one", l.at)
+		return fmt.Errorf("%s: listener: tls_require_and_verify_client_cert needs client certificates, which tls_disable_client_certs turns off: keep only one of the two settings", l.at)
 	case t.RequireClientCert && t.ClientCAFile == "":
 		return fmt.Errorf("%s: listener: tls_require_and_verify_client_cert needs tls_client_ca_file, the CA that verifies client certificates", l.at)
 	}
@@ -330,7 +330,7 @@ func (d *decoder) advertise(c *Config) error {
 			if host, err = guessHost(c, l); err != nil {
 				return err
 			}
-			d.Warnf("api_addr is not set; this node advertises %s to clients: set api_addr or VAULT_API_ADDR if that is wrong", host)
+			d.Warnf("api_addr is not set; this node advertises %s to clients: set api_addr or VAULT_API_ADDR if that address is wrong", host)
 		}
 		scheme := "https"
 		if l.TLS.Disable {

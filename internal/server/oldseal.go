@@ -125,7 +125,7 @@ func unwrapWithStanza(s SealStanza, unwrap func(seal.Auto) ([]byte, error)) ([]b
 		}
 		for _, name := range []string{"address", "mount_path", "key_name"} {
 			if s.Params[name] == "" {
-				return nil, fmt.Errorf("the stanza has no %s: add the value that the old server took from its environment", name)
+				return nil, fmt.Errorf("the stanza has no %s: add that setting, with the value from the old server's environment", name)
 			}
 		}
 	}

@@ -106,7 +106,7 @@ func (o *Options) flags() *flag.FlagSet {
 	flags.BoolVar(&o.DevNoStoreToken, "dev-no-store-token", false, "do not write the development root token to the CLI's token file")
 	flags.BoolVar(&o.DevNoKV, "dev-no-kv", false, "do not enable a KV engine at secret/")
 	flags.BoolVar(&o.DevKV1, "dev-kv-v1", false, "enable version 1 of the KV engine at secret/, not version 2")
-	flags.StringVar(&o.DevPluginDir, "dev-plugin-dir", "", "with -dev, the plugin `directory`; every executable file in it is registered under its name")
+	flags.StringVar(&o.DevPluginDir, "dev-plugin-dir", "", "with -dev, the plugin `directory`; every executable file in it is registered under its file name")
 	flags.BoolVar(&o.DevTLS, "dev-tls", false, "like -dev, but with TLS from a CA that is generated at startup")
 	flags.StringVar(&o.DevTLSCertDir, "dev-tls-cert-dir", "", "`directory` for the certificates of -dev-tls; defaults to a temporary directory")
 	flags.Func("dev-tls-san", "additional DNS `name` or IP address for the -dev-tls certificate; may be repeated", repeated(&o.DevTLSSANs))

@@ -67,5 +67,5 @@ func (c *Config) checkSelfInitialization() error {
 	if c.Declared == nil || i < 0 || len(enabled) < 2 {
 		return nil
 	}
-	return fmt.Errorf("%s: seal \"shamir\" cannot be combined with both other seals and initialize stanzas, because a cluster that initializes itself returns no key shares: replace seal \"shamir\" with another seal, or remove the initialize stanzas", enabled[i].at)
+	return fmt.Errorf("%s: seal \"shamir\" cannot be combined with other seals when there are initialize stanzas, because a cluster that initializes itself returns no key shares: replace seal \"shamir\" with another seal, or remove the initialize stanzas", enabled[i].at)
 }

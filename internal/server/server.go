@@ -284,7 +284,7 @@ func (s *running) leaving() bool {
 	defer cancel()
 	away, err := s.pod.scaledAway(ctx)
 	if err != nil {
-		s.logger.Warn("cannot determine whether a scale-down removed this pod, so this node remains a cluster member; after a scale-down, remove it with: vault operator raft remove-peer", "error", err)
+		s.logger.Warn("cannot determine whether a scale-down removed this pod, so this node remains a cluster member; after a scale-down, remove the node with: vault operator raft remove-peer", "error", err)
 	}
 	return away
 }
@@ -293,7 +293,7 @@ func (s *running) leave() {
 	ctx, cancel := context.WithTimeout(context.Background(), leaveLimit)
 	defer cancel()
 	if err := s.node.Membership.Departure.Leave(ctx); err != nil {
-		s.logger.Warn("a scale-down removed this pod, but its node may still be a cluster member: check with operator raft list-peers, and remove it with remove-peer", "error", err)
+		s.logger.Warn("a scale-down removed this pod, but its node may still be a cluster member: check with operator raft list-peers, and remove the node with remove-peer", "error", err)
 	}
 }
 

@@ -31,7 +31,7 @@ type importer struct {
 	lockouts    *lockout.Guard
 }
 
-// Import imports an opened snapshot of Vault or OpenBao.
+// Import imports a Vault or OpenBao snapshot that is already open.
 func (s *Session) Import(ctx context.Context, snapshot *foreign.Snapshot, o migrate.Options) (*takeover.Report, error) {
 	report, err := s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.Run(ctx, c, snapshot, o) })
 	if err == nil && !o.DryRun {

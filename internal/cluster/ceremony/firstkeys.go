@@ -50,7 +50,7 @@ func (k *Rekey) First(ctx context.Context, req RekeyRequest) (*sys.RekeyResult, 
 		return nil, err
 	case !none:
 		return nil, engine.Invalidf("this cluster is not marked as lacking recovery keys: rekey with the current keys, without -first. " +
-			"If it initialized itself under an earlier release, it cannot get recovery keys: move its data to a new cluster, with \"vault operator export\" and \"vault operator import\"")
+			"If the cluster initialized itself under an earlier release, it cannot get recovery keys: move its data to a new cluster, with \"vault operator export\" and \"vault operator import\"")
 	}
 	res, err := k.deal(ctx, m, r)
 	if err == nil {

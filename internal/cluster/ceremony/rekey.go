@@ -242,7 +242,7 @@ func (k *Rekey) finish(ctx context.Context, m *member.Member, r *rekey) error {
 		return engine.Errorf(engine.Unavailable, "nothing was rekeyed, because the leader, the seal or the keyring changed at the same time. The current key shares are still valid. Start again with %s", rekeyAgain)
 	case errors.Is(err, storage.ErrUnknownOutcome):
 		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node was lost while storing the new keys, so the outcome is unknown. Do not seal or restart any node until you have confirmed that the current key shares " +
-			"are still valid. To check, enter them in \"vault operator generate-root\", then cancel the root token generation. Using \"rekey -init -verify\" avoids this risk"}
+			"are still valid. To check, enter those shares in \"vault operator generate-root\", then cancel the root token generation. Using \"rekey -init -verify\" avoids this risk"}
 	case err != nil:
 		return err
 	}

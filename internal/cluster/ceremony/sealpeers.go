@@ -214,7 +214,7 @@ func (r peerResponse) judge(p probe, plan sealPlan) (warnings []string, refusal 
 		opens = opens || !c.PerNode || plan.keeps(c.Name) && hasCopy(r.NodeSeals, c.Name)
 	}
 	if !opens {
-		return nil, fmt.Sprintf("Node %q would be unable to unseal after the change (%s): give it the same seal blocks and keys as the active node, and reload its configuration.", r.NodeID, strings.Join(failures, "; "))
+		return nil, fmt.Sprintf("Node %q would be unable to unseal after the change (%s): give that node the same seal blocks and keys as the active node, then reload the configuration there.", r.NodeID, strings.Join(failures, "; "))
 	}
 	return warnings, ""
 }

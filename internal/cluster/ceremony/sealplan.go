@@ -208,7 +208,7 @@ func (p sealPlan) warnings(before seal.Config) (out []string) {
 		case s.Action == sys.SealRekey:
 			out = append(out, fmt.Sprintf("Seal %q gets a different key. Anyone with that key can decrypt the data.", s.Name))
 		case s.Action == sys.SealAdd && s.Type != seal.Shamir:
-			out = append(out, fmt.Sprintf("Anyone with access to seal %q and a node's disk can decrypt the data.", s.Name))
+			out = append(out, fmt.Sprintf("Anyone with access to both seal %q and a node's disk can decrypt the data.", s.Name))
 		}
 	}
 	return out

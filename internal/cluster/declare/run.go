@@ -143,7 +143,7 @@ func (r *Request) apply(ctx context.Context, store storage.Store, server Server,
 		logger.Warn("a request in an initialize stanza failed; continuing because allow_failure is set", "at", r.At, "initialize", r.Stanza, "request", r.Name, "error", err)
 		return update(ctx, store, func(s *state) { s.note(r.key(), "failed") })
 	}
-	return &Failure{r.errorf("%w; later requests were not applied: correct this request on every node, then restart the active node to resume from this request", err)}
+	return &Failure{r.errorf("%w; later requests were not applied: correct this request in every node's configuration, then restart the active node to resume from this request", err)}
 }
 
 // undecided says whether err is not about the request, but about the server as it

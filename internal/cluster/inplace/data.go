@@ -29,7 +29,7 @@ type vaultData struct {
 type checkpoint struct {
 	Source string `json:"source"`
 	position
-	Digest string `json:"digest,omitempty"` // hash of all records, for the file backend
+	Digest string `json:"digest,omitempty"` // hash of all records; set only for the file backend
 }
 
 // position identifies an entry of Vault's Raft log.

@@ -30,7 +30,7 @@ func readNodeID(dir string) (string, error) {
 	return strings.TrimSpace(string(content)), nil
 }
 
-// Resume writes any files that a member still lacks at startup. The previous process may have crashed right after saving the
+// Resume runs at startup, and writes any files that a member still lacks. The previous process may have crashed right after saving the
 // node's identity.
 func (v *Volume) Resume() error {
 	if v.InRoot() || v.stale || !exists(v.files().Identity()) {
@@ -82,8 +82,8 @@ func (v *Volume) FinishImport() error {
 	if !exists(v.path(importingFile)) {
 		return nil
 	}
-	// The first sync ensures that the preceding change is durable before the marker is removed. That change either removed raft/ or
-	// saved the new identity.
+	// By this point, either raft/ has been removed or the new identity has been saved. The first sync makes that change durable
+	// before the marker is removed.
 	if err := errors.Join(cluster.SyncDir(v.Dir()), os.Remove(v.path(importingFile)), cluster.SyncDir(v.Dir())); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}
@@ -104,7 +104,7 @@ func (v *Volume) AbortImport() error {
 }
 
 func (v *Volume) writeCheckpoint() error {
-	var m checkpoint // stays zero if Vault has no data, so that any later data differs from it
+	var m checkpoint // stays zero if Vault has no data, so any data that Vault writes later counts as a change
 	if v.data != nil {
 		m = v.data.checkpoint
 	}

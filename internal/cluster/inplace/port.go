@@ -21,8 +21,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// Until a node is a member, it serves this protocol on its cluster port. It uses the address that Vault's Raft configuration
-// lists for it. Both sides use TLS to prove that they have data from the same Vault cluster. No unseal key is ever sent.
+// Until a node is a member, it serves the in-place import protocol on its cluster port. Peers reach the node at its address in
+// Vault's Raft configuration. Both sides use TLS to prove that they have data from the same Vault cluster. No unseal key is ever sent.
 const (
 	statusPath = "/in-place/v1/status"
 	dataPath   = "/in-place/v1/data"
@@ -30,7 +30,7 @@ const (
 
 	certName = "strongroom-in-place"
 
-	peerTimeout = 10 * time.Second // limit for connecting and receiving the response headers
+	peerTimeout = 10 * time.Second // time limit for connecting, and for receiving the response headers
 	maxMessage  = 1 << 20
 )
 
@@ -116,7 +116,7 @@ func (v *Volume) Listen(address string, self Self, join func(ctx context.Context
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		server.Serve(listener) // closes the listener when it returns
+		server.Serve(listener) // Serve closes the listener before returning
 	}()
 	return func() {
 		server.Close()
@@ -134,7 +134,7 @@ func (v *Volume) status(self Self) status {
 	if s.hasMember(self.NodeID) {
 		return s
 	}
-	stored, _ := readNodeID(v.root) // Vault stores no ID if its configuration sets node_id
+	stored, _ := readNodeID(v.root) // Vault stores no ID file if Vault's configuration sets node_id
 	for _, m := range s.Members {
 		if m.ID == stored || !s.hasMember(stored) && m.Address == self.ClusterAddr {
 			s.NodeID = m.ID

@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Keys unseal Vault's data and authorize its import.
+// Keys holds the keys that unseal Vault's data and authorize its import.
 type Keys struct {
 	Shares [][]byte  // shares of the unseal key or of the recovery key
 	Auto   seal.Auto // the configured seal; nil for Shamir
@@ -56,7 +56,7 @@ func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	key, err := v.data.unseal(ctx, records, keys)
 	secret.Bytes(key).Zero()
 	if err == nil {
-		_, err = foreign.Inspect(v.root) // fails if Vault has started since
+		_, err = foreign.Inspect(v.root) // fails if Vault was started after this server
 	}
 	return err
 }
@@ -100,8 +100,8 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys
 }
 
 // FindNewest polls the other members of Vault's cluster to find the newest data. The lost argument lists the IDs of nodes that are
-// permanently lost. Until the Source is closed, this node reports to its peers that it is importing. It sets that state before it
-// polls them, so at most one of two concurrent imports proceeds.
+// permanently lost. Until the Source is closed, this node reports to its peers that it is importing. The node starts reporting
+// this before it polls, so at most one of two concurrent imports proceeds.
 func (v *Volume) FindNewest(ctx context.Context, self Self, lost []string) (*Source, error) {
 	v.importing.Store(true)
 	s := &Source{volume: v, survey: v.pollMembers(ctx, self)}
@@ -127,7 +127,7 @@ func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 	if newest.self {
 		err = d.stream(receive)
 	} else if err = d.fetch(ctx, newest.Address, receive); err != nil {
-		err = engine.Errorf(engine.Upstream, "nothing was imported: node %q has the newest data, but copying it failed (%v). Run the command on that node", newest.ID, err)
+		err = engine.Errorf(engine.Upstream, "nothing was imported: node %q has the newest data, but copying the data failed (%v). Run the command on that node", newest.ID, err)
 	}
 	if err != nil {
 		return err

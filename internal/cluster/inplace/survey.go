@@ -89,7 +89,7 @@ func (s *survey) check(lost []string) error {
 		risk, _ := s.assessDataLoss()
 		advice := "Start Strongroom on those nodes with their existing cluster addresses, and run the command again.\nIf they are permanently lost and the import has not run on any of them"
 		if dataDiffers {
-			advice = "First run the command with Vault's latest keys on a node that responds. If that node accepts the keys, continue there.\n" +
+			advice = "First run the command with Vault's latest keys on a node that responds. If that node accepts the keys, continue the import there.\n" +
 				"If only this node accepts the keys, and the nodes that do not respond are permanently lost"
 		}
 		return engine.Invalidf("nothing was imported, because these nodes may have newer data:\n%s\n%s, add %s. %s",
@@ -103,19 +103,19 @@ func (p peer) blockingReason() string {
 	switch {
 	case p.self:
 	case errors.Is(p.err, errOtherProcess):
-		return "it still runs Vault or another process. Replace it with Strongroom, and run the command again."
+		return "it still runs Vault or another process. Replace that process with Strongroom, and run the command again."
 	case errors.Is(p.err, errAlreadyMember):
 		return "it belongs to a Strongroom cluster, or is creating one. Unseal that node, then unseal this node to join the cluster. If this node has no retry_join, run \"vault operator raft join\" here first."
 	case p.status.Importing:
-		return "an import is running on it. If that import also fails, run the command again on one node only."
+		return "an import is running on it. If that other import fails too, run the command again on one node only."
 	case p.status.Stale:
 		return "it has data from an earlier import. Run \"vault status\" on that node and follow the instructions."
 	}
 	return ""
 }
 
-// assessDataLoss describes what is lost without the nodes that did not respond. Raft acknowledges a write once it is in the logs
-// of a majority, so any majority includes a node that has the write.
+// assessDataLoss describes what is lost if the import leaves out the nodes that did not respond. Raft acknowledges a write once
+// a majority of the voters have logged it, so any majority includes a node that has the write.
 func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
 	voters, present, unreadable := 0, 0, false
 	for _, m := range s.newest.status.Members {
@@ -131,7 +131,7 @@ func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
 	switch {
 	case present <= voters/2:
 		return fmt.Sprintf("Only %d of %d voters responded. Everything that Vault wrote after Raft index %d is lost, including revocations.", present, voters, last), true
-	case unreadable && present < voters: // if all voters responded, so did the leader, whose vault.db has every acknowledged write
+	case unreadable && present < voters: // if all voters responded, one is the leader, and its vault.db has every acknowledged write
 		return fmt.Sprintf("Vault's Raft log cannot be read. Writes after Raft index %d may be lost, including revocations.", last), true
 	}
 	return fmt.Sprintf("%d of %d voters responded, so no write that Vault acknowledged is lost.", present, voters), false

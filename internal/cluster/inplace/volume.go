@@ -21,16 +21,16 @@ import (
 )
 
 const (
-	subdirectory = "strongroom" // inside the storage path, where Vault owns raft/
+	subdirectory = "strongroom" // holds this server's data, because Vault already uses raft/ in the storage directory
 
 	// Files in the subdirectory.
-	nodeIDFile    = "node-id"         // also marks the subdirectory as this server's
+	nodeIDFile    = "node-id"         // its presence also shows that this server uses the subdirectory
 	positionFile  = "vault-data.json" // the checkpoint of Vault's data when this node became a member
 	importingFile = "importing"       // exists while raft/ belongs to an import that has not finished
 )
 
-// Volume is a storage directory that contains Vault's data or once contained it. A directory with no Strongroom member's data
-// yet is also a Volume. A nil Volume represents any other directory. A Volume is safe for concurrent use.
+// Volume is a storage directory that may contain Vault's data. A nil Volume means that there is no directory, or that a cluster
+// member already stores its data directly in the directory. A Volume is safe for concurrent use.
 type Volume struct {
 	root    string
 	data    *vaultData // nil if Vault was never initialized here, or its files are deleted or unreadable
@@ -51,7 +51,7 @@ type joinRefusal struct {
 // Open inspects the storage directory root and changes nothing. It returns nil if a cluster member already stores its
 // data directly in root.
 func Open(root string) (*Volume, error) {
-	if root == "" || exists(member.Files{Dir: root}.Identity()) { // earlier releases could join a cluster and store its data next to Vault's files
+	if root == "" || exists(member.Files{Dir: root}.Identity()) { // earlier releases could store a member's data next to Vault's files
 		return nil, nil
 	}
 	v := &Volume{root: root}
@@ -115,11 +115,11 @@ func (v *Volume) files() member.Files { return member.Files{Dir: v.Dir()} }
 
 func (v *Volume) hasVaultData() bool { return v != nil && (v.data != nil || v.readErr != nil) }
 
-// Unreadable returns why Vault's data cannot be read, or nil. The error can contain Vault's storage keys, so it is only for the
-// log.
+// Unreadable returns why Vault's data cannot be read, or nil. The error can name the paths of Vault's records, so it is only
+// for the log.
 func (v *Volume) Unreadable() error { return v.readErr }
 
-// Stale reports whether Vault has run since this node became a member. The node must then not open its data.
+// Stale reports whether Vault has run since this node became a member. If so, the node must not open its own data.
 func (v *Volume) Stale() bool { return v != nil && v.stale }
 
 // Seal returns Vault's seal type, and the number and threshold of its key shares.
@@ -145,7 +145,8 @@ const (
 // Err returns the notice as an error for an API response.
 func (n *Notice) Err() error { return engine.Invalidf("%s", n.Text) }
 
-// refusalTTL is how long a notice shows a refused invitation. The node requests a new invitation every two seconds.
+// refusalTTL is how long a notice reports that this node refused an invitation to join. The node requests a new invitation every
+// two seconds.
 const refusalTTL = 15 * time.Second
 
 // Notice describes a node that is not a member. It returns nil if the directory has no Vault data.
@@ -173,8 +174,8 @@ func (v *Volume) Notice() *Notice {
 		"When every node runs Strongroom, run \"vault operator import -in-place\" on one node, with Vault's %s keys.", v.root, v.data.storage, v.data.keyType())}
 }
 
-// CheckJoin returns an error unless a cluster with this origin has all the Vault data that this node has. Otherwise, joining would
-// hide that data.
+// CheckJoin returns an error if this node has Vault data that the cluster with the given origin did not import. Joining that
+// cluster would hide the data.
 func (v *Volume) CheckJoin(origin *member.Origin) error {
 	var text string
 	switch {
@@ -187,7 +188,7 @@ func (v *Volume) CheckJoin(origin *member.Origin) error {
 			"To keep this node's data, run \"vault operator import -in-place\". To join that cluster, move Vault's files away and restart this node."
 	case origin.Index < v.data.checkpoint.Index:
 		text = "This node will not join the cluster that invited it, because Vault's data in %s is newer than the data that the cluster imported. " +
-			"To keep Vault's data, move the directory \"strongroom\" away on every node, restart the nodes, and run \"vault operator import -in-place\" again. " +
+			"To keep Vault's data, move the subdirectory \"strongroom\" away on every node, restart the nodes, and run \"vault operator import -in-place\" again. " +
 			"To join that cluster and lose the newer writes, move Vault's files away and restart this node."
 	default:
 		v.lastRefusal.Store(nil)

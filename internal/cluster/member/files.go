@@ -26,7 +26,7 @@ func (f Files) Path(name ...string) string {
 }
 
 // RejoinSteps tells the operator how a member becomes a new node. It must not suggest deleting Vault's files, which are the way back.
-const RejoinSteps = "stop it, delete its data and start it again. If the storage directory has a subdirectory \"strongroom\", delete only that subdirectory; otherwise delete the whole directory"
+const RejoinSteps = "stop the node, delete its data and start it again. If the storage directory has a subdirectory \"strongroom\", delete only that subdirectory; otherwise delete the whole directory"
 
 // Raft is the folder of the replicated state.
 func (f Files) Raft() string { return f.Path("raft") }

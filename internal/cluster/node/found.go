@@ -72,7 +72,7 @@ func (f *founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) 
 		return nil, err
 	}
 	if !r.alone && f.expected() { // or whoever is faster than the founder would own the cluster
-		return nil, engine.Invalidf("this cluster initializes itself from the initialize stanzas in its configuration: wait for it to finish (see \"vault status\"), or remove the stanzas")
+		return nil, engine.Invalidf("this cluster initializes itself from the initialize stanzas in its configuration: wait for the initialization to finish (see \"vault status\"), or remove the stanzas")
 	}
 	release, err := f.lock.Acquire(ctx)
 	if err != nil {

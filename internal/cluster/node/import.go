@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/plain"
 )
 
-// Import imports the content of r, which is either an export or a snapshot of Vault or OpenBao. keys decrypt the snapshot, and
-// token is the caller's token. The whole input is received and checked before any data changes.
+// Import imports the content of r, which is either an export or a snapshot of Vault or OpenBao. The keys argument
+// decrypts the snapshot, and token is the caller's token. The whole input is received and checked before any data changes.
 func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, keys foreign.Credentials, o migrate.Options) (*takeover.Report, error) {
 	if err := s.checkMembersCanMerge(ctx); err != nil {
 		return nil, err

@@ -58,7 +58,7 @@ func addRootToken(ctx context.Context, m *member.Member, export migrate.Records,
 		}
 		return writer.Put(key, ciphertext)
 	}
-	// writeAddedUpTo writes the token's unwritten records whose keys sort at or before key. If key is "", it writes all of them.
+	// writeAddedUpTo writes the root token's remaining records, up to and including key. If key is "", it writes all of them.
 	writeAddedUpTo := func(key string) error {
 		for next, err := range added.Keys(ctx, "", lastKey) {
 			if err != nil || key != "" && next > key {

@@ -121,7 +121,7 @@ func (p *InPlace) Import(ctx context.Context, r InPlaceRequest) (*takeover.Repor
 
 var (
 	errInitialized = engine.Invalidf("nothing was imported: this node already belongs to a Strongroom cluster. If it is sealed, run \"vault operator unseal\"")
-	errInvited     = engine.Invalidf("nothing was imported: another node has already created the cluster. Run \"vault operator unseal\" here to join it")
+	errInvited     = engine.Invalidf("nothing was imported: another node has already created the cluster. Run \"vault operator unseal\" here to join that cluster")
 )
 
 // initialSeal returns the single seal that the imported cluster starts with. With enable_multiseal, this is the first seal of the

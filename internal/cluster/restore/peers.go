@@ -62,7 +62,7 @@ func (r *Restorer) checkPeers(ctx context.Context) error {
 		reason, details = "with auto_join, the restore block must set the nodes parameter", errPeers
 	case s.empty < want:
 		reason = fmt.Sprintf("only %d of %d nodes have confirmed that they are empty", s.empty, want)
-		details = fmt.Errorf("%w. Start every node, and name each in retry_join. If the cluster has fewer nodes now, lower the nodes parameter in the restore block. Unconfirmed: [%s]", errPeers, strings.Join(s.unknown, "; "))
+		details = fmt.Errorf("%w. Start every node, and list each one in retry_join. If the cluster has fewer nodes now, lower the nodes parameter in the restore block. Unconfirmed: [%s]", errPeers, strings.Join(s.unknown, "; "))
 	default:
 		return nil
 	}

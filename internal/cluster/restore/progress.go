@@ -26,7 +26,7 @@ const (
 const (
 	reasonChecking   = "it is checking the bucket"
 	reasonRestoring  = "it is restoring a snapshot from the bucket"
-	reasonNotFounder = "the bucket has a snapshot, which the first node restores. The first node is the one listed first in retry_join or, with auto_join, the pod whose name ends in -0. Check that node's status, and unseal it first"
+	reasonNotFounder = "the bucket has a snapshot, but only the first node restores it. The first node is the one listed first in retry_join or, with auto_join, the pod whose name ends in -0. Check that node's status, and unseal it first"
 )
 
 // progress is what a node with a restore block last found. It is safe for concurrent use.

@@ -88,7 +88,7 @@ func (r *Restorer) checkEmpty() error {
 		return engine.Invalidf("this server is already initialized; nothing was changed. To replace its data, unseal it and restore with a token")
 	}
 	if _, invited := c.Joiner.Invitation(); invited {
-		return engine.Invalidf("this server has found a cluster to join; nothing was changed. Unseal this server, or restore on that cluster with a token. If that cluster is gone, restart this server")
+		return engine.Invalidf("this server has found a cluster to join; nothing was changed. Unseal this server to join that cluster, or send the snapshot to that cluster with a token. If that cluster is gone, restart this server")
 	}
 	if notice := c.Volume.Notice(); notice != nil {
 		return engine.Invalidf("a snapshot cannot be restored over Vault's data. %s", notice.Text)
@@ -141,7 +141,7 @@ func (r *Restorer) admitUpload(ctx context.Context) error {
 		return err
 	}
 	if r.config.SelfInitializes { // or a stranger's own snapshot would own the cluster
-		return engine.Invalidf("this cluster initializes itself from the initialize blocks of its configuration, so it accepts no snapshot without a token. Name the snapshot in a restore block, or remove the initialize blocks")
+		return engine.Invalidf("this cluster initializes itself from the initialize blocks of its configuration, so it accepts no snapshot without a token. Specify the snapshot in a restore block, or remove the initialize blocks")
 	}
 	return r.survey(ctx).checkNoData()
 }

@@ -37,7 +37,7 @@ func (r *Restorer) Status() *Status {
 	default:
 		next = "wait for the auto seal to unseal this server"
 	}
-	return &Status{Restored, &rec.Snapshot, fmt.Sprintf("This server was restored from %s. If you expect that snapshot, %s. Other nodes can join afterwards. If it is the wrong snapshot, or you lack its keys, %s.",
+	return &Status{Restored, &rec.Snapshot, fmt.Sprintf("This server was restored from %s. If that is the right snapshot, %s. Other nodes can join afterwards. If it is the wrong snapshot, or you lack its keys, %s.",
 		rec.Snapshot, next, startOver)}
 }
 
@@ -47,7 +47,7 @@ func (r *Restorer) blockStatus() *Status {
 	}
 	empty, reason, _ := r.progress.get()
 	if empty {
-		return &Status{State: NoSnapshot, Text: "The restore block found no snapshot in its bucket, so this cluster can be initialized. If you expected a snapshot, check url in that block first."}
+		return &Status{State: NoSnapshot, Text: "The restore block found no snapshot in its bucket, so this cluster can be initialized. If you expected a snapshot, check the url setting in that block first."}
 	}
 	return &Status{State: Waiting, Text: waitingText(reason)}
 }

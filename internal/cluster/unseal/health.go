@@ -87,7 +87,7 @@ func (s *sealManager) healthOf(configured []seal.Named, c seal.Config) []SealHea
 		h := SealHealth{Name: cmp.Or(stored.Name, stored.Type), Type: stored.Type, Enrolled: true, Healthy: stored.Type == seal.Shamir}
 		if !h.Healthy {
 			h.Problem = ProblemNotConfigured
-			h.Err = fmt.Errorf("this node has no stanza for the %s seal %q: add it, or remove the seal from the cluster with \"vault operator seals apply\"", h.Type, h.Name)
+			h.Err = fmt.Errorf("this node has no stanza for the %s seal %q: add the stanza, or remove the seal from the cluster with \"vault operator seals apply\"", h.Type, h.Name)
 		}
 		all = append(all, h)
 	}

@@ -43,7 +43,7 @@ func TestCertificateProblems(t *testing.T) {
 		{"localhost", -355, 10, "", "", "expires at", exitWarning},
 		{"localhost", -365, -1, "", "", "expired at", exitFailure},
 		{"localhost", 1, 365, "", "", "not valid before", exitFailure},
-		{"elsewhere", -1, 365, "", "", "Add localhost to its subject alternative names", exitWarning},
+		{"elsewhere", -1, 365, "", "", "Add localhost to the certificate's subject alternative names", exitWarning},
 		{"localhost", -1, 365, stranger, "", "did not sign the previous certificate", exitWarning},
 		{"localhost", -1, 365, "", strangerKey, "belongs to the first certificate", exitFailure},
 	} {

@@ -20,7 +20,7 @@ func checkListeners(ctx context.Context, c *server.Config) (out []result) {
 		var checks []result
 		switch {
 		case seen[l.Address]:
-			checks = []result{failure("Address", "two listeners have this address").advise("Remove one. The server uses the listeners from all configuration files.")}
+			checks = []result{failure("Address", "two listeners have this address").advise("Remove one of the listeners. The server uses the listeners from all configuration files.")}
 		case l.Socket != nil:
 			checks = []result{checkSocket(l.Address)}
 		default:
@@ -64,7 +64,7 @@ func checkLocal(ctx context.Context, address string) error {
 func checkPort(ctx context.Context, l server.Listener) result {
 	const name = "Address"
 	if err := checkLocal(ctx, l.Address); err != nil {
-		return failure(name, "cannot listen there: %v", err).advise("Set address to an address of this machine, or to 0.0.0.0.")
+		return failure(name, "cannot listen there: %v", err).advise("Set the listener's address to an address of this machine, or to 0.0.0.0.")
 	}
 	address := localAddress(l.Address)
 	if dial(ctx, address) != nil {

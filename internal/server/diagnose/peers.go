@@ -51,7 +51,7 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 		return []result{failure("cluster_address", "%s is also the address of a listener", l.ClusterAddress).advise("Use a separate port as the cluster port.")}
 	}
 	if dial(ctx, local) == nil && dial(ctx, localAddress(l.Address)) != nil { // the server itself would have both ports
-		return []result{failure("cluster_address", "another process listens on %s", l.ClusterAddress).advise("Stop it, or choose another port in cluster_address and cluster_addr.")}
+		return []result{failure("cluster_address", "another process listens on %s", l.ClusterAddress).advise("Stop that process, or choose another port in cluster_address and cluster_addr.")}
 	}
 	u, _ := url.Parse(c.ClusterAddr) // LoadConfig has checked it, and those of retry_join
 	boundHost, boundPort, _ := net.SplitHostPort(l.ClusterAddress)
@@ -65,7 +65,7 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 	case err != nil:
 		return []result{warning(name, "%v", err).advise("The other nodes must be able to resolve this name.")}
 	case ips[0].IsUnspecified(), remote && (isLoopback(u.Hostname()) || isLoopback(boundHost)):
-		return []result{failure(name, "other machines cannot reach %s, whose listener is bound to %s", u.Host, l.ClusterAddress).advise("Set cluster_addr and cluster_address to an address that the other nodes can reach.")}
+		return []result{failure(name, "other machines cannot reach this node at %s; its cluster port is bound to %s", u.Host, l.ClusterAddress).advise("Set cluster_addr and cluster_address to an address that the other nodes can reach.")}
 	case u.Port() != boundPort:
 		return []result{warning(name, "other nodes connect to %s, but this node listens on port %s", u.Host, boundPort).advise("Use the same port in cluster_addr and cluster_address, unless the port is forwarded.")}
 	}

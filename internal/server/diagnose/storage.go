@@ -26,7 +26,7 @@ func checkStorage(ctx context.Context, c *server.Config) []result {
 	}
 	existing := nearestExisting(s.Path)
 	if !isDirectory(existing) {
-		return []result{failure("Directory", "%s is not a directory that this user can reach", existing).advise("Correct path in the storage block, or fix the directory's permissions.")}
+		return []result{failure("Directory", "%s is not a directory that this user can reach", existing).advise("Correct the path setting in the storage block, or fix the directory's permissions.")}
 	}
 	dir := inplace.DataDir(s.Path)
 	out := []result{checkDirectory("Directory", existing)}
@@ -115,7 +115,7 @@ func checkMember(s server.Storage, files member.Files) (out []result) {
 	}
 	peers := filepath.Join(files.Raft(), "peers.json")
 	if _, err := os.Stat(peers); err == nil {
-		out = append(out, warning("Recovery", "%s will replace the list of members at the next start", peers).advise("Delete it, unless you are recovering from a lost quorum."))
+		out = append(out, warning("Recovery", "%s will replace the list of members at the next start", peers).advise("Delete that file, unless you are recovering from a lost quorum."))
 	}
 	return out
 }

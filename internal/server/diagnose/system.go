@@ -30,7 +30,7 @@ func checkSystem(_ context.Context, c *server.Config) (out []result) {
 
 func checkOpenFiles(limit uint64) result {
 	if limit < minOpenFiles {
-		return warning("Open files", "the limit is %d, and each connection needs one", limit).advise("Raise it, for example with LimitNOFILE=65536 in the systemd unit.")
+		return warning("Open files", "the limit is %d, and each connection uses one file descriptor", limit).advise("Raise the limit, for example with LimitNOFILE=65536 in the systemd unit.")
 	}
 	return success("Open files", "the limit is %d", limit)
 }

@@ -37,7 +37,7 @@ func checkTLS(l server.Listener, api *url.URL) (out []result) {
 	}
 	out = append(out, checkChain(chain, time.Now())...)
 	if err := chain[0].VerifyHostname(api.Hostname()); advertised && err != nil {
-		out = append(out, warning("Names", "clients of api_addr will reject the certificate: %v", err).advise("Add %s to its subject alternative names, or change api_addr.", api.Hostname()))
+		out = append(out, warning("Names", "clients of api_addr will reject the certificate: %v", err).advise("Add %s to the certificate's subject alternative names, or change api_addr.", api.Hostname()))
 	}
 	return append(out, checkPrivate(l.TLS.KeyFile)...)
 }
@@ -52,9 +52,9 @@ func checkChain(chain []*x509.Certificate, now time.Time) (out []result) {
 		case now.Before(cert.NotBefore):
 			out = append(out, failure(name, "not valid before %s", cert.NotBefore.UTC().Format(time.RFC3339)).advise("Check the clocks of this machine and of the CA."))
 		case now.After(cert.NotAfter):
-			out = append(out, failure(name, "expired at %s", end).advise("Replace it. A running server loads the new files automatically."))
+			out = append(out, failure(name, "expired at %s", end).advise("Replace the certificate. A running server loads the new files automatically."))
 		case cert.NotAfter.Sub(now) < notice:
-			out = append(out, warning(name, "expires at %s", end).advise("Renew it. A running server loads the new files automatically."))
+			out = append(out, warning(name, "expires at %s", end).advise("Renew the certificate. A running server loads the new files automatically."))
 		default:
 			out = append(out, success(name, "valid until %s", end))
 		}

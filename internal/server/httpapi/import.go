@@ -21,7 +21,7 @@ import (
 
 const snapshotImportPath = "sys/storage/raft/snapshot-import"
 
-// maxImportKeys and maxImportField limit the number of keys and the size of each field before the snapshot.
+// maxImportKeys and maxImportField limit the number of keys, and the size of each form field other than the snapshot.
 const (
 	maxImportKeys  = 255
 	maxImportField = 4 << 10 // bytes

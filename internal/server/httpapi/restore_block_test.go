@@ -106,7 +106,7 @@ func TestRestoreBlockWaitsForEveryPeer(t *testing.T) {
 	peers[0].wipe()
 	peers[0].wantWaiting("only 1 of 3 nodes")
 	peers[1].wipe()
-	peers[1].wantWaiting("which the first node restores")
+	peers[1].wantWaiting("only the first node restores it")
 	peers[0].wantWaiting("only 2 of 3 nodes") // a majority is not enough
 	peers[2].start()
 	peers[0].wantWaiting("another node has data")

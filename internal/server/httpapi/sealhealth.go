@@ -72,16 +72,16 @@ func addSealHealth(out *sys.SealStatus, report unseal.Report) {
 func sealRemedy(sealType, problem string) string {
 	const seeLog = "The node's log has the error."
 	if sealType == "tpm" && problem == "wrong key" {
-		return "The node's TPM was cleared or replaced, or the node's data was moved. Once key shares or another seal have unsealed the node, the node stores a new key automatically. " + seeLog
+		return "The node's TPM was cleared or replaced, or the node's data was moved. Unseal the node with key shares or another seal, and it will store a new key automatically. " + seeLog
 	}
 	switch problem {
 	case unseal.ProblemNotConfigured:
 		return "Add the seal's stanza to this node's configuration."
 	case unseal.ProblemNoNodeKey:
-		return "Once another seal has unsealed the node, the node stores a key for this seal automatically."
+		return "Unseal the node with key shares or another seal, and it will store a key for this seal automatically."
 	}
 	return strings.TrimSpace(map[string]string{
-		"unreachable":  "Check the seal's address or device, and that its service is running.",
+		"unreachable":  "Check the seal's address or device, and check that the seal's service is running.",
 		"timeout":      "Check the load of the seal's service, and the network path to that service.",
 		"refused":      "Check the seal's credentials and permissions, or its PIN or PCRs.",
 		"key missing":  "Restore or enable the seal's key, or replace the seal.",
@@ -114,5 +114,5 @@ func sealedAdvice(report unseal.Report, threshold, shares int) string {
 	case report.SharesUnseal:
 		return "This node is waiting for a working seal, or for key shares. To unseal it now, " + enter + "."
 	}
-	return "This node is waiting for a working seal. The recovery keys cannot unseal it without a seal."
+	return "This node is waiting for a working seal. The recovery keys cannot unseal it by themselves."
 }

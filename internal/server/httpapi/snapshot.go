@@ -138,7 +138,7 @@ func (s *snapshots) pass(x *exchange, leader member.Leader) bool {
 			return false
 		}
 		s.logger.Warn("the leader was lost during a snapshot upload", "request_id", x.id, "leader", leader.NodeID, "error", err)
-		writeErrors(x.w, http.StatusBadGateway, "the leader was lost during the upload; the snapshot may or may not have been restored: check before you send it again")
+		writeErrors(x.w, http.StatusBadGateway, "the leader was lost during the upload; the snapshot may or may not have been restored: check the cluster's data before you repeat the upload")
 		return true
 	}
 	defer resp.Body.Close()

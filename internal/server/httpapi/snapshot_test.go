@@ -47,7 +47,7 @@ func (p *peer) restore(code int, text, path, token string, data []byte) {
 
 // interrupted says whether an answer to a restore asks the client to send the snapshot again.
 func interrupted(answer string) bool {
-	return strings.Contains(answer, "send the snapshot again") || strings.Contains(answer, "before you send it again")
+	return strings.Contains(answer, "send the snapshot again") || strings.Contains(answer, "before you repeat the upload")
 }
 
 // Saved and restored through every node of a cluster: what was written since is

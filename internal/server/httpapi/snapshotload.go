@@ -58,7 +58,7 @@ func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 	case len(reads) > 1 || len(recovers) > 1 || len(sources) > 1:
 		return ref, engine.Invalidf("the request specifies several snapshots or source paths, and the live data was not touched: specify only one")
 	case len(reads) > 0 && !isRead(r.Method), len(recovers) > 0 && !isWrite(r.Method):
-		return ref, engine.Invalidf("a snapshot is not supported with this method, and the live data was not touched: use read_snapshot_id only to read or list, and recover_snapshot_id only to write")
+		return ref, engine.Invalidf("this snapshot parameter is not supported with this HTTP method, and the live data was not touched: use read_snapshot_id only to read or list, and recover_snapshot_id only to write")
 	case len(recovers) == 0 && (missing || len(sources) > 0):
 		return ref, engine.Invalidf("recover_snapshot_id is missing, and the live data was not touched: set recover_snapshot_id to the ID of a loaded snapshot")
 	}
