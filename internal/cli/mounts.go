@@ -21,6 +21,9 @@ type mountFlags struct {
 	forceNoCache, local, sealWrap, externalEntropy, trimSlashes, overridePinned bool
 }
 
+// noEffect is the help of a flag that the server ignores.
+const noEffect = "Accepted for compatibility with Vault. It has no effect in Strongroom."
+
 // declareTune declares what can be changed later, and so what tune takes.
 func (m *mountFlags) declareTune(f *flag.FlagSet, what string) {
 	f.StringVar(&m.description, "description", "", "Description of the "+what+".")
@@ -34,10 +37,10 @@ func (m *mountFlags) declareTune(f *flag.FlagSet, what string) {
 	f.Var(&m.options, "options", "Option for the "+what+", as `key=value`. May be given more than once.")
 	f.IntVar(&m.version, "version", 0, "Version of the "+what+": for kv, 1 or 2.")
 	f.StringVar(&m.pluginVersion, "plugin-version", "", "Version of the plugin to run.")
-	f.BoolVar(&m.overridePinned, "override-pinned-version", false, "Run the plugin version that -plugin-version names, even if a different version is pinned.")
-	f.Var(&m.managedKeys, "allowed-managed-keys", "Managed `key` that the "+what+" may use. May be given more than once.")
-	f.Var(&m.delegated, "delegated-auth-accessors", "`Accessor` of an auth method that the "+what+" may delegate logins to. May be given more than once.")
-	f.StringVar(&m.identityKey, "identity-token-key", "", "Key that signs the identity tokens of the "+what+".")
+	f.BoolVar(&m.overridePinned, "override-pinned-version", false, noEffect+" A mount cannot override a pinned version.")
+	f.Var(&m.managedKeys, "allowed-managed-keys", "Name of a managed `key`. "+noEffect)
+	f.Var(&m.delegated, "delegated-auth-accessors", "`Accessor` of an auth method for delegated logins. "+noEffect)
+	f.StringVar(&m.identityKey, "identity-token-key", "", "Key that signs a plugin's identity tokens. "+noEffect)
 	f.BoolVar(&m.trimSlashes, "trim-request-trailing-slashes", false, "Ignore a trailing slash in request paths.")
 }
 
@@ -46,7 +49,6 @@ func (m *mountFlags) declareEnable(f *flag.FlagSet, what string) {
 	m.declareTune(f, what)
 	f.StringVar(&m.path, "path", "", "Path of the "+what+". The default is the type's name, as given in the TYPE argument.")
 	f.BoolVar(&m.forceNoCache, "force-no-cache", false, "Disable caching in a plugin. This flag has no effect on built-in types.")
-	const noEffect = "Accepted for compatibility with Vault. It has no effect in Strongroom."
 	f.BoolVar(&m.local, "local", false, noEffect)
 	f.BoolVar(&m.sealWrap, "seal-wrap", false, noEffect)
 	f.BoolVar(&m.externalEntropy, "external-entropy-access", false, noEffect)

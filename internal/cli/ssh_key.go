@@ -103,7 +103,7 @@ func (s *sshLogin) signKey(ctx context.Context, client *api.Client, publicKey, p
 	return secret, err
 }
 
-// writeKnownHosts writes a known_hosts file that trusts only host keys signed by the engine at -host-key-mount-point.
+// writeKnownHosts writes a known_hosts file with one entry: the CA of the engine at -host-key-mount-point.
 func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path string) error {
 	var hosts list
 	if err := hosts.Set(s.hostNames); err != nil || strings.ContainsAny(hosts.String(), " \t\r\n") {
