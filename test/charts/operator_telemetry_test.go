@@ -57,3 +57,8 @@ func TestOperatorMetricsExist(t *testing.T) {
 		}
 	}
 }
+
+// An operator with shards elects no leader, so it does not export leader_election_master_status.
+func TestOperatorAlertsWhenNoShardIsHeld(t *testing.T) {
+	operatorChart.testAlerts(t, "testdata/shard-alerts.yaml", "--set", "telemetry.alerts.enabled=true,controller.shards=4,controller.replicas=2")
+}

@@ -50,14 +50,18 @@ func TestVaultSealAlerts(t *testing.T) { testAlerts(t, "testdata/seal-alerts.yam
 
 func TestVaultSecretAlerts(t *testing.T) { testAlerts(t, "testdata/secret-alerts.yaml") }
 
-// testAlerts evaluates the chart's alerts with Prometheus' promtool, on the series in a file.
 func testAlerts(t *testing.T, series string) {
+	vault.testAlerts(t, series, "--set", "serverTelemetry.prometheusRules.enabled=true")
+}
+
+// testAlerts renders the chart with args, and evaluates its alerts with Prometheus' promtool on the series in a file.
+func (c chart) testAlerts(t *testing.T, series string, args ...string) {
 	t.Parallel()
 	promtool, err := apt.Unpack("promtool", "promtool", "prometheus") // it has its own package since Debian 13
 	if err != nil {
 		t.Fatal(err)
 	}
-	rendered, err := vault.template(t, "--set", "serverTelemetry.prometheusRules.enabled=true")
+	rendered, err := c.template(t, args...)
 	if err != nil {
 		t.Fatal(err)
 	}

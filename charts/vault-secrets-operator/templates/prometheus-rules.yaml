@@ -2,6 +2,7 @@
 {{- with .Values.telemetry.alerts }}
 {{- if .enabled }}
 {{- $job := include "vso.named" (list $ "metrics-service") }}
+{{- $sharded := gt (int $.Values.controller.shards) 1 }}
 {{- $of := printf "namespace=%q,job=%q" $.Release.Namespace $job }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
@@ -26,12 +27,12 @@ spec:
             summary: Prometheus cannot scrape any operator in {{ $.Release.Namespace }}
             description: Secrets keep their current values, but changes on the servers are not synced. Check the pods of Deployment {{ include "vso.fullname" $ }} and the ServiceMonitor.
         - alert: StrongroomOperatorNobodyWorks
-          expr: sum(leader_election_master_status{{ "{" }}{{ $of }}}) == 0
+          expr: sum({{ ternary "strongroom_operator_shards_held" "leader_election_master_status" $sharded }}{{ "{" }}{{ $of }}}) == 0
           for: 5m
           labels:
             {{- merge (dict "severity" "critical") .labels | toYaml | nindent 12 }}
           annotations:
-            summary: No replica of the operator in {{ $.Release.Namespace }} holds the leader Lease
+            summary: No replica of the operator in {{ $.Release.Namespace }} holds {{ ternary "a shard's Lease" "the leader Lease" $sharded }}
             description: Changes on the servers are not synced. The replicas' logs show why they cannot acquire the Lease.
         - alert: StrongroomServerOut
           expr: max(strongroom_operator_servers_out{{ "{" }}{{ $of }}}) > 0
