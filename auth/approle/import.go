@@ -66,8 +66,8 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	if err != nil {
 		return err
 	}
-	// Skip the indexes, which are rebuilt. Any remaining secret IDs belong to roles that were deleted, or that were already
-	// reported as not imported.
+	// Skip the indexes, which are rebuilt. Also skip the remaining secret IDs: their roles were deleted, or have already been reported
+	// as not imported.
 	for _, prefix := range []string{"accessor/", "accessor_local/", "role_id/", "salt", "secret_id/", "secret_id_local/"} {
 		if err := from.Skip(prefix); err != nil {
 			return err
@@ -77,7 +77,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 }
 
 // mixedCaseNames returns the role names that contain uppercase letters, keyed by their lowercase form.
-// For roles created before Vault 0.9.1, Vault hashes the name in its original spelling.
+// If a role was created before Vault 0.9.1, Vault hashes the role's name without converting it to lowercase.
 func mixedCaseNames(ctx context.Context, from takeover.Source) (map[string]string, error) {
 	names := map[string]string{}
 	return names, takeover.EachRecord(ctx, from, "role_id/", func(_ string, r takeover.Record) error {

@@ -26,7 +26,7 @@ type role struct {
 	BindSecretID    bool       `json:"bind_secret_id" default:"true" help:"Require a secret ID to log in."`
 	SecretIDCIDRs   []string   `json:"secret_id_bound_cidrs" old:"bound_cidr_list" help:"Networks that may log in, in CIDR notation. Empty allows all."`
 	SecretIDNumUses int64      `json:"secret_id_num_uses" help:"Number of logins that one secret ID allows. 0 is unlimited."`
-	SecretIDTTL     int64      `json:"secret_id_ttl" param:",seconds" help:"Lifetime of a secret ID. With 0, it never expires." answer:"Lifetime in seconds. 0 means that secret IDs never expire."`
+	SecretIDTTL     int64      `json:"secret_id_ttl" param:",seconds" help:"Lifetime of a secret ID. With 0, secret IDs never expire." answer:"Lifetime in seconds. 0 means that secret IDs never expire."`
 	LocalSecretIDs  bool       `json:"local_secret_ids" help:"Kept for compatibility. It has no effect, because there is no replication. It can be set only when the role is created."`
 	Token           auth.Token `json:"token" old:"policies,period"`
 	// OldKey is that of the hashes by which the server that the role was imported from knew its secret ids.

@@ -58,8 +58,8 @@ type secretIDs struct {
 // wanted is what the caller wants of a new secret id.
 type wanted struct {
 	Metadata   json.RawMessage `param:"metadata" help:"Metadata for the tokens issued with this secret ID: an object of strings, or that object as a JSON string. The audit log does not hash the metadata."`
-	CIDRs      []string        `param:"cidr_list" help:"Networks that may use the secret ID. They must be within the role's networks."`
-	TokenCIDRs []string        `param:"token_bound_cidrs" help:"Networks that may use the tokens issued with this secret ID. These networks must be within the role's networks."`
+	CIDRs      []string        `param:"cidr_list" help:"Networks that may use the secret ID. They must be within the role's secret_id_bound_cidrs."`
+	TokenCIDRs []string        `param:"token_bound_cidrs" help:"Networks that may use the tokens issued with this secret ID. These networks must be within the role's token_bound_cidrs."`
 	Uses       *int64          `param:"num_uses" help:"Number of logins that the secret ID allows. The role's value is the default and the maximum."`
 	TTL        *int64          `param:"ttl,seconds" help:"Lifetime of the secret ID. The role's value is the default and the maximum."`
 }

@@ -22,8 +22,8 @@ import (
 
 const (
 	defaultOCSPCacheSize = 100              // responses to cache if ocsp_cache_size is not set
-	ocspRequestTimeout   = 5 * time.Second  // for one request
-	ocspTotalTimeout     = 20 * time.Second // for all requests of one login
+	ocspRequestTimeout   = 5 * time.Second  // for one OCSP request
+	ocspTotalTimeout     = 20 * time.Second // for all OCSP requests of one login
 	maxOCSPResponseSize  = 64 << 10         // bytes
 	clockSkew            = 5 * time.Minute
 )
@@ -38,7 +38,7 @@ type ocspConfig struct {
 	MaxAge   int64    `json:"ocsp_this_update_max_age,omitempty" param:",seconds" help:"Maximum age of an OCSP response. With 0, only the response's own expiry applies."`
 	Retries  int64    `json:"ocsp_max_retries,omitempty" default:"4" help:"Number of retries for a server that does not respond. The default is 4."`
 
-	signers []*x509.Certificate // parsed from CAs
+	signers []*x509.Certificate // parsed from the CAs field
 }
 
 // compile validates the settings and parses the CA certificates.
@@ -74,8 +74,8 @@ type ocspChecker struct {
 	cache map[ocspCacheKey]ocspResult
 }
 
-// ocspCacheKey identifies a certificate and the role that the certificate was checked for. Each version of a role has a different
-// pointer, so changing a role invalidates its cached results.
+// ocspCacheKey identifies a certificate and the role that the certificate was checked for. The key holds a pointer to the role.
+// Changing a role creates a new pointer, which invalidates the role's cached results.
 type ocspCacheKey struct {
 	role        *role
 	fingerprint string

@@ -133,7 +133,7 @@ func (m *Method) resolveOrganization(ctx context.Context, req *engine.Request, c
 	case err != nil:
 		return 0, err
 	case given != 0 && given != found:
-		return 0, engine.Invalidf("organization_id %d belongs to the previous organization, and %q has the ID %d: write the new ID, or omit organization_id", given, c.Organization, found)
+		return 0, engine.Invalidf("organization_id %d belongs to the previously configured organization, but %q has the ID %d: write that organization's ID, or omit organization_id", given, c.Organization, found)
 	}
 	return found, nil
 }

@@ -58,7 +58,7 @@ func TestRenamedOrganization(t *testing.T) {
 
 func TestChangedOrganizationDropsTheID(t *testing.T) {
 	f := acme(t)
-	f.fails(engine.Invalid, "previous organization")(f.Do(engine.Update, "config", object{"organization": "Umbrella", "organization_id": githubtest.OrgID}))
+	f.fails(engine.Invalid, "previously configured organization")(f.Do(engine.Update, "config", object{"organization": "Umbrella", "organization_id": githubtest.OrgID}))
 	f.fails(engine.Invalid, "organization_id")(f.Do(engine.Update, "config", object{"organization": "nobody"}))
 	f.replace("/Umbrella", response(403, "", "X-RateLimit-Remaining", "0"))
 	f.fails(engine.TooMany, "rate limit")(f.Do(engine.Update, "config", object{"organization": "Umbrella", "organization_id": githubtest.OrgID}))

@@ -213,7 +213,7 @@ func (r *role) grant(name string, c claims) (*engine.Grant, error) {
 	v, ok = c.get(r.GroupsClaim)
 	if elsewhere, _ := c["_claim_names"].(map[string]any); !ok && elsewhere[strings.TrimPrefix(r.GroupsClaim, "/")] != nil {
 		return nil, denied("claim %q is missing because the user is in more groups than the provider puts in a token (200 for Microsoft Entra): "+
-			"configure the app registration to emit only the groups assigned to it, or use app roles with groups_claim=roles", r.GroupsClaim)
+			"configure the app registration to emit only the groups assigned to the app, or use app roles with groups_claim=roles", r.GroupsClaim)
 	}
 	if !ok {
 		return nil, denied("claim %q, the role's groups_claim, is missing", r.GroupsClaim)

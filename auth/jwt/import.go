@@ -21,7 +21,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 		if r.Text("callback_mode") != "direct" {
 			r.Drop("poll_interval")
 		}
-		for field, oldDefault := range map[string]string{"role_type": typeJWT, "bound_claims_type": "string"} { // for roles that predate these fields
+		for field, oldDefault := range map[string]string{"role_type": typeJWT, "bound_claims_type": "string"} { // defaults for roles that predate these fields
 			if r.IsBlank(field) {
 				r.Set(field, oldDefault)
 			}

@@ -90,7 +90,7 @@ func (r *remote) do(req *http.Request, ca string) ([]byte, error) {
 	what := req.URL.Scheme + "://" + req.URL.Host + req.URL.Path
 	resp, err := client.Do(req)
 	if err != nil {
-		return nil, &engine.Error{Kind: engine.Upstream, Err: err, Text: fmt.Sprintf("cannot reach %s: check the URL and its CA, and that this server can connect to that address", what)}
+		return nil, &engine.Error{Kind: engine.Upstream, Err: err, Text: fmt.Sprintf("cannot reach %s: check the URL, the configured CA, and this server's network access to that URL", what)}
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode != http.StatusOK {

@@ -26,7 +26,7 @@ const (
 type config struct {
 	Host             string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. In a pod, the default is the pod's own cluster."`
 	CACert           string      `json:"kubernetes_ca_cert" help:"CA of the API server, in PEM. The default is the pod's ca.crt, or else the system's CAs."`
-	ReviewerJWT      auth.Secret `json:"token_reviewer_jwt" param:",trim,writeonly" help:"Token that may create TokenReviews. The default is the pod's token, or else the caller's. If this token has an expiry and belongs to the pod's service account, the pod's token is used instead."`
+	ReviewerJWT      auth.Secret `json:"token_reviewer_jwt" param:",trim,writeonly" help:"Token that may create TokenReviews. The default is the pod's token, or else the caller's. If you set a token that expires and belongs to the pod's service account, the pod's token is used instead."`
 	PEMKeys          []string    `json:"pem_keys" help:"Public keys or certificates in PEM. One of them must have signed the caller's token. If empty, only the API server checks the signature."`
 	Issuer           string      `json:"issuer" help:"Deprecated: the issuer that tokens must have if disable_iss_validation is false."`
 	DisableIssuer    bool        `json:"disable_iss_validation" default:"true" help:"Deprecated: do not check the token's issuer. The API server checks it."`

@@ -28,7 +28,7 @@ type config struct {
 	membership
 	Dereference   string     `json:"dereference_aliases" default:"never" param:",trim" enum:"never,finding,searching,always" help:"When to dereference aliases: never (the default), finding, searching or always."`
 	MaxPageSize   int64      `json:"max_page_size" help:"Page size of the group search. 0 or less turns paging off."`
-	UsernameAlias bool       `json:"username_as_alias" help:"Name the entity alias after the login name, not after the user attribute."`
+	UsernameAlias bool       `json:"username_as_alias" help:"Use the login name as the entity alias's name, instead of the value of the user attribute."`
 	CaseSensitive bool       `json:"case_sensitive_names" help:"Treat the names of users and groups as case-sensitive."`
 	DenyNullBind  bool       `json:"deny_null_bind" default:"true" answer:"Without effect: an empty password is always refused." help:"Kept for compatibility: an empty password is always refused."`
 	Schema        string     `json:"schema,omitempty" default:"openldap" enum:"openldap" help:"Only openldap is supported, because config/rotate-root uses LDAP's password change operation."`
@@ -53,9 +53,9 @@ type people struct {
 
 // membership is how a user's groups are found.
 type membership struct {
-	GroupDN        string `json:"groupdn" param:",trim" help:"Base DN of the group search. If empty, groups are not searched for, but use_token_groups still applies."`
+	GroupDN        string `json:"groupdn" param:",trim" help:"Base DN of the group search. If empty, there is no group search, but use_token_groups still applies."`
 	GroupFilter    string `json:"groupfilter" default:"(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))" help:"Filter that finds a user's groups. It can use {{.UserDN}} and {{.Username}}. The default matches memberUid, member and uniqueMember."`
-	GroupAttr      string `json:"groupattr" default:"cn" param:",trim" help:"Attribute with a group's name. The default is cn. If the value is a DN, as in memberOf, its cn is used."`
+	GroupAttr      string `json:"groupattr" default:"cn" param:",trim" help:"Attribute with a group's name. The default is cn. If the attribute holds a DN, as memberOf does, the cn in that DN is used."`
 	AnonymousGroup bool   `json:"anonymous_group_search" help:"Search for groups with an anonymous bind."`
 	TokenGroups    bool   `json:"use_token_groups" help:"Read groups, including nested groups, from Active Directory's tokenGroups. Off by default."`
 }
@@ -194,7 +194,7 @@ func (c *config) validate() error {
 			return engine.Invalidf("invalid userfilter: %v", err)
 		}
 		if !strings.Contains(c.UserFilter, ".Username") {
-			return engine.Invalidf("invalid userfilter: it must contain {{.Username}}; otherwise it would find the same user for every name")
+			return engine.Invalidf("invalid userfilter: it must contain {{.Username}}; otherwise the filter would find the same user for every name")
 		}
 	}
 	if err := checkFilter(c.GroupFilter, "UserDN", "Username"); err != nil {

@@ -21,7 +21,7 @@ type directory struct {
 func (c *config) connect(ctx context.Context) (*directory, error) {
 	conn, err := c.Dial(ctx)
 	if err != nil {
-		return nil, upstream("no LDAP server can be reached: check url, starttls and certificate in the auth method's config, and that this server can connect to that address", err)
+		return nil, upstream("no LDAP server can be reached: check url, starttls and certificate in the auth method's config, and check that this server can connect to the URL", err)
 	}
 	return &directory{conn, c}, nil
 }

@@ -55,8 +55,8 @@ func importEntry(ctx context.Context, from takeover.Source, into takeover.Target
 	}
 	kind, name, _ := strings.Cut(key, "/")
 	path := kind + "s/" + name
-	if !caseSensitive && name != strings.ToLower(name) { // the entry dates from when names were case-sensitive; an import would make it take effect
-		into.Note(path, "skipped: it had no effect, because its name has uppercase letters and case_sensitive_names is off")
+	if !caseSensitive && name != strings.ToLower(name) { // the entry dates from when names were case-sensitive; importing it would activate an entry that Vault ignores
+		into.Note(path, "skipped: this entry had no effect on the old server, because its name has uppercase letters and case_sensitive_names is off")
 		return true, nil
 	}
 	return into.TryWrite(ctx, path, r.Rename("Policies", "policies", "Groups", "groups"))

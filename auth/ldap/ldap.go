@@ -64,7 +64,7 @@ func (m *Method) Routes() []engine.Route {
 		},
 		{Path: "users", Help: "List the users that have policies or groups assigned here.", List: users.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "users/{username...}", Help: "Manage a user's policies and groups. They apply in addition to the user's groups in the directory.", Answers: engine.Answers{engine.Read: userInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
+			Path: "users/{username...}", Help: "Assign policies and groups to a user. The user's groups in the directory still apply.", Answers: engine.Answers{engine.Read: userInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields: []engine.Field{{Name: "username", Type: engine.Name, Help: "Name that the user logs in with."}, policies, {Name: "groups", Type: engine.StringList, Help: "Groups of the user, in addition to those in the directory."}},
 			Exists: users.exists, Read: users.read, Write: users.write, Delete: users.delete,
 		},

@@ -30,8 +30,8 @@ type Server struct {
 	ClientKey      auth.Secret `json:"client_tls_key" param:",trim,writeonly" help:"Key of the client certificate, in PEM. It is never returned."`
 	TLSMin         string      `json:"tls_min_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"Minimum TLS version: tls10, tls11, tls12 (the default) or tls13."`
 	TLSMax         string      `json:"tls_max_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"Maximum TLS version: tls10, tls11, tls12 (the default) or tls13."`
-	ConnectTimeout int64       `json:"connection_timeout" default:"30" param:",seconds" answer:"In seconds." help:"Timeout for connecting to one server, before the next is tried. The default is 30s."`
-	RequestTimeout int64       `json:"request_timeout" default:"90" param:",seconds" answer:"In seconds." help:"Time limit for all requests of one login or rotation; 90s by default."`
+	ConnectTimeout int64       `json:"connection_timeout" default:"30" param:",seconds" answer:"In seconds." help:"How long to try to connect to one server before trying the next. The default is 30s."`
+	RequestTimeout int64       `json:"request_timeout" default:"90" param:",seconds" answer:"In seconds." help:"Time limit for all LDAP requests of one login or password rotation; 90s by default."`
 }
 
 // Complete restores the defaults of empty parameters, and validates all of them.
