@@ -239,7 +239,7 @@ func (c *connection) cancelRotation(req *engine.Request) (warnings []string) {
 	}
 	sameUser := !d.Has("username") || d.String("username") == c.Username
 	if sameUser && isStoredPassword(c, d) {
-		return []string{"an unfinished rotate-root will replace this password; to cancel the rotation, set a different password in the database and write it to this connection"}
+		return []string{"an unfinished rotate-root request will replace this password; to cancel the rotation, set a different password in the database and write it to this connection"}
 	}
 	req.Work.Remove(c.Root.Next, rootWork+c.name)
 	c.Root = root{}

@@ -96,7 +96,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 			return err
 		}
 		if c.params() == (redisParams{}) && c.Redis.Persistence == "" {
-			into.Note(path, "ACL SAVE now runs after every change to a user, and the change fails if the save fails. If the database cannot write its ACL file, set persistence_mode=none")
+			into.Note(path, "this server runs ACL SAVE after every change to a user, and the change fails if the save fails. If the database cannot write its ACL file, set persistence_mode=none")
 		}
 		c.Verify, c.Rotation = verify, importedRotation(c.Plugin, c.Rotation)
 		return c.save(req.Storage)
@@ -115,7 +115,7 @@ func convertCredentialType(r takeover.Record) takeover.Record {
 // ImportRevocation implements takeover.RevocationImporter.
 func (importer) ImportRevocation(internal takeover.Record) ([]byte, error) {
 	l := lent{Connection: internal.Text("db_name"), Role: internal.Text("role"), Name: internal.Text("username")}
-	_ = json.Unmarshal(internal["revocation_statements"], &l.Revocation) // older servers did not store these
+	_ = json.Unmarshal(internal["revocation_statements"], &l.Revocation) // older servers did not store these statements
 	if l.Connection == "" || l.Name == "" {
 		return nil, errors.New("the lease does not identify its database user and connection")
 	}

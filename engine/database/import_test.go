@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/test/pgtest"
 )
 
-// The records are shortened from those of Vault 2.0.1 in test/vaultdata/engines.
+// These are shortened copies of the Vault 2.0.1 records in test/vaultdata/engines.
 func oldStaticRole(user, password, last, schedule string) string {
 	return fmt.Sprintf(`{"db_name":"pg","credential_type":0,"static_account":{"username":%q,"password":%q,"last_vault_rotation":%q,%s}}`, user, password, last, schedule)
 }
@@ -65,7 +65,7 @@ func TestImportFinishesRotations(t *testing.T) {
 	m.fails(engine.Read, "static-creds/done", nil, engine.Invalid, "not an allowed role")
 }
 
-// Two MySQL accounts can share a name, so the imported role might not have the password of the skipped role's account.
+// Two MySQL accounts can share a name. The skipped role may therefore manage a different account than the imported role does.
 func TestImportOfMySQLRolesThatShareAName(t *testing.T) {
 	m := &mounted{enginetest.New(t, storage.NewMem(), "database/", Factory, nil), t}
 	const period = `"rotation_period":60000000000`

@@ -11,7 +11,8 @@ import (
 )
 
 // importPluginConnection stores a connection whose plugin is not built in, and reports whether the connection was stored. It does
-// not start the plugin. r contains the parameters that this server handles, and details contains those for the plugin.
+// not start the plugin. The argument r has the parameters that this server handles, and the argument details has the plugin's
+// parameters.
 func (i importer) importPluginConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage) (stored bool, err error) {
 	path, plugin := "config/"+name, r.Text("plugin_name")
 	body, unknown := r.RequestBody(commonFields())

@@ -16,7 +16,7 @@ import (
 // oldStatic is a static role as the old server stores it. Durations are nanoseconds.
 type oldStatic struct {
 	name   string
-	plugin string // the plugin of its connection, if the connection was not imported
+	plugin string // the plugin of the role's connection; set only if that connection was not imported
 	takeover.Record
 
 	account struct {
@@ -31,8 +31,8 @@ type oldStatic struct {
 	}
 }
 
-// importStaticRoles imports the static roles. If a role's connection was not imported, the role is still imported with its
-// password. This requires that the connection allowed the role, and that the connection can be recreated on this server.
+// importStaticRoles imports the static roles. A role whose connection was not imported is still imported with its password, on two
+// conditions. The connection must have allowed the role, and the connection's plugin must be built in.
 func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.Target, refused map[string]*connection) error {
 	var all []*oldStatic
 	if err := takeover.EachRecord(ctx, from, "static-role/", func(name string, r takeover.Record) error {
@@ -60,7 +60,7 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 	}); err != nil {
 		return err
 	}
-	// This server allows only one role per user. The role that rotated last has the valid password.
+	// This server allows only one role per user. If several roles share a user, the role that rotated last has the valid password.
 	slices.SortStableFunc(all, func(a, b *oldStatic) int { return b.account.Last.Compare(a.account.Last) })
 	for _, old := range all {
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error { return old.store(ctx, req, into) }); err != nil {
@@ -128,7 +128,7 @@ type oldRotation struct {
 	created int64
 
 	Role     string    `json:"role_name"`
-	Username string    `json:"username"` // also decodes the JSON field UserName, which entries for connections use
+	Username string    `json:"username"` // also matches the spelling UserName, which the log entries of connections use
 	Password string    `json:"new_password"`
 	Last     time.Time `json:"last_vault_rotation"`
 

@@ -58,14 +58,14 @@ func commonFields() []engine.Field {
 		{Name: "plugin_name", Help: "Database plugin: " + pluginNames(kinds()) + ", or a registered plugin."},
 		{Name: "plugin_version", Help: "Version of a registered plugin."},
 		{Name: "username", Help: "Database user that creates the other users."},
-		{Name: "password", Help: "Password of that user. It is never returned."},
+		{Name: "password", Help: "Password of the connection's database user. It is never returned."},
 		{Name: "verify_connection", Type: engine.Bool, Default: true, Help: "Verify the connection before storing it."},
 		{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that may use the connection; * is a wildcard."},
-		{Name: "root_rotation_statements", Type: engine.Any, Help: "Statements that change the password of the connection's user, with {{username}} and {{password}}."},
+		{Name: "root_rotation_statements", Type: engine.Any, Help: "Statements that change the password of the connection's user. They can use {{username}} and {{password}}."},
 		{Name: "password_policy", Help: "Password policy for generated passwords."},
 		{Name: "username_template", Help: "Template for generated user names."},
-		{Name: "auth_type", Help: "Only for plugins."},
-		{Name: "service_account_json", Help: "Only for plugins."},
+		{Name: "auth_type", Help: "Only for registered plugins, not for built-in ones."},
+		{Name: "service_account_json", Help: "Only for registered plugins, not for built-in ones."},
 	}
 }
 

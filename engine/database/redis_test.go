@@ -220,7 +220,7 @@ func TestRedisFailedSave(t *testing.T) {
 			t.Fatal("a user that could not be saved was issued")
 		}
 		for _, l := range []*engine.Lease{lease, lease, resp.Lease} {
-			if err := m.Revoke(l.Revoke); err == nil || !strings.Contains(err.Error(), "would return after a restart") {
+			if err := m.Revoke(l.Revoke); err == nil || !strings.Contains(err.Error(), "would reappear after a restart") {
 				t.Errorf("revocation: %v", err)
 			}
 		}

@@ -57,7 +57,7 @@ func redisFields() []engine.Field {
 		{Name: "ca_cert", Help: "Redis and Valkey: CA of the server's certificate, in PEM."},
 		{Name: "persistence_mode", Enum: []string{"auto", "aclfile", "rewrite", "none"},
 			Help: "Redis and Valkey: how users are saved to disk. With auto, ACL SAVE runs if the database has an ACL file. With aclfile, ACL SAVE always runs. With rewrite, ACL SAVE runs if there is an ACL file, and CONFIG REWRITE runs otherwise. With none, users are not saved."},
-		{Name: "single_node", Type: engine.Bool, Help: "Redis and Valkey: allow a server that has replicas or is in a cluster. Users are created only on the node at host and port."},
+		{Name: "single_node", Type: engine.Bool, Help: "Redis and Valkey: allow a server that has replicas or is in a cluster. Users are created only on the node that this connection points to."},
 	}
 }
 

@@ -30,10 +30,10 @@ func roleRoutes(b *backend) []engine.Route {
 	named := name("Name of the role.")
 	fields := append([]engine.Field{named,
 		{Name: "db_name", Help: "Connection that creates the users."},
-		{Name: "creation_statements", Type: engine.Any, Help: "Statements that create a user, with {{name}}, {{password}} and {{expiration}}."},
-		{Name: "revocation_statements", Type: engine.Any, Help: "Statements that delete a user, with {{name}}. By default, the user's privileges are revoked and the user is dropped."},
-		{Name: "rollback_statements", Type: engine.Any, Help: "Statements that clean up after a failed creation, with {{name}}."},
-		{Name: "renew_statements", Type: engine.Any, Help: "Statements that extend a user's lifetime, with {{name}} and {{expiration}}."},
+		{Name: "creation_statements", Type: engine.Any, Help: "Statements that create a user. They can use {{name}}, {{password}} and {{expiration}}."},
+		{Name: "revocation_statements", Type: engine.Any, Help: "Statements that delete a user. They can use {{name}}. By default, the user's privileges are revoked and the user is dropped."},
+		{Name: "rollback_statements", Type: engine.Any, Help: "Statements that clean up after a failed creation. They can use {{name}}."},
+		{Name: "renew_statements", Type: engine.Any, Help: "Statements that extend a user's lifetime. They can use {{name}} and {{expiration}}."},
 		{Name: "default_ttl", Type: engine.Duration, Help: "Initial lifetime of a user. 0 uses the mount's default."},
 		{Name: "max_ttl", Type: engine.Duration, Help: "Maximum lifetime of a user, including renewals. 0 uses the mount's maximum."},
 	}, credentialFields()...)

@@ -13,7 +13,7 @@ import (
 var hidden = regexp.MustCompile(`(?i)\b(?:ssl)?password\s*=\s*(?:'(?:[^'\\]|\\.)*'?|[^\s&]*)`)
 
 // quotable says what a name may be that statements hold between quotes.
-const quotable = `a name must not contain a quote, backslash, semicolon, dollar sign, brace or control character, because the name is placed between quotes in statements`
+const quotable = `a name must not contain a quote, backslash, semicolon, dollar sign, brace or control character, because statements enclose the name in quotes`
 
 // unquotable says whether name would end the quotes, of any kind, that it stands in.
 func unquotable(name string) bool {

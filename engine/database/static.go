@@ -45,9 +45,9 @@ func (b *backend) staticRoutes() []engine.Route {
 		{Name: "db_name", Help: "Connection to the user's database."},
 		{Name: "username", Help: "Existing database user whose password is rotated."},
 		{Name: "rotation_period", Type: engine.Duration, Help: "Time between password rotations. The minimum is 5 seconds."},
-		{Name: "rotation_schedule", Help: "A cron schedule to use instead of the period, such as 0 3 * * SAT. It is in UTC, unless it starts with CRON_TZ=ZONE."},
+		{Name: "rotation_schedule", Help: "A cron schedule to use instead of a rotation period, such as 0 3 * * SAT. It is in UTC, unless it starts with CRON_TZ=ZONE."},
 		{Name: "rotation_window", Type: engine.Duration, Help: "How late a scheduled rotation may still run. The minimum is an hour, and 0 is unlimited."},
-		{Name: "rotation_statements", Type: engine.Any, Help: "Statements that change the password, with {{name}} and {{password}}."},
+		{Name: "rotation_statements", Type: engine.Any, Help: "Statements that change the password. They can use {{name}} and {{password}}."},
 	}, credentialFields()...)
 	return []engine.Route{
 		{Path: "static-roles", Help: "List the static roles.", Fields: listFields(), Answers: lists(), List: list(staticPrefix)},

@@ -17,7 +17,7 @@ import (
 
 // credsRequest has the parameters of a request for a token.
 type credsRequest struct {
-	Namespace   string   `json:"kubernetes_namespace" help:"Namespace of the service account. Optional if the role allows exactly one."`
+	Namespace   string   `json:"kubernetes_namespace" help:"Namespace of the service account. Optional if the role allows exactly one namespace."`
 	ClusterWide bool     `json:"cluster_role_binding" help:"Bind the ClusterRole in every namespace, with a ClusterRoleBinding."`
 	TTL         int64    `json:"ttl" param:",seconds" help:"Lifetime of the token. 0 uses the role's default."`
 	Audiences   []string `json:"audiences" help:"Audiences of the token. The default is the role's audiences."`
@@ -112,7 +112,7 @@ func (r *role) newLease(in *credsRequest, m engine.Mount) (lease *engine.Lease, 
 		ttl = limit
 	}
 	if r.ServiceAccount != "" && ttl < kube.MinTokenTTL {
-		return nil, nil, engine.Invalidf("a TTL of %s is too short: Kubernetes issues tokens for at least 10 minutes, and a token of an existing service account cannot be revoked", ttl)
+		return nil, nil, engine.Invalidf("a TTL of %s is too short: Kubernetes issues tokens for at least 10 minutes, and a token of an existing service account cannot be revoked sooner", ttl)
 	}
 	return &engine.Lease{TTL: ttl, MaxTTL: limit, Completes: true}, warnings, nil
 }

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// importedKey is the storage key for the clusterID of the imported config, because Vault's leases do not identify their
-	// cluster.
+	// importedKey is the storage key for the clusterID of the imported config. The ID is stored because Vault's leases do not identify
+	// their cluster.
 	importedKey = "imported-cluster"
 	// Vault puts this label on all objects that it creates.
 	vaultLabel      = "app.kubernetes.io/created-by"
@@ -32,18 +32,18 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	generates := false
 	if err := takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
 		old := role{ServiceAccount: r.Text("service_account_name"), RoleType: r.Text("kubernetes_role_type")}
-		_ = json.Unmarshal(r[namespacesParam], &old.Namespaces) // the route refuses a malformed list
+		_ = json.Unmarshal(r[namespacesParam], &old.Namespaces) // ignore the error: the route rejects a malformed list later
 		generates = generates || old.ServiceAccount == ""
 		if old.restrictsClusterBinding() {
 			r.Set("allow_cluster_role_binding", true)
-			into.Note("roles/"+name, "as in Vault, callers can use cluster_role_binding to get permissions in every namespace: set allow_cluster_role_binding=false unless they need that")
+			into.Note("roles/"+name, "as in Vault, callers can use cluster_role_binding to get permissions in every namespace: set allow_cluster_role_binding=false unless callers need those permissions")
 		}
 		return into.Write(ctx, "roles/"+name, r.Drop("name"))
 	}); err != nil {
 		return err
 	}
 	if generates {
-		into.Note("config", "grant the engine's service account the \"get\" verb on the service accounts, roles and bindings that it creates. Vault did not need this permission")
+		into.Note("config", "grant the engine's service account the \"get\" verb on the service accounts, roles and bindings that the engine creates. Vault did not need this permission")
 	}
 	return takeover.EachRecord(ctx, from, "wal/", func(_ string, r takeover.Record) error {
 		r.Flatten("data")

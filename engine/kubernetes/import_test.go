@@ -14,7 +14,8 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// The import runs at the time of the recording, when no lease is due, so the recorded host is never dialled.
+// The import runs with the clock set to when Vault's data was recorded. No lease has expired by then, so nothing connects to the
+// recorded host.
 func TestImportFromVault(t *testing.T) {
 	recorded := vaultdata.Load(t, "kubernetes")
 	var roles []map[string]any

@@ -28,7 +28,7 @@ type role struct {
 	Selector       string            `json:"allowed_kubernetes_namespace_selector" help:"Label selector, in JSON or YAML, for additional namespaces in which tokens may be generated."`
 	ServiceAccount string            `json:"service_account_name" help:"Existing service account to generate tokens for. These tokens cannot be revoked."`
 	RoleName       string            `json:"kubernetes_role_name" help:"Existing Role or ClusterRole to bind a generated service account to."`
-	Rules          string            `json:"generated_role_rules" help:"Rules, in JSON or YAML, of a Role or ClusterRole to generate with each service account."`
+	Rules          string            `json:"generated_role_rules" help:"Rules in JSON or YAML. For each service account, the engine generates a Role or ClusterRole with these rules."`
 	RoleType       string            `json:"kubernetes_role_type" default:"Role" enum:"Role,ClusterRole" help:"Kind of the existing or generated Kubernetes role."`
 	AllowCluster   bool              `json:"allow_cluster_role_binding,omitempty" param:",omitempty" help:"Let callers request a ClusterRoleBinding even if the role allows only some namespaces. A ClusterRoleBinding applies in every namespace."`
 	NameTemplate   string            `json:"name_template" help:"Template for the name of the generated objects."`

@@ -27,7 +27,7 @@ func compactData(data []byte) ([]byte, error) {
 	return out.Bytes(), checkData(out.Bytes())
 }
 
-// Import implements takeover.Importer. Each record contains a secret's data, and its key is the secret's path.
+// Import implements takeover.Importer. Each record contains a secret's data, and is stored under the secret's path.
 func (plain) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	return importPlain(ctx, from, into, func(string) bool { return false })
 }
@@ -63,8 +63,8 @@ func importPlain(ctx context.Context, from takeover.Source, into takeover.Target
 	return nil
 }
 
-// Import implements takeover.Importer. A secret's metadata is one record. That record's storage key is encrypted, but its value
-// contains the secret's path. Each version's data is a separate record, stored under a hash of the path and version.
+// Import implements takeover.Importer. A secret's metadata is one record. That record's storage key is encrypted, but the record's
+// value contains the secret's path. Each version's data is a separate record, stored under a hash of the path and version.
 func (versioned) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	prefix := from.BackendUUID() + "/"
 	salt, err := from.Get(prefix + "salt")
@@ -265,7 +265,7 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 	}
 	for n := range s.versions {
 		if n < first || n > s.current {
-			into.ReportLoss("data/"+s.path+"?version="+strconv.FormatUint(n, 10), "versions are missing between this version and the current one")
+			into.ReportLoss("data/"+s.path+"?version="+strconv.FormatUint(n, 10), "not imported, because versions are missing between this version and the current one")
 		}
 	}
 	for n := first; n <= s.current; n++ {

@@ -26,7 +26,7 @@ const (
 // Finding is one reason why a secret is stale.
 type Finding struct {
 	Reason  Reason `json:"reason" help:"expired, rotation_due, invalid_setting, certificate_expired, certificate_expiring or unread."`
-	Date    string `json:"date" help:"The secret's due date in UTC. For unread, the day since which the secret has not been read. Empty for invalid_setting."`
+	Date    string `json:"date" help:"UTC date when the secret or certificate expires, or when the rotation became due. For unread, the day of the last read, or the day when tracking started. Empty for invalid_setting."`
 	Message string `json:"message"`
 }
 

@@ -17,7 +17,7 @@ import (
 )
 
 // Import implements takeover.Importer. It does not connect to the directory.
-// The engine is not a takeover.RevocationImporter, so each lease of a dynamic role or a check-out gets an alert.
+// The engine is not a takeover.RevocationImporter, so the report has an alert for each lease of a dynamic role or a library check-out.
 func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := importConfig(ctx, from, into); err != nil {
 		return err
@@ -57,8 +57,8 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 		into.Alert(configKey, "imported without the scheduled rotation of bindpass: write to rotate-root on your own schedule")
 	}
 	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "last_bind_password", "last_bind_password_rotation")
-	// Vault also stores the LDAP auth method's parameters here, but its engine does not use them. Only the schema racf uses
-	// credential_type.
+	// Vault's record also has parameters of the LDAP auth method, which Vault's LDAP secrets engine does not use. Only the schema racf
+	// uses credential_type.
 	r.Drop("anonymous_group_search", "groupdn", "groupfilter", "groupattr", "username_as_alias", "userfilter", "deny_null_bind", "discoverdn", "use_token_groups",
 		"use_pre111_group_cn_behavior", "dereference_aliases", "max_page_size", "CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
 	r.Set("url", serverURLs(r.Text("url")))
@@ -74,8 +74,8 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	return err
 }
 
-// serverURLs removes the DN and the query from each URL in a comma-separated list. Vault accepts and ignores both. A part without
-// a host is the remainder of a DN that contains commas.
+// serverURLs removes the DN and the query from each URL in a comma-separated list. Vault accepts and ignores both. A list item
+// without a host is not a URL: it is the rest of a DN that contains commas.
 func serverURLs(list string) string {
 	var servers []string
 	for part := range strings.SplitSeq(list, ",") {
@@ -108,7 +108,7 @@ func importRoles(ctx context.Context, from takeover.Source, into takeover.Target
 			return from.MarkUnread("static-role/" + name)
 		}
 		if len(unknown) > 0 || old.Period < rotation.MinPeriod {
-			into.ReportLoss("static-role/"+name, "not imported: a static role must be rotated by binddn and have a rotation_period. Read its credentials on the old server before the switch")
+			into.ReportLoss("static-role/"+name, "not imported: a static role must have a rotation_period, and binddn must be the account that changes its password. Read the role's credentials on the old server before the switch")
 			return nil
 		}
 		all = append(all, old)
@@ -134,7 +134,7 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 	if !old.Last.IsZero() {
 		since, r.Rotated = old.Last, old.Last.UnixMilli()
 	}
-	if old.Next.IsZero() { // older versions do not store it
+	if old.Next.IsZero() { // older Vault versions do not store the next rotation time
 		r.Planned = since.Unix() + r.Period
 	}
 	c, err := loadConfig(ctx, req)

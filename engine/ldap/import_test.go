@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// Vault 2.0.1 has rotated bindpass, and has not finished the rotation of the role "pending".
+// In the recorded data, Vault 2.0.1 has rotated bindpass, and has not finished the rotation of the role "pending".
 func TestImportFromVault(t *testing.T) {
 	old, dir := vaultdata.Load(t, "ldap"), ldaptest.New(t)
 	dir.AddManager(t)
@@ -56,7 +56,7 @@ func TestImportFromVault(t *testing.T) {
 		if err := dir.Login("uid="+uid+","+ldaptest.People, fmt.Sprint(got["password"])); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
-		// The worker may have finished Vault's rotation before the request.
+		// The background worker may already have finished the rotation that Vault started.
 		if name == "pending" && got["password"] != old.Value(t, "pending") && got["last_password"] != old.Value(t, "pending") {
 			t.Errorf("Vault's pending password was not used: %v", got)
 		}

@@ -43,7 +43,7 @@ func (b *backend) Routes() []engine.Route {
 	done := engine.Answers{engine.Update: engine.Nothing{}}
 	return append([]engine.Route{
 		{
-			Path: "config", Help: "The directory, and the account that changes passwords in it.", Fields: param.Fields[config](), External: true,
+			Path: "config", Help: "Configure the directory, and the account that changes passwords in it.", Fields: param.Fields[config](), External: true,
 			Answers: engine.Answers{engine.Read: param.Answer[engineConfig]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Exists:  configExists, Read: readConfig, Write: b.writeConfig, Delete: b.deleteConfig,
 		},
@@ -55,7 +55,7 @@ func (b *backend) Routes() []engine.Route {
 				{Name: "username", Help: "Login name of the entry. If dn is not set, this name is used to find the entry. The name cannot be changed."},
 				{Name: "dn", Help: "DN of the entry. It takes precedence over username, and cannot be changed."},
 				{Name: "rotation_period", Type: engine.Duration, Help: "Time between rotations. The minimum is 5 seconds."},
-				{Name: "skip_import_rotation", Type: engine.Bool, Help: "Leave the entry's password unchanged until the first rotation. Until then, the password cannot be read. Applies only to a new role."},
+				{Name: "skip_import_rotation", Type: engine.Bool, Help: "Leave the entry's password unchanged until the first rotation. Until then, the password cannot be read. This applies only when the role is created."},
 			},
 			Answers: engine.Answers{engine.Read: StaticRole{}, engine.List: engine.Keys{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Exists:  roleExists, Read: readRole, List: listRoles, Write: b.writeRole, Delete: b.deleteRole,

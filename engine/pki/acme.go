@@ -23,11 +23,12 @@ type acme struct {
 // directory is an ACME directory, the entry point for clients. Each account belongs to one directory.
 type directory struct {
 	path   string // relative to the mount, such as "acme" or "roles/web/acme"
-	issuer string // if empty, the role selects the issuer
+	issuer string // if empty, the role's issuer is used
 	role   string // if empty, config/acme selects the role
 }
 
-// directoryOf returns the directory of a request. It uses the route's parameters, since a role or an issuer may have any name, even "acme".
+// directoryOf returns the directory of a request. It uses the route's parameters instead of searching the path for "acme", because
+// a role or an issuer may have that name too.
 func directoryOf(req *engine.Request) directory {
 	d := directory{path: "acme", issuer: req.Data.String("issuer_ref"), role: req.Data.String("role")}
 	if d.role != "" {

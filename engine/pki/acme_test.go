@@ -31,7 +31,7 @@ import (
 	"github.com/strongroom/strongroom/engine/enginetest"
 )
 
-// clientSite is what a client controls: a name server, a web server and a TLS server on loopback.
+// clientSite holds the servers that an ACME client controls: a name server, a web server and a TLS server on loopback.
 type clientSite struct {
 	mu     sync.Mutex
 	txt    map[string]string
@@ -68,7 +68,7 @@ func newSite(t testing.TB) *clientSite {
 	t.Cleanup(web.Close)
 	_, s.ports["80"], _ = net.SplitHostPort(web.Listener.Addr().String())
 	secure := httptest.NewTLSServer(nil)
-	secure.Close() // only its certificate is needed
+	secure.Close() // only this server's certificate is needed
 	ln := must1(tls.Listen("tcp", "127.0.0.1:0", &tls.Config{NextProtos: []string{client.ALPNProto}, GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -94,7 +94,7 @@ func newSite(t testing.TB) *clientSite {
 	return s
 }
 
-// serveTLSConn only completes the handshake for a tls-alpn-01 client. To other clients, it serves the files below /tls.
+// serveTLSConn serves the files below /tls. For a tls-alpn-01 client, it closes the connection right after the handshake.
 func serveTLSConn(c *tls.Conn, h http.Handler) {
 	defer c.Close()
 	if c.Handshake() != nil || c.ConnectionState().NegotiatedProtocol == client.ALPNProto {

@@ -22,10 +22,11 @@ const (
 	accountKeyPrefix = "acme/key/"
 	// accountIdleTimeout is how long an account without orders is kept after its last request.
 	accountIdleTimeout = 90 * 24 * time.Hour
-	// recordUseInterval is how often an account's requests are recorded, so that polling does not cause a storage write each time.
+	// recordUseInterval is the minimum time between updates of an account's last-use time. It keeps a polling client from causing a
+	// storage write on every request.
 	recordUseInterval = time.Hour
 	maxContacts       = 10
-	dueACME           = "acme/" // ID prefix in the due index, followed by account/<id> or order/<account>/<id>
+	dueACME           = "acme/" // prefix of IDs in the index of scheduled expiries, followed by account/<id> or order/<account>/<id>
 )
 
 // These are the states of accounts, orders and authorizations (RFC 8555, 7.1.6).
@@ -96,7 +97,7 @@ func (a *account) checkUsable(v *acmeRequest) error {
 func (a *account) storageKey() string { return accountPrefix + a.id }
 func (a *account) dueID() string      { return dueACME + "account/" + a.id }
 
-// recordUse postpones the deletion of the account.
+// recordUse records that the account is in use, which postpones its deletion as an idle account.
 func (a *account) recordUse(v storage.View) error {
 	if time.Since(time.Unix(a.Used, 0)) < recordUseInterval {
 		return nil

@@ -60,7 +60,7 @@ func TestACMEKeepsAccountsInUse(t *testing.T) {
 					t.Fatalf("day %d: the account %q exists: %v", day, name, exists)
 				}
 			}
-			if day <= 200 && day%2 == 0 { // so that no order exists when the account is first due
+			if day <= 200 && day%2 == 0 { // so that no order exists when the account is first checked for idleness
 				must1(ordering.AuthorizeOrder(t.Context(), client.DomainIDs("a.test")))
 				must1(polling.GetReg(t.Context(), ""))
 			}
@@ -142,7 +142,7 @@ func TestACMEDirectoriesOfAnyName(t *testing.T) {
 	}
 }
 
-// The cost of verifying a signature is quadratic in the key size, so an oversized key is rejected first.
+// The cost of verifying a signature is quadratic in the key size, so an oversized key is rejected before verification.
 func TestACMERefusesHugeKeysBeforeVerifying(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)

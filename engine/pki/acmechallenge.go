@@ -193,7 +193,7 @@ func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer
 		case failure == nil:
 			q.Status, q.ValidatedAt = valid, time.Now().Unix()
 			req.Storage.Put(validatedKey(accountID, q.identifier()), []byte(orderID))
-		case q.FailedAttempts+1 < maxValidationAttempts: // retry at the back of the queue, so that unreachable hosts do not delay others
+		case q.FailedAttempts+1 < maxValidationAttempts: // retry at the back of the queue, so that unreachable hosts do not delay other challenges
 			q.FailedAttempts++
 			req.Work.Add(max(at, time.Now().Unix())+validationRetrySeconds, id) // the time must differ from the time of the work item that is running
 		default:

@@ -12,8 +12,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// These are the values of eab_policy, which determines the accounts that need an external account binding. The key for a binding
-// comes from new-eab.
+// These are the values of eab_policy, which determines which accounts need an external account binding. The new-eab endpoint
+// generates the key for a binding.
 const (
 	eabNotRequired        = "not-required"
 	eabNewAccountRequired = "new-account-required"

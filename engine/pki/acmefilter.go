@@ -58,8 +58,9 @@ func (f addressFilter) allows(ip netip.Addr) bool {
 	return !slices.ContainsFunc(f.excluded, contains) && (len(f.permitted) == 0 || slices.ContainsFunc(f.permitted, contains))
 }
 
-// allowsLoopbackByDefault reports whether challenges can reach loopback without an explicit permitted range. Earlier releases
-// allow this, and clients on the server's host rely on it. config/acme therefore returns a warning instead of blocking loopback.
+// allowsLoopbackByDefault reports whether challenges can reach loopback without an explicit permitted range. Earlier releases allow
+// loopback, and ACME clients on the server's own host rely on that. config/acme therefore returns a warning instead of blocking
+// loopback.
 func (f addressFilter) allowsLoopbackByDefault() bool {
 	return len(f.permitted) == 0 && (f.allows(netip.AddrFrom4([4]byte{127, 0, 0, 1})) || f.allows(netip.IPv6Loopback()))
 }

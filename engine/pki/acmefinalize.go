@@ -166,7 +166,7 @@ func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names
 	}
 	behavior := s.Outlive
 	if behavior == outliveErr {
-		behavior = outliveTruncate // an ACME client cannot choose a shorter lifetime
+		behavior = outliveTruncate // an error would not help: an ACME client cannot request a shorter lifetime
 	}
 	if _, err := l.within(t, s.cert, behavior); err != nil {
 		return nil, nil, err
@@ -182,8 +182,8 @@ func (r *role) withOptionalCommonName() *role {
 	return &next
 }
 
-// download returns the certificate and its chain. A root is included only if it is the direct issuer, because clients must
-// already have the root in their trust store.
+// download returns the certificate and its chain. The chain omits the root, which clients must already have in their trust store.
+// The exception is a root that issued the certificate directly.
 func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	o, err := v.loadOrder(ctx, v.Data.String("order_id"))
 	if err != nil {

@@ -69,7 +69,7 @@ func importACME(ctx context.Context, from takeover.Source, into takeover.Target)
 			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldAccount) error { return old.store(req, into, parts[2]) })
 		case len(parts) == 5 && parts[1] == "accounts" && parts[3] == "orders":
 			err = importRecord(ctx, from, into, key, func(req *engine.Request, old *oldOrder) error { return old.store(req, parts[2], parts[4]) })
-		case len(parts) == 5 && parts[1] == "accounts": // skip the order index and the authorizations; clients validate again
+		case len(parts) == 5 && parts[1] == "accounts": // skip the order index and the authorizations; clients must validate their names again
 			err = from.Skip(key)
 		}
 		if err != nil {

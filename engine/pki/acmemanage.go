@@ -108,7 +108,7 @@ func setAccountStatus(ctx context.Context, req *engine.Request) (*engine.Respons
 	switch status := req.Data.String("status"); {
 	case status != valid && status != revoked:
 		return nil, engine.Invalidf("status must be valid or revoked")
-	case a.Status == deactivated: // RFC 8555, 7.3.6: its key may be compromised
+	case a.Status == deactivated: // RFC 8555, 7.3.6: the account's key may be compromised
 		return nil, engine.Invalidf("the client has permanently deactivated this account, and must register a new one")
 	case status == a.Status:
 		return nil, nil

@@ -16,9 +16,9 @@ const (
 	nonceSize     = 8 + nonceMACSize
 )
 
-// nonceSource prevents replays of signed requests (RFC 8555, 6.5). A nonce is a counter value with a MAC, so issuing one costs no
-// memory. The active node issues and redeems all nonces. A new active node rejects the nonces of the previous active node, and
-// clients retry with the nonce from the error response. It is safe for concurrent use.
+// nonceSource prevents replays of signed requests (RFC 8555, 6.5). A nonce is a counter value with a MAC, so issuing a nonce costs
+// no memory. The active node issues and redeems all nonces. A new active node rejects the nonces of the previous active node, and
+// clients retry with the nonce from the error response. A nonceSource is safe for concurrent use.
 type nonceSource struct {
 	key []byte
 

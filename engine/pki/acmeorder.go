@@ -233,7 +233,7 @@ func expireACME(ctx context.Context, req *engine.Request, at int64, id string) e
 	o := &acmeOrder{}
 	o.account, o.id, _ = strings.Cut(id, "/")
 	if _, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o); err != nil || o.Expires > at {
-		return err // a later expiry has its own entry in the due index
+		return err // if the order expires later, a separate check is already scheduled for that time
 	}
 	req.Storage.Delete(o.storageKey())
 	if o.Serial != "" {

@@ -77,8 +77,8 @@ func identifiersOf(cert *x509.Certificate) (ids []identifier, complete bool) {
 	return ids, complete && len(ids) > 0
 }
 
-// isAuthorizedFor reports whether the account has a valid authorization for every identifier in a certificate. A validation is
-// accepted only for orderTTL, because a name can change owners while the order's certificate is still valid.
+// isAuthorizedFor reports whether the account has a valid authorization for every identifier in a certificate. A validation older
+// than orderTTL is not accepted, because a name can change owners while the order's certificate is still valid.
 func (v *acmeRequest) isAuthorizedFor(ctx context.Context, cert *x509.Certificate) (bool, error) {
 	ids, complete := identifiersOf(cert)
 	if v.account == nil || !complete {

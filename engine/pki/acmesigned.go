@@ -111,7 +111,7 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 		return t
 	}
 	protected, payload, signature := v.Data.String("protected"), v.Data.String("payload"), v.Data.String("signature")
-	if len(protected)+len(payload)+len(signature) > maxJWSSize { // check before JSON encoding, which can multiply the size by six
+	if len(protected)+len(payload)+len(signature) > maxJWSSize { // check the size before JSON encoding, which can multiply it by six
 		return requestTooLarge()
 	}
 	text, _ := json.Marshal(map[string]string{"protected": protected, "payload": payload, "signature": signature}) // strings always encode

@@ -137,7 +137,8 @@ func TestACMESaysWhatItLacks(t *testing.T) {
 	refused(t, m, "PUT config/acme", with("default_directory_policy", "sign-verbatim-unsafe"), "unvalidated names")
 }
 
-// The renewal window is in the last third of a certificate's lifetime, or in the past if its issuer can no longer issue.
+// The renewal window is in the last third of a certificate's lifetime, or in the past if the certificate's issuer can no longer
+// sign certificates.
 func TestACMERenewalInfo(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)

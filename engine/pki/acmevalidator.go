@@ -130,8 +130,8 @@ func (s *challengeHost) dial(ctx context.Context, _, address string) (net.Conn, 
 	return nil, err
 }
 
-// connectionProblem explains why the host could not be reached. It omits details that would reveal anything about the host to the
-// client.
+// connectionProblem explains why the host could not be reached. The client sees this explanation, so it contains no details about
+// the host.
 func (s *challengeHost) connectionProblem(err error, port string) *problem {
 	if e, ok := errors.AsType[*net.DNSError](err); ok && !e.IsTimeout {
 		return problemf(dnsProblem, "the DNS lookup of %s failed", s.name)

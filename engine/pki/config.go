@@ -213,13 +213,13 @@ type configHandlers struct{ configs *configStore }
 
 // configRoutes are the settings of the mount.
 func (h *configHandlers) routes() []engine.Route {
-	defaultRef := engine.Field{Name: "default", Help: "Name or ID."}
+	defaultRef := engine.Field{Name: "default", Help: "Name or ID of the issuer or key to use as the default."}
 	follow := engine.Field{Name: "default_follows_latest_issuer", Type: engine.Bool, Help: "Make each newly generated or imported issuer the default, if this mount has the issuer's key."}
 	return []engine.Route{
 		{Path: "config/issuers", Help: "The default issuer.", Fields: []engine.Field{defaultRef, follow},
 			Answers: engine.Answers{engine.Read: issuersConfig{}, engine.Update: issuersConfig{}}, Read: h.readIssuersConfig, Write: writeIssuersConfig},
 		{Path: "root/replace", Help: `Make an issuer the default. If none is specified, the issuer named "next" is used.`,
-			Fields: []engine.Field{{Name: "default", Default: "next", Help: "Name or ID."}}, Answers: engine.Answers{engine.Update: issuersConfig{}}, Write: writeIssuersConfig},
+			Fields: []engine.Field{{Name: "default", Default: "next", Help: "Name or ID of the new default issuer."}}, Answers: engine.Answers{engine.Update: issuersConfig{}}, Write: writeIssuersConfig},
 		{Path: "config/keys", Help: "The default key.", Fields: []engine.Field{defaultRef},
 			Answers: engine.Answers{engine.Read: keysConfig{}, engine.Update: keysConfig{}}, Read: h.readKeysConfig, Write: writeKeysConfig},
 		{Path: "config/urls", Help: "URLs to include in issued certificates, unless the issuer sets its own.", Fields: urlFields("enable_templating"),

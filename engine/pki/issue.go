@@ -99,7 +99,7 @@ func (m *signers) requested(ctx context.Context, req *engine.Request, usual stri
 		return nil, err
 	}
 	if named, err := m.issuers.issuer(ctx, req.Storage, given); err != nil || named.ID != s.ID {
-		return nil, engine.Invalidf("issuer_ref: this path signs with the issuer %q; for %q write to issuer/%[2]s/%s", usual, given, strings.TrimPrefix(req.Path, "root/"))
+		return nil, engine.Invalidf("issuer_ref: this path signs with the issuer %q; to sign with %q, write to issuer/%[2]s/%s", usual, given, strings.TrimPrefix(req.Path, "root/"))
 	}
 	return s, nil
 }

@@ -24,7 +24,7 @@ import (
 const (
 	typeOCSP       = "application/ocsp-response"
 	maxOCSPRequest = 8 << 10 // in bytes
-	// maxCachedResponses limits the cache of signed responses. Signing one with an RSA key takes almost a millisecond.
+	// maxCachedResponses limits the cache of signed responses. Signing a response with an RSA key takes almost a millisecond.
 	maxCachedResponses = 4096
 )
 
@@ -53,8 +53,8 @@ type cachedResponse struct {
 }
 
 // cached returns the cached response for k. It returns nil if there is no fresh response, or if the certificate has been revoked
-// since the response was signed. It checks only the version of the revocation record. If that storage key was read recently, this
-// check is faster than reading the value.
+// since the response was signed. To detect a revocation, it compares only the storage version of the revocation record. For a
+// recently read record, that is faster than reading the value.
 func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) ([]byte, error) {
 	h.mu.Lock()
 	a := h.cache[k]
@@ -166,7 +166,7 @@ func (h *responder) sign(ctx context.Context, v storage.View, i *issuer, request
 	if validity > 0 {
 		t.NextUpdate = now.Add(validity)
 	}
-	if i.isRoot() { // web servers look for the signer in the chain that they serve, which has intermediates but not the root
+	if i.isRoot() { // include a root: web servers look for the signer in their own chain, which has only intermediates
 		t.Certificate = i.cert
 	}
 	var r revocation

@@ -81,7 +81,7 @@ func FuzzOCSP(f *testing.F) {
 	})
 }
 
-// A delta CRL lists the revocations since the last complete CRL, within 15 minutes.
+// A delta CRL lists the revocations since the last complete CRL. A new revocation appears in it within 15 minutes.
 func TestDeltaList(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

@@ -17,7 +17,7 @@ type role struct {
 	Issuer          string   `json:"issuer_ref" default:"default" help:"Name or ID of the issuer, or default."`
 	TTL             int64    `json:"ttl" param:",seconds" help:"Default lifetime of certificates. 0 uses the mount's default."`
 	MaxTTL          int64    `json:"max_ttl" param:",seconds" help:"Maximum lifetime of certificates. 0 uses the mount's maximum."`
-	NotAfter        string   `json:"not_after" help:"When certificates expire, as YYYY-MM-ddTHH:MM:SSZ. A request can set an earlier expiry."`
+	NotAfter        string   `json:"not_after" help:"Expiry time of certificates, as YYYY-MM-ddTHH:MM:SSZ. A request can set an earlier expiry."`
 	Before          int64    `json:"not_before_duration" param:",seconds" default:"30s" help:"Backdate certificates by this much, to allow for clock skew."`
 	Domains         []string `json:"allowed_domains" help:"Domains that certificates may be issued for. See allow_bare_domains, allow_subdomains and allow_glob_domains."`
 	DomainsTemplate bool     `json:"allowed_domains_template" help:"Allow identity templates, such as {{identity.entity.name}}, in allowed_domains."`
@@ -31,7 +31,7 @@ type role struct {
 	IPs             bool     `json:"allow_ip_sans" default:"true" help:"Allow IP addresses as SANs."`
 	URIs            []string `json:"allowed_uri_sans" help:"Allowed URI SANs. * is a wildcard."`
 	URIsTemplate    bool     `json:"allowed_uri_sans_template" help:"Allow identity templates in allowed_uri_sans."`
-	Others          []string `json:"allowed_other_sans" help:"Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard, and * on its own allows any SAN of this type."`
+	Others          []string `json:"allowed_other_sans" help:"Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard. An entry that is just * allows every OID and value."`
 	Serials         []string `json:"allowed_serial_numbers" help:"Allowed serial numbers in the subject. * is a wildcard."`
 	UserIDs         []string `json:"allowed_user_ids" help:"Allowed user IDs in the subject. * is a wildcard."`
 	RequireCN       bool     `json:"require_cn" default:"true" help:"Require a common name."`

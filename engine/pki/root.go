@@ -27,7 +27,7 @@ func caFields() []engine.Field {
 	return slices.Concat(nameFields(), param.Fields[subject](), lifetimeFields(), param.Fields[signatureOptions](), []engine.Field{formatField(),
 		{Name: "not_before_duration", Type: engine.Duration, Help: "Backdate the certificate by this much. The default is 30s."},
 		{Name: "max_path_length", Type: engine.Int, Default: int64(-1), Help: "Maximum number of intermediate CAs below this CA. With -1, only the issuer's limit applies."},
-		list("key_usage", "Key usages to add to CertSign and CRLSign. Only DigitalSignature is added, and other values are ignored."),
+		list("key_usage", "Key usages in addition to CertSign and CRLSign. Only DigitalSignature can be added; other values are ignored."),
 		list("permitted_dns_domains", "DNS domains that this CA may issue certificates for."), list("excluded_dns_domains", "DNS domains that this CA must not issue certificates for."),
 		list("permitted_ip_ranges", "IP ranges, in CIDR notation, that this CA may issue certificates for."), list("excluded_ip_ranges", "IP ranges, in CIDR notation, that this CA must not issue certificates for."),
 		list("permitted_email_addresses", "E-mail addresses that this CA may issue certificates for."), list("excluded_email_addresses", "E-mail addresses that this CA must not issue certificates for."),
@@ -57,14 +57,14 @@ func (h *authorityHandlers) routes() []engine.Route {
 		{Name: "not_before_duration", Type: engine.Duration, Help: "Without effect: the signing CA sets the start time."}})
 	sign := slices.Concat([]engine.Field{{Name: "csr", Required: true, Help: "The CSR to sign, in PEM format."}}, caFields(), []engine.Field{
 		{Name: "use_csr_values", Type: engine.Bool, Help: "Use the subject, names and extensions from the CSR."},
-		{Name: "issuer_name", Help: "Without effect: name the issuer in the mount that imports its certificate."},
+		{Name: "issuer_name", Help: "Without effect: set the issuer's name in the mount that imports the signed certificate."},
 		{Name: "private_key_format", Help: "Without effect: the response contains no private key."},
 		{Name: "skid", Help: "Subject key identifier, in hex. By default, it is computed from the key."},
 		{Name: "enforce_leaf_not_after_behavior", Type: engine.Bool, Help: "Apply the issuer's leaf_not_after_behavior, instead of truncating a certificate that would outlive the issuer."},
 		{Name: "remove_roots_from_chain", Type: engine.Bool, Help: "Omit self-signed root certificates from the returned chain."}})
 	self := []engine.Field{{Name: "certificate", Required: true, Help: "A self-signed certificate in PEM format."},
 		{Name: "require_matching_certificate_algorithms", Type: engine.Bool, Help: "Require the certificate's key to have the same type as the issuer's key."}}
-	const makes, asks, signs, crosses = "Generate a self-signed root CA.", "Generate a CSR for an intermediate CA.", "Sign the CSR of an intermediate CA.", "Cross-sign a self-signed CA certificate, so that clients that trust this issuer also trust that CA."
+	const makes, asks, signs, crosses = "Generate a self-signed root CA.", "Generate a CSR for an intermediate CA.", "Sign the CSR of an intermediate CA.", "Cross-sign a self-signed CA certificate. Clients that trust this issuer then also trust the cross-signed CA."
 	issuer := ref("issuer_ref")
 	return []engine.Route{
 		{Path: "root/generate/{type}", Help: makes, Fields: root, Answers: engine.Answers{engine.Update: rootInfo{}}, Write: h.generateRoot("")},
@@ -237,7 +237,7 @@ func selfSign(t *x509.Certificate, k *key, how signature) (*x509.Certificate, er
 
 func (h *authorityHandlers) generateRequest(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	if kind := req.Data.String("exported"); kind != "" && kind != req.Data.String("type") {
-		return nil, engine.Invalidf("exported is %q, which does not match type: set type instead", kind)
+		return nil, engine.Invalidf("the exported parameter is %q, which does not match the type parameter: set type instead", kind)
 	}
 	form, err := parseForm(req.Data)
 	if err != nil {

@@ -72,8 +72,8 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 	return cas.importCertificates(ctx, from, into)
 }
 
-// checkMigrated withholds the mount if its CA exists only in the format that Vault used before 1.11. Later versions keep that
-// record after they migrate the CA to an issuer.
+// checkMigrated withholds the mount if its CA exists only in the format that Vault used before 1.11. Later Vault versions keep the
+// old record even after they migrate the CA to an issuer.
 func checkMigrated(from takeover.Source) error {
 	bundle, err := from.Get("config/ca_bundle")
 	if err != nil {
@@ -322,9 +322,9 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 	return nil
 }
 
-// importRevocation adds a revoked certificate to the CRL, even if this server cannot parse or verify the certificate, as with
-// SHA-1 signatures. If the record is unreadable, importRevocation withholds the mount. Otherwise the next CRL would omit the
-// certificate, and so make it valid again.
+// importRevocation adds a revoked certificate to the CRL, even if this server cannot parse or verify the certificate (for example,
+// one with a SHA-1 signature). If the record is unreadable, importRevocation withholds the mount. Importing the mount would leave
+// the certificate off the next CRL, and clients would accept it again.
 func (all importedCAs) importRevocation(ctx context.Context, from takeover.Source, into takeover.Target, key string, crlNumber int64) error {
 	value, err := from.Get(key)
 	if err != nil {

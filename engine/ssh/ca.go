@@ -51,7 +51,7 @@ type caRecord struct {
 // certAuthority is the CA key that signs certificates.
 type certAuthority struct {
 	ssh.AlgorithmSigner
-	public string // exactly as it was written
+	public string // the public key, exactly as the caller wrote it
 }
 
 // Format implements fmt.Formatter, so that the key material is never printed.
@@ -195,7 +195,8 @@ func (r *caRecord) importKey(in *caRequest) error {
 	return r.setKey(signer, unescapeNewlines(in.Public))
 }
 
-// unescapeNewlines replaces each literal \n, as shell scripts send it, with a newline. Multi-line input is returned unchanged.
+// unescapeNewlines replaces each literal \n with a newline, because shell scripts send keys in that form. Multi-line input is
+// returned unchanged.
 func unescapeNewlines(text string) string {
 	if strings.Contains(strings.TrimSpace(text), "\n") {
 		return text

@@ -109,9 +109,9 @@ func readLegacyCA(from takeover.Source) (foreignIssuer, error) {
 // convertRole converts another server's stored role to API parameters.
 func convertRole(r takeover.Record) takeover.Record {
 	var version int
-	_ = json.Unmarshal(r["role_version"], &version) // the first version has no such field
+	_ = json.Unmarshal(r["role_version"], &version) // roles in the first format have no role_version
 	if version < 3 {
-		r.Drop("not_before_duration") // added in version 3
+		r.Drop("not_before_duration") // this field was added in role_version 3
 	}
 	r.Drop("role_version", "issuer_ref")
 	if r.IsBlank("allowed_user_key_types_lengths") {

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// passwordPrefix, followed by the SHA-256 hash of a one-time password, is the storage key of its otpRecord.
+// passwordPrefix is the storage prefix of otpRecords. The rest of the key is the SHA-256 hash of the one-time password.
 const passwordPrefix = "password/"
 
 // A host sends echoRequest to test its connection, and the server returns echoResponse.

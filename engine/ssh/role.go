@@ -21,8 +21,8 @@ const (
 // defaultPort is used if a role's port is unset or 0.
 const defaultPort = 22
 
-// role limits the users, hosts and permissions of the credentials that it issues. A cached role is shared and must not be
-// modified.
+// role is an SSH role, which limits the users, hosts and permissions of the credentials that it issues. A cached role is shared and
+// must not be modified.
 type role struct {
 	commonParams
 	caParams
@@ -166,7 +166,8 @@ func (p *otpParams) allowsIP(ip netip.Addr) bool {
 	return within(p.CIDRs) && !within(p.ExcludedCIDRs)
 }
 
-// wildcard allows everything if it is the only entry in a list. Among other entries it is a literal name, as in Vault.
+// wildcard allows everything if it is the only entry in a list. If the list has other entries, wildcard is a literal name, as in
+// Vault.
 const wildcard = "*"
 
 // wildcardWarnings returns a warning for each list in which * is a literal name instead of a wildcard.
@@ -203,8 +204,8 @@ func expandList(list string, templates bool, caller engine.Caller) (out []string
 	return out
 }
 
-// listTemplate matches an entry that consists of a single metadata template. It covers only metadata that administrators write. A
-// login cannot set this metadata.
+// listTemplate matches an entry that consists of a single metadata template. It matches only the kinds of metadata that
+// administrators write, not metadata that a login supplies.
 var listTemplate = regexp.MustCompile(`^\{\{\s*identity\.(entity|groups\.(ids|names)\.[^.{}]+)\.metadata\.[^{}]+\}\}$|` +
 	`^\{\{\s*identity\.entity\.aliases\.[^.{}]+\.custom_metadata\.[^{}]+\}\}$`)
 

@@ -42,7 +42,7 @@ func TestSignUser(t *testing.T) {
 	}
 }
 
-// A request that the role does not allow is rejected, and the error names the parameter that would allow it.
+// A request that the role does not allow is rejected, and the error names the role parameter that would allow the request.
 func TestSignRefuses(t *testing.T) {
 	t.Parallel()
 	m := mountWithCA(t)

@@ -73,7 +73,8 @@ func (r Record) IsBlank(name string) bool {
 	return false
 }
 
-// ConvertToSeconds converts fields from nanoseconds to whole seconds. Use it for API parameters that take an integer or may be negative.
+// ConvertToSeconds converts fields from nanoseconds to whole seconds. Use it for API parameters that take an integer or may be
+// negative.
 func (r Record) ConvertToSeconds(names ...string) Record {
 	for _, name := range names {
 		var d time.Duration
@@ -116,8 +117,8 @@ func (r Record) ConvertTokenFields(aliases ...string) Record {
 	return r
 }
 
-// RequestBody builds the request body for a route with the given fields. It also returns the names of r's non-blank fields that
-// the route does not accept. Stored durations are nanoseconds.
+// RequestBody builds the request body for a route with the given fields. It also returns the names of r's non-blank fields that the
+// route does not accept. It reads a number in a duration field as nanoseconds.
 func (r Record) RequestBody(fields []engine.Field) (body []byte, unknown []string) {
 	out := map[string]json.RawMessage{}
 	for name, value := range r {

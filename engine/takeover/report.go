@@ -17,7 +17,7 @@ type Report struct {
 	Counts map[string]int `json:"counts" help:"Number of imported objects that do not belong to a mount, by kind."`
 	Lost   []Loss         `json:"lost" help:"What was not imported, path by path. Dangerous losses come first."`
 	More   int            `json:"more_lost" help:"How many more losses were left out of the list."`
-	Notes  []Note         `json:"notes,omitempty" help:"Notes and next steps. They are not losses."`
+	Notes  []Note         `json:"notes,omitempty" help:"Remarks and next steps. These do not describe lost data."`
 }
 
 // NewReport returns an empty report.
@@ -36,7 +36,7 @@ type Mount struct {
 type Loss struct {
 	Path      string `json:"path" help:"API path, including its namespace."`
 	Reason    string `json:"reason"`
-	Dangerous bool   `json:"dangerous,omitempty" help:"True if the loss is a security risk. Also true if the object was skipped because one of its restrictions cannot be imported."`
+	Dangerous bool   `json:"dangerous,omitempty" help:"True if the loss is a security risk, or if the object was skipped because a restriction on the object cannot be imported."`
 }
 
 // Note is a remark or a next step.
@@ -89,7 +89,8 @@ func (r *Report) FormatLosses(limit int) string { return FormatLossList(r.Lost, 
 const foldedPaths = 3
 
 // FormatLossList formats losses in at most limit lines. Many losses with the same reason are folded into one line. A final line
-// counts the losses that did not fit. The argument named more is added to that count.
+// counts the losses that did not fit. That count also includes the argument more, which is the number of losses that are not in the
+// slice.
 func FormatLossList(losses []Loss, limit, more int) string {
 	paths := map[string][]string{}
 	for _, l := range losses {

@@ -1,5 +1,5 @@
 // Package takeover defines how secrets engines and auth methods import the data that Vault or OpenBao stored for a mount of the
-// same type (docs/format/foreign.md). Most of them convert each stored record to an API request, and send that request to their
+// same type (docs/format/foreign.md). Most importers convert each stored record to an API request, and send that request to their
 // own routes.
 package takeover
 
@@ -15,8 +15,8 @@ import (
 // Importer is implemented by an engine that can import another server's data.
 type Importer interface {
 	// Import copies the mount's data from the old server to the target. The mount serves no requests until the import has
-	// finished. Data that cannot be imported is reported to the target, and is not an error. An error from WithholdMount or
-	// Malformed skips the mount. Any other error fails the whole import.
+	// finished. Data that cannot be imported is reported to the target, and is not an error. If Import returns an error from
+	// WithholdMount or Malformed, only this mount is skipped. Any other error fails the whole import.
 	Import(ctx context.Context, from Source, into Target) error
 }
 
@@ -56,7 +56,7 @@ type Target interface {
 // ProofImporter is implemented by an auth method that needs data from the login to renew a token.
 type ProofImporter interface {
 	// ImportProof returns the engine.Grant.Proof of an imported token, or "" if the token cannot be renewed. The argument
-	// internal is what the old server stored about the login. The request has the mount's imported Storage.
+	// internal is what the old server stored about the login. The request's Storage contains the mount's imported data.
 	ImportProof(ctx context.Context, req *engine.Request, internal Record) (string, error)
 }
 

@@ -24,15 +24,16 @@ const (
 	lockoutDuration = 15 * time.Minute
 )
 
-// usage records a key's used codes and failed attempts. It is stored, so that a code is accepted only once across all nodes.
+// usage records a key's used codes and failed attempts. The record is kept in storage, so that a code is accepted only once across
+// all nodes.
 type usage struct {
 	Steps       []int64 `json:"steps,omitempty"` // time steps of the used codes that are still within the skew window
 	Failures    int     `json:"wrong,omitempty"` // consecutive wrong codes
 	LastFailure int64   `json:"last,omitempty"`  // Unix time of the last wrong code
 }
 
-// current is the response that carries the current code. It includes the period, because a token that can read codes often lacks
-// permission to read the period from the key's settings.
+// current is the response that carries the current code. It includes the period, because clients that can read codes often lack
+// permission to read the key's settings.
 type current struct {
 	Code    string `json:"code"`
 	Period  int64  `json:"period" help:"How long each code is valid, in seconds."`

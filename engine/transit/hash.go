@@ -66,7 +66,7 @@ func (h *hashing) routes() []engine.Route {
 	mac := []engine.Field{name("Name of the key."), input, algorithm, inURL,
 		{Name: "key_version", Type: engine.Int, Help: "Version of the key to use. 0 uses the latest version."},
 		{Name: "batch_input", Type: engine.Any, Help: "List of items to process in one request. Each item is an object with input and reference."}}
-	bytes := []engine.Field{{Name: "urlbytes", Help: "Number of bytes, or the entropy source, as part of the path."}, {Name: "bytes", Type: engine.Int, Default: int64(32), Help: "Number of bytes."},
+	bytes := []engine.Field{{Name: "urlbytes", Help: "Path segment with either the number of bytes or the entropy source."}, {Name: "bytes", Type: engine.Int, Default: int64(32), Help: "Number of bytes."},
 		{Name: "source", Help: "Entropy source: platform (the default) or all. seal is not supported."}, format}
 	return []engine.Route{
 		{Path: "hash", Help: "Hash an input.", Fields: hashed, Answers: engine.Answers{engine.Update: sumInfo{}}, Write: hashInput},

@@ -49,7 +49,7 @@ func (h *importing) routes() []engine.Route {
 				engine.Field{Name: "allow_rotation", Type: engine.Bool, Help: "Allow this server to rotate the key. After a rotation, no more versions can be imported."},
 				engine.Field{Name: "derived", Type: engine.Bool, Help: "Derive a separate key for each context."},
 				engine.Field{Name: "context", Help: "Base64-encoded context. It is not required."},
-				engine.Field{Name: "convergent_encryption", Type: engine.Bool, Help: "Refused: the engine cannot know which nonces an imported key has already been used with."},
+				engine.Field{Name: "convergent_encryption", Type: engine.Bool, Help: "Refused: the engine cannot know which nonces have already been used with an imported key."},
 				engine.Field{Name: "exportable", Type: engine.Bool, Help: "Allow the key to be exported. This cannot be undone."},
 				engine.Field{Name: "allow_plaintext_backup", Type: engine.Bool, Help: "Allow plaintext backups of the key. This cannot be undone."},
 				engine.Field{Name: "auto_rotate_period", Type: engine.Duration, Help: "Interval between automatic rotations. The minimum is an hour, and 0 disables them."}),
@@ -224,7 +224,7 @@ func (h *wrapper) unwrap(ctx context.Context, req *engine.Request, k kind, wrapp
 	}
 	material, err := keywrap.Open(private, newHash, box)
 	if err != nil {
-		return engine.Invalidf("the ciphertext could not be unwrapped: wrap the key with the current wrapping_key, and use the same hash for RSA-OAEP as in hash_function")
+		return engine.Invalidf("the ciphertext could not be unwrapped: wrap the key with the current wrapping_key, and set hash_function to the hash that you used for RSA-OAEP")
 	}
 	if k.symmetric() {
 		v.secret = material

@@ -49,7 +49,7 @@ func (h *keyHandlers) routes() []engine.Route {
 			Path: "keys/{name}/config", Help: "Change the settings of a key.",
 			Fields: []engine.Field{named,
 				{Name: "min_decryption_version", Type: engine.Int, Help: "Oldest version that may decrypt and verify."},
-				{Name: "min_encryption_version", Type: engine.Int, Help: "Oldest version that may encrypt, sign and generate HMACs. 0 allows any version, and the latest is used by default."},
+				{Name: "min_encryption_version", Type: engine.Int, Help: "Oldest version that may encrypt, sign and generate HMACs. 0 allows any version. Requests use the latest version by default."},
 				{Name: "deletion_allowed", Type: engine.Bool, Help: "Allow the key to be deleted."}, exportable, backup, rotate},
 			Answers: changed,
 			Write:   h.configure,
@@ -264,7 +264,7 @@ func (k *key) setMinima(d engine.Data) (warnings []string, err error) {
 	if d.Has("min_decryption_version") {
 		if decrypt = d.Int("min_decryption_version"); decrypt == 0 {
 			decrypt = 1
-			warnings = append(warnings, "min_decryption_version is set to 1, which is the first version")
+			warnings = append(warnings, "min_decryption_version is set to 1 instead of 0, because versions start at 1")
 		}
 	}
 	if d.Has("min_encryption_version") {

@@ -42,8 +42,8 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	return nil
 }
 
-// importUpsert imports config/keys. If that fails, it withholds the mount: without disable_upsert, a caller who may encrypt could
-// create keys.
+// importUpsert imports config/keys. If that fails, it withholds the mount. Losing the disable_upsert setting would let callers
+// create keys through the encrypt endpoint.
 func importUpsert(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	value, err := from.Get("config/keys")
 	if err != nil || value == nil {
@@ -82,8 +82,8 @@ func readOldKey(from takeover.Source, name string) (*backup, error) {
 // oldWrappingKey is the old server's name for the key that wraps keys for import.
 const oldWrappingKey = "import/wrapping-key"
 
-// openBaoXChaCha is OpenBao's key type number for xchacha20-poly1305. Vault uses the same number for HMAC keys, but those have a
-// non-zero size.
+// openBaoXChaCha is OpenBao's key type number for xchacha20-poly1305. Vault uses the same number for HMAC keys. The size tells them
+// apart: it is non-zero only for an HMAC key.
 const openBaoXChaCha = 11
 
 // storeImported stores the imported key under name.

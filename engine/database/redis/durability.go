@@ -18,7 +18,7 @@ const (
 const (
 	unsavedWarning = "the database does not save its users to disk: after a restart, dynamic users are lost and rotated passwords revert. " +
 		"Configure an aclfile on the database, or set persistence_mode=rewrite"
-	saveAdvice = "; let the database write its users to disk, or set persistence_mode=none to accept that a restart undoes every change"
+	saveAdvice = "; let the database write its users to disk, or set persistence_mode=none to accept that a restart undoes every change to users"
 )
 
 // Check saves the server's users, and reports what a restart or a failover would lose.

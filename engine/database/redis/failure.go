@@ -31,7 +31,7 @@ func connectFailure(err error) error {
 		return &dbms.Failure{Login: true, Text: "the database rejected the connection's username and password. If rotate-root has just run, try again. " +
 			"If a restart or failover has reverted the password, write the earlier password to the connection"}
 	case strings.HasPrefix(string(refusal), "DENIED"):
-		return &dbms.Failure{Text: "the database runs in protected mode: give its default user a password"}
+		return &dbms.Failure{Text: "the database runs in protected mode: set a password for the database user named default"}
 	case strings.HasPrefix(string(refusal), "ERR max number of clients"):
 		return &dbms.Failure{Text: "the database has reached maxclients"}
 	}

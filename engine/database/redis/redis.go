@@ -87,7 +87,7 @@ func (s *Server) Drop(ctx context.Context, _ []string, name string) (found bool,
 		}
 		found = deleted != int64(0)
 		if _, err := c.save(); err != nil {
-			return &dbms.Failure{Text: "the deletion was not saved, so the user would return after a restart: " + err.Error(), Doubt: true}
+			return &dbms.Failure{Text: "the deletion was not saved to disk, so the user would reappear after a restart: " + err.Error(), Doubt: true}
 		}
 		return nil
 	})
