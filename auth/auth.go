@@ -26,7 +26,7 @@ type Token struct {
 	TTL             int64    `json:"ttl" param:"token_ttl,seconds" old:"ttl" help:"Initial lifetime. 0 uses the mount's default."`
 	MaxTTL          int64    `json:"max_ttl" param:"token_max_ttl,seconds" old:"max_ttl" help:"Maximum lifetime, including renewals. 0 uses the mount's maximum."`
 	ExplicitMaxTTL  int64    `json:"explicit_max_ttl" param:"token_explicit_max_ttl,seconds" help:"Hard limit on the token's lifetime, even for a periodic token. 0 sets no limit."`
-	Period          int64    `json:"period" param:"token_period,seconds" old:"period" help:"Makes the token periodic: each renewal resets its lifetime to this period, so the total lifetime has no maximum."`
+	Period          int64    `json:"period" param:"token_period,seconds" old:"period" help:"Makes the token periodic: each renewal resets its lifetime to this period. The token can be renewed indefinitely, unless it has an explicit maximum TTL."`
 	NoDefaultPolicy bool     `json:"no_default_policy" param:"token_no_default_policy" help:"Do not add the policy \"default\"."`
 	NumUses         int64    `json:"num_uses" param:"token_num_uses" old:"num_uses" help:"Number of requests that the token allows. 0 is unlimited." answer:"Number of uses. 0 is unlimited."`
 	BoundCIDRs      []string `json:"bound_cidrs" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks that may log in and use the token, in CIDR notation. Empty allows all."`

@@ -150,7 +150,7 @@ func randomBytes(_ context.Context, req *engine.Request) (*engine.Response, erro
 	case n < 1:
 		return nil, engine.Invalidf("\"bytes\" cannot be less than 1")
 	case n > maxRandom:
-		return nil, engine.Invalidf("\"bytes\" should be less than %d", maxRandom)
+		return nil, engine.Invalidf("\"bytes\" cannot be more than %d", maxRandom)
 	}
 	raw := random(int(n))
 	defer clear(raw)

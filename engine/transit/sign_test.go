@@ -251,7 +251,7 @@ func TestHashAndRandom(t *testing.T) {
 	if a, b := must(t, m, "PUT random", ""), must(t, m, "PUT random", ""); field(a, "random_bytes") == field(b, "random_bytes") || len(field(a, "random_bytes")) != 44 {
 		t.Errorf("%v and %v", a, b)
 	}
-	for request, want := range map[string]string{"PUT random/0": "cannot be less than 1", "PUT random/999999": "should be less than", "PUT random/seal": "Enterprise", "PUT random/dice": "unsupported entropy source", "PUT random/all/x": "invalid byte count"} {
+	for request, want := range map[string]string{"PUT random/0": "cannot be less than 1", "PUT random/999999": "cannot be more than", "PUT random/seal": "Enterprise", "PUT random/dice": "unsupported entropy source", "PUT random/all/x": "invalid byte count"} {
 		refused(t, m, request, "", want)
 	}
 }

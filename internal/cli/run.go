@@ -27,8 +27,8 @@ func runCommand() *command {
 		name: "run", synopsis: "Run a program with secrets as environment variables",
 		usage: "[options] -env=NAME=PATH#FIELD... -- COMMAND [ARGS...]", min: 1, max: -1, output: plain, verbatim: true,
 		help: `
-Reads secrets, and starts a program with them as environment variables. Nothing is written to disk. The program
-receives all signals, and this command exits with the program's exit code.
+Reads secrets, and starts a program with them as environment variables. Nothing is written to disk. Signals such
+as SIGINT, SIGTERM and SIGHUP reach the program. This command exits with the program's exit code.
 
     $ {cmd} -env=DB_PASSWORD=secret/app#password -- ./app --port=80
 

@@ -420,7 +420,7 @@ func TestRecoverAfterAMountChanged(t *testing.T) {
 	r.refused("has since been moved")(admin.recover("kv/a"))
 
 	r.delete("sys/mounts/secret")
-	r.refused("enable one of the same type")(admin.recover("secret/data/a"))
+	r.refused("enable a new mount of the same type")(admin.recover("secret/data/a"))
 	r.put("sys/mounts/secret", `{"type":"kv"}`)
 	r.refused("enable-versioning")(admin.recover("secret/a"))
 	r.put("sys/mounts/secret/tune", `{"options":{"version":"2"}}`)

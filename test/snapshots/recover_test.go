@@ -87,7 +87,7 @@ func TestRecoverCommand(t *testing.T) {
 	}
 	s.exits(1, "recover secret/app", "-snapshot-id is missing")
 	s.exits(1, "recover "+id+"secret/team/", "add -recursive")
-	s.exits(2, "recover "+id+"nowhere/a", "enable one of the same type")
+	s.exits(2, "recover "+id+"nowhere/a", "enable a new mount of the same type")
 
 	// The policy that the command prints is all that it needs.
 	s.write("recover.hcl", s.ok("recover -output-policy -recursive "+id+"secret/team").stdout)
