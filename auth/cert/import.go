@@ -69,7 +69,7 @@ func importCRLs(ctx context.Context, from takeover.Source, into takeover.Target)
 		name := strings.TrimPrefix(key, "crls/")
 		if old.CDP != nil && old.CDP.URL != "" {
 			complete = false
-			into.Alert("crls/"+name, "this server does not fetch CRLs from a URL. The serial numbers that the CRL currently lists are imported; write the CRL whenever it changes")
+			into.Alert("crls/"+name, "this server does not fetch CRLs from a URL. Only the serial numbers that the old server last fetched are imported; write the CRL whenever it changes")
 		}
 		c := crl{Serials: slices.AppendSeq([]string{}, maps.Keys(old.Serials))}
 		slices.Sort(c.Serials)

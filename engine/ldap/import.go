@@ -108,7 +108,7 @@ func importRoles(ctx context.Context, from takeover.Source, into takeover.Target
 			return from.MarkUnread("static-role/" + name)
 		}
 		if len(unknown) > 0 || old.Period < rotation.MinPeriod {
-			into.ReportLoss("static-role/"+name, "not imported: a static role must have a rotation_period, and binddn must be the account that changes its password. Read the role's credentials on the old server before the switch")
+			into.ReportLoss("static-role/"+name, "not imported: a static role must have a rotation_period, and the role's password must be changed by binddn. Read the role's credentials on the old server before the switch")
 			return nil
 		}
 		all = append(all, old)

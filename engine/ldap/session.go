@@ -64,7 +64,7 @@ func (b *backend) openLocked(ctx context.Context, committer engine.Committer, by
 	s := &session{Conn: conn, config: c}
 	if unlock, err = b.locks.Take(ctx, bindLock); err != nil {
 		s.Close()
-		return nil, nil, engine.Errorf(engine.Upstream, "timed out because another rotation is still waiting for the directory: try again")
+		return nil, nil, engine.Errorf(engine.Upstream, "timed out because another request or rotation is still waiting for the directory: try again")
 	}
 	if err := s.authenticate(ctx, committer, by); err != nil {
 		unlock()

@@ -51,7 +51,7 @@ type caRecord struct {
 // certAuthority is the CA key that signs certificates.
 type certAuthority struct {
 	ssh.AlgorithmSigner
-	public string // the public key, exactly as the caller wrote it
+	public string // the public key; if the caller supplied one, exactly as the caller wrote it
 }
 
 // Format implements fmt.Formatter, so that the key material is never printed.
