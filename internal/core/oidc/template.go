@@ -101,7 +101,7 @@ func compile(node any) (any, error) {
 			return v, nil
 		}
 		return nil, engine.Invalidf("unknown template parameter {{%s}}; the supported parameters are time.now and identity.entity.FIELD. FIELD is id, name, metadata, groups.ids, groups.names or "+
-			"aliases.ACCESSOR.ALIAS_FIELD. ALIAS_FIELD is id, name, metadata or custom_metadata", name)
+			"aliases.ACCESSOR.ALIAS_FIELD. ALIAS_FIELD is id, name, metadata or custom_metadata. You can append .KEY to a metadata field, and .plus.DURATION or .minus.DURATION to time.now", name)
 	case []any:
 		for i := range n {
 			var err error

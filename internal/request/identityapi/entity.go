@@ -15,7 +15,7 @@ import (
 type entityInput struct {
 	traits
 	Disabled   *bool  `param:"disabled" help:"Reject the entity's tokens without revoking them."`
-	ExternalID string `param:"external_id" help:"Unique ID of the entity in an external system. If the request omits the id parameter, it updates the entity that has this external ID."`
+	ExternalID string `param:"external_id" help:"Unique ID of the entity in an external system. A write without the id parameter updates the entity that has this external ID."`
 }
 
 // merger has the parameters of entity/merge.

@@ -75,7 +75,7 @@ func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) er
 	if untuned, _ := defaults.Find(e.Path); untuned != nil && !sameJSON(existing.Config, untuned.Config) && !sameJSON(existing.Config, e.Config) {
 		return engine.Invalidf("nothing was imported: %s%s is already tuned on this cluster, and an import never overwrites settings. Reset the mount's settings, and tune the mount again after the import", ns.path, e.Path)
 	}
-	if existing.Config = e.Config; !ns.moved { // a non-root destination keeps its accessor: this cluster's root may already use the old one
+	if existing.Config = e.Config; !ns.moved { // in a non-root destination, the old accessor may clash with one in the root namespace
 		existing.Accessor, existing.Description = e.Accessor, e.Description
 	}
 	return nil

@@ -20,7 +20,7 @@ type snapshotPlan struct {
 	OnChange      time.Duration `param:"on_change" help:"Take an extra snapshot this long after a change to secrets, keys, policies, roles or mounts. 0 disables these extra snapshots."`
 	PathPrefix    string        `param:"path_prefix" help:"For local, an absolute directory on the nodes. For aws-s3, the prefix in the bucket."`
 	FilePrefix    string        `param:"file_prefix" help:"Prefix of the file names. The default is vault-snapshot."`
-	Retain        int64         `param:"retain" help:"Number of recent snapshots to keep. The default is 1. With on_change or any retain_* parameter, the schedule also keeps the newest snapshot from each recent interval. retain also sets the number of those intervals."`
+	Retain        int64         `param:"retain" help:"Number of recent snapshots to keep. The default is 1. With on_change or any retain_* parameter, the schedule also keeps the last snapshot of each interval for this many intervals."`
 	Thinning      schedule.Thinning
 	LocalMaxSpace int64 `param:"local_max_space" help:"Maximum total size of a local schedule's snapshots on each node, in bytes. 0 is unlimited."`
 	S3            schedule.S3
