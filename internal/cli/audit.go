@@ -32,7 +32,7 @@ configuration.
 			var local bool
 			f.StringVar(&path, "path", "", "Path of the audit device. The default is the name of the device's type.")
 			f.StringVar(&description, "description", "", "Description of the audit device.")
-			f.BoolVar(&local, "local", false, "Exclude the audit device from replication.")
+			f.BoolVar(&local, "local", false, noEffect)
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				kind := strings.TrimSpace(c.args[0])
 				if path == "" {

@@ -27,7 +27,7 @@ Without PATH, the command checks all KV mounts.
 			var expiresWithin ttl
 			mountFlag(f, &mount)
 			unreadDays := f.Int("unread-days", 90, "List secrets that have not been read for this many days. 0 disables this check.")
-			limit := f.Int("limit", 1000, "Maximum number of secrets to list, up to 10000.")
+			limit := f.Int("limit", 1000, "Maximum number of rows, up to 10000. A secret has one row for each reason why it is stale.")
 			f.Var(&expiresWithin, "expires-within", "List secrets with a certificate that expires within this time. The default is 30d.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				query := url.Values{"unread_days": {strconv.Itoa(*unreadDays)}, "limit": {strconv.Itoa(*limit)}}

@@ -41,13 +41,13 @@ func (m *mountFlags) declareTune(f *flag.FlagSet, what string) {
 	f.Var(&m.managedKeys, "allowed-managed-keys", "Name of a managed `key`. "+noEffect)
 	f.Var(&m.delegated, "delegated-auth-accessors", "`Accessor` of an auth method for delegated logins. "+noEffect)
 	f.StringVar(&m.identityKey, "identity-token-key", "", "Key that signs a plugin's identity tokens. "+noEffect)
-	f.BoolVar(&m.trimSlashes, "trim-request-trailing-slashes", false, "Ignore a trailing slash in request paths.")
+	f.BoolVar(&m.trimSlashes, "trim-request-trailing-slashes", false, "Ignore a trailing slash in the path of a write request.")
 }
 
 // declareEnable declares the rest of enable.
 func (m *mountFlags) declareEnable(f *flag.FlagSet, what string) {
 	m.declareTune(f, what)
-	f.StringVar(&m.path, "path", "", "Path of the "+what+". The default is the type's name, as given in the TYPE argument.")
+	f.StringVar(&m.path, "path", "", "Path of the "+what+". The default is the TYPE argument. If TYPE is \"plugin\", the default is the value of -plugin-name.")
 	f.BoolVar(&m.forceNoCache, "force-no-cache", false, "Disable caching in a plugin. This flag has no effect on built-in types.")
 	f.BoolVar(&m.local, "local", false, noEffect)
 	f.BoolVar(&m.sealWrap, "seal-wrap", false, noEffect)

@@ -12,8 +12,8 @@ type mfaCopy struct {
 }
 
 // checkEnforcements reports the login MFA enforcements that the new server lacks, and withholds the logins that they apply to.
-// Enforcements cannot be copied, because the API does not return second factors. A user without a second factor could enrol a new
-// one with only a password.
+// Enforcements cannot be copied, because the API does not return second factors. If an enforcement were copied without the second
+// factors, a user could enrol a new factor with only a password.
 func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 	const apiPath = "identity/mfa/login-enforcement"
 	names, listedAll, err := r.listSource(ctx, apiPath)
