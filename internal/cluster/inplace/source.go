@@ -56,7 +56,7 @@ func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	key, err := v.data.unseal(ctx, records, keys)
 	secret.Bytes(key).Zero()
 	if err == nil {
-		_, err = foreign.Inspect(v.root) // fails if Vault was started after this server
+		_, err = foreign.Inspect(v.root) // fails if a running Vault has the Raft data open
 	}
 	return err
 }

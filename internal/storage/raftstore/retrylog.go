@@ -105,7 +105,7 @@ func (l *retryLog) change(must bool, do func(checkedLog) error) error {
 			l.logger.Error("cannot write to the log; retrying in a new file", "error", err)
 			continue
 		case try%60 == 1:
-			l.logger.Error("cannot write to the log; this node is waiting until it is writable", "error", err)
+			l.logger.Error("cannot write to the log; this node is waiting until the log is writable", "error", err)
 		}
 		select {
 		case <-time.After(pause):
