@@ -38,7 +38,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 	if !dry.DryRun || !strings.Contains(fmt.Sprint(dry.Mounts), "kv/") {
 		t.Errorf("the dry run reported %+v", dry)
 	}
-	s.succeeds(s.Nodes[0], importInPlace+"-dry-run") // this needs the node that ran the first dry run to serve its peers again
+	s.succeeds(s.Nodes[0], importInPlace+"-dry-run") // this succeeds only if n serves its peers again after its own dry run
 	nothingChanged()
 
 	s.succeeds(n, importInPlace, "unsealed and active")

@@ -41,7 +41,7 @@ type cache struct {
 	hit        *metrics.Counter
 	miss       *metrics.Counter
 	diskCache  *diskcache.File // may be nil
-	// restoring maps the cache key of each response that was cached before a restart to a channel. The channel is closed after the
+	// restoring holds a channel, by cache key, for each response that was cached before a restart. The channel is closed after the
 	// first attempt to validate that response.
 	restoring map[string]chan struct{}
 

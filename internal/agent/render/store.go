@@ -58,12 +58,12 @@ type sourceSet struct {
 	issued  map[string]issued // inherited from the store before a reload
 }
 
-// source is one query with its latest response. The store's mutex guards all fields that are declared below wake.
+// source is one query with its latest response. The store's mutex guards all fields that follow the wake field.
 type source struct {
 	query
 	ctx    context.Context //nolint:containedctx // done when no template uses the source any more
 	stop   context.CancelFunc
-	reads  throttle.Limiter // limits all attempts; only poll's goroutine uses reads and issues
+	reads  throttle.Limiter // limits all attempts; only poll's goroutine uses this limiter and the next
 	issues throttle.Limiter // limits attempts that create something on the server
 	wake   chan struct{}    // triggers an immediate read
 
@@ -131,8 +131,8 @@ func (s *Store) get(q query, r *reader) any {
 	return src.visible
 }
 
-// publish stores a response. Templates are rendered again only if the response has changed. Otherwise, a template that contains
-// a timestamp would run its command after every read.
+// publish stores a response. Templates are rendered again only if the response has changed. Without this check, a template that
+// contains a timestamp would run its command after every read.
 func (s *sourceSet) publish(src *source, value any, eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

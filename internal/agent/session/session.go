@@ -50,8 +50,8 @@ type Session struct {
 }
 
 // New returns a session for the auth method of c. previous is the session from before a reload, or nil. If previous has
-// the same auth method settings, its token and credentials are kept. A new login might fail, because a secret ID may be
-// single-use and its file may have been deleted. Metrics are registered in r, with name as their prefix.
+// the same auth method settings, its token and credentials are kept, because a new login might fail. For example, a secret ID
+// may be single-use, and its file may have been deleted. Metrics are registered in r, with name as their prefix.
 func New(c *config.Config, previous *Session, r *metrics.Registry, name string, logger hclog.Logger) (*Session, error) {
 	client, err := remote.New(c.Server, "auto-auth")
 	if err != nil {

@@ -30,8 +30,8 @@ done`
 )
 
 // revokeScript runs the agent and then revokes its token, because the agent does not revoke a token that is in a sink. A preStop
-// hook would be too early: it runs while the application is still shutting down. If the token is shared with the application and
-// the agent fails, the token is not revoked.
+// hook would be too early: it runs while the application is still shutting down. If the agent fails, a token that it shares with
+// the application is not revoked.
 func revokeScript(shared bool) string {
 	script := writeConfig + `
 rm -f ` + tokenFile + ` # the init container's token is not this agent's to revoke

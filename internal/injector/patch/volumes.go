@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Mount paths of the default service account token, and of a service account token that is used only to log in to Strongroom.
+// Mount paths of service account tokens. The first is Kubernetes' default. The agent uses the second for the volume in
+// agent-service-account-token-volume-name, if no container of the pod mounts that volume.
 const (
 	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 	vaultTokenDir     = "/var/run/secrets/vault.hashicorp.com/serviceaccount"
