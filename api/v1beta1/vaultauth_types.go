@@ -101,8 +101,8 @@ type JWTAuth struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	SecretRef string `json:"secretRef,omitempty"`
-	// ServiceAccount is the service account to log in as if secretRef is empty. The service account must be in the namespace of
-	// the resource that uses this VaultAuth. Default: the service account named default.
+	// ServiceAccount to log in as, in the namespace of the resource that uses this VaultAuth. This field applies only if
+	// secretRef is empty. Default: the service account named default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`

@@ -101,8 +101,8 @@ type VaultSecretKubernetesAuth struct {
 type VaultSecretSource struct {
 	// KV is a secret of a KV engine.
 	KV KVSource `json:"kv"`
-	// Generate lists keys in the secret that the kv field names. The operator generates a random value for each listed key that
-	// has never had a value. Generate requires KV version 2.
+	// Generate lists keys of the secret at kv.path. The operator generates a random value for each listed key that has never had
+	// a value. Generate requires KV version 2.
 	// +optional
 	// +kubebuilder:validation:MaxItems=32
 	// +listType=map
@@ -149,8 +149,8 @@ type VaultSecretPart struct {
 	// KV is a secret of a KV engine.
 	// +optional
 	KV *KVSource `json:"kv,omitempty"`
-	// Generate lists keys in the secret that the kv field names. The operator generates a random value for each listed key that
-	// has never had a value. Generate requires KV version 2.
+	// Generate lists keys of the secret at kv.path. The operator generates a random value for each listed key that has never had
+	// a value. Generate requires KV version 2.
 	// +optional
 	// +kubebuilder:validation:MaxItems=32
 	// +listType=map
