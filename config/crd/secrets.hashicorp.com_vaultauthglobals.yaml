@@ -60,13 +60,13 @@ spec:
             type: object
           spec:
             description: |-
-              VaultAuthGlobalSpec contains the settings that VaultAuths inherit. A VaultAuth's own settings take precedence, followed by
-              the settings for its method, and then the defaults.
+              VaultAuthGlobalSpec contains the settings that VaultAuths inherit. A VaultAuth's own settings take precedence over
+              inherited settings. Within the VaultAuthGlobal, the settings for a specific auth method take precedence over the defaults.
             properties:
               allowedNamespaces:
                 description: |-
-                  AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultAuthGlobal; "*" allows
-                  all. Its own namespace and the operator's are always allowed.
+                  AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultAuthGlobal; "*" allows all. The
+                  VaultAuthGlobal's own namespace and the operator's namespace are always allowed.
                 items:
                   type: string
                 maxItems: 256
@@ -99,8 +99,8 @@ spec:
                     type: string
                   secretIDPath:
                     description: |-
-                      SecretIDPath is not supported, and setting it causes an error in the status. This operator does not read files that a
-                      resource names. Store the secret ID in a Secret and set secretRef instead.
+                      SecretIDPath is not supported, and setting it causes an error in the status. This operator does not read files from paths
+                      given in a resource. Store the secret ID in a Secret and set secretRef instead.
                     maxLength: 4096
                     type: string
                   secretRef:
@@ -251,8 +251,8 @@ spec:
                     type: string
                   serviceAccount:
                     description: |-
-                      ServiceAccount to log in as if secretRef is empty. It must be in the namespace of the resource that uses this VaultAuth.
-                      Default: default.
+                      ServiceAccount to log in as, in the namespace of the resource that uses this VaultAuth. This field applies only if
+                      secretRef is empty. Default: the service account named default.
                     maxLength: 253
                     type: string
                   tokenExpirationSeconds:
@@ -296,13 +296,14 @@ spec:
                     maxLength: 512
                     type: string
                   serviceAccount:
-                    description: 'ServiceAccount to log in as, in the namespace of
-                      the resource that uses this VaultAuth. Default: default.'
+                    description: |-
+                      ServiceAccount to log in as, in the namespace of the resource that uses this VaultAuth. Default: the service account named
+                      default.
                     maxLength: 253
                     type: string
                   tokenExpirationSeconds:
                     description: 'TokenExpirationSeconds is the lifetime of the service
-                      account token, which is used only once, to log in. Default:
+                      account token. The token is used for only one login. Default:
                       600.'
                     format: int64
                     minimum: 600
@@ -317,8 +318,9 @@ spec:
                 type: object
               vaultConnectionRef:
                 description: |-
-                  VaultConnectionRef names a VaultConnection in this namespace, or NAMESPACE/NAME. It applies to VaultAuths that do not name
-                  a connection. The VaultConnection must also allow their namespaces.
+                  VaultConnectionRef names a VaultConnection in this namespace. Use NAMESPACE/NAME for a VaultConnection in another
+                  namespace. This field applies to VaultAuths that do not name a connection. The VaultConnection must also allow the
+                  namespaces of those VaultAuths.
                 maxLength: 317
                 type: string
             type: object

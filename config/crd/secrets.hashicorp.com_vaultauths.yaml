@@ -68,8 +68,8 @@ spec:
             properties:
               allowedNamespaces:
                 description: |-
-                  AllowedNamespaces lists the Kubernetes namespaces whose resources may refer to this VaultAuth as
-                  NAMESPACE/NAME; "*" allows all. Its own namespace and the operator's are always allowed.
+                  AllowedNamespaces lists the Kubernetes namespaces whose resources may refer to this VaultAuth as NAMESPACE/NAME; "*"
+                  allows all. The VaultAuth's own namespace and the operator's namespace are always allowed.
                 items:
                   type: string
                 maxItems: 256
@@ -83,8 +83,8 @@ spec:
                     type: string
                   secretIDPath:
                     description: |-
-                      SecretIDPath is not supported, and setting it causes an error in the status. This operator does not read files that a
-                      resource names. Store the secret ID in a Secret and set secretRef instead.
+                      SecretIDPath is not supported, and setting it causes an error in the status. This operator does not read files from paths
+                      given in a resource. Store the secret ID in a Secret and set secretRef instead.
                     maxLength: 4096
                     type: string
                   secretRef:
@@ -134,7 +134,7 @@ spec:
                 additionalProperties:
                   type: string
                 description: Headers are sent with every request, in addition to the
-                  connection's.
+                  VaultConnection's headers.
                 maxProperties: 32
                 type: object
               jwt:
@@ -159,8 +159,8 @@ spec:
                     type: string
                   serviceAccount:
                     description: |-
-                      ServiceAccount to log in as if secretRef is empty. It must be in the namespace of the resource that uses this VaultAuth.
-                      Default: default.
+                      ServiceAccount to log in as, in the namespace of the resource that uses this VaultAuth. This field applies only if
+                      secretRef is empty. Default: the service account named default.
                     maxLength: 253
                     type: string
                   tokenExpirationSeconds:
@@ -185,13 +185,14 @@ spec:
                     maxLength: 512
                     type: string
                   serviceAccount:
-                    description: 'ServiceAccount to log in as, in the namespace of
-                      the resource that uses this VaultAuth. Default: default.'
+                    description: |-
+                      ServiceAccount to log in as, in the namespace of the resource that uses this VaultAuth. Default: the service account named
+                      default.
                     maxLength: 253
                     type: string
                   tokenExpirationSeconds:
                     description: 'TokenExpirationSeconds is the lifetime of the service
-                      account token, which is used only once, to log in. Default:
+                      account token. The token is used for only one login. Default:
                       600.'
                     format: int64
                     minimum: 600
@@ -239,8 +240,9 @@ spec:
                 properties:
                   allowDefault:
                     description: |-
-                      AllowDefault uses the VaultAuthGlobal named default if name is empty. The operator looks for it in namespace, if that is
-                      set. Otherwise it looks in the VaultAuth's namespace and then in its own. Requires the operator option
+                      AllowDefault makes the VaultAuth inherit from the VaultAuthGlobal named default if name is empty. If the namespace field
+                      is set, the operator looks for that VaultAuthGlobal only in that namespace. Otherwise it looks in the VaultAuth's
+                      namespace and then in the operator's namespace. Requires the operator option
                       --global-vault-auth-options=allow-default-globals.
                     type: boolean
                   mergeStrategy:
@@ -269,15 +271,17 @@ spec:
                     pattern: ^([a-z0-9.-]{1,253})$
                     type: string
                   namespace:
-                    description: 'Namespace of the VaultAuthGlobal, which must allow
-                      the VaultAuth''s namespace. Default: the VaultAuth''s namespace.'
+                    description: |-
+                      Namespace of the VaultAuthGlobal. The VaultAuthGlobal must allow the VaultAuth's namespace. Default: the VaultAuth's
+                      namespace.
                     pattern: ^([a-z0-9-]{1,63})$
                     type: string
                 type: object
               vaultConnectionRef:
                 description: |-
-                  VaultConnectionRef names a VaultConnection in this namespace. Use NAMESPACE/NAME for one in another namespace that allows
-                  it. Default: the VaultAuthGlobal's connection, or else the one named default in the operator's namespace.
+                  VaultConnectionRef names a VaultConnection in this namespace. Use NAMESPACE/NAME for a VaultConnection in another
+                  namespace; that VaultConnection must allow this namespace. Default: the VaultAuthGlobal's connection, or else the
+                  VaultConnection named default in the operator's namespace.
                 maxLength: 317
                 type: string
             type: object

@@ -39,8 +39,9 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: VaultConnection defines how to reach a server. VaultAuths in
-          its namespace and in allowedNamespaces can use it.
+        description: |-
+          VaultConnection defines how to reach a server. VaultAuths can use the VaultConnection if they are in the same namespace,
+          or in a namespace listed in allowedNamespaces.
         properties:
           apiVersion:
             description: |-
@@ -71,16 +72,16 @@ spec:
               allowedNamespaces:
                 description: |-
                   AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultConnection as NAMESPACE/NAME;
-                  "*" allows all. Its own namespace and the operator's are always allowed. For the VaultConnection named default in the
-                  operator's namespace, an empty list allows all namespaces.
+                  "*" allows all. The VaultConnection's own namespace and the operator's namespace are always allowed. If this
+                  VaultConnection is named default and is in the operator's namespace, an empty list allows all namespaces.
                 items:
                   type: string
                 maxItems: 256
                 type: array
               caCertPath:
                 description: |-
-                  CACertPath is not supported, and setting it causes an error in the status. This operator does not read files that a
-                  resource names. Store the certificates in a Secret and set caCertSecretRef instead.
+                  CACertPath is not supported, and setting it causes an error in the status. This operator does not read files from paths
+                  given in a resource. Store the certificates in a Secret and set caCertSecretRef instead.
                 maxLength: 4096
                 type: string
               caCertSecretRef:
@@ -96,8 +97,8 @@ spec:
                 maxProperties: 32
                 type: object
               skipTLSVerify:
-                description: SkipTLSVerify accepts any certificate. Use it for tests
-                  only; it has no effect on http addresses.
+                description: SkipTLSVerify accepts any certificate. Use this field
+                  only for tests. It has no effect on http addresses.
                 type: boolean
               timeout:
                 description: 'Timeout of each request, at least 100ms. Values above
@@ -106,7 +107,7 @@ spec:
                 type: string
               tlsServerName:
                 description: TLSServerName is the name to expect in the server's certificate,
-                  if it differs from the address.
+                  if that name differs from the host in address.
                 maxLength: 253
                 type: string
             required:

@@ -61,8 +61,9 @@ spec:
             description: VaultPolicySpec describes one ACL policy.
             properties:
               adopt:
-                description: Adopt takes over a path that already exists on the server.
-                  Without it, the status is AlreadyExists and nothing is written.
+                description: |-
+                  Adopt lets this resource take over a path that already exists on the server. If the path exists and adopt is false, the
+                  status is AlreadyExists and nothing is written.
                 type: boolean
               deletionPolicy:
                 description: |-
@@ -78,13 +79,13 @@ spec:
                 type: string
               name:
                 description: 'Name of the policy on the server. Default: the name
-                  of the resource. It cannot be changed.'
+                  of the resource. This field cannot be changed.'
                 maxLength: 512
                 type: string
               namespace:
                 description: |-
-                  Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace of the login. It
-                  cannot be changed.
+                  Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace set in the
+                  VaultAuth. This field cannot be changed.
                 maxLength: 512
                 type: string
               refreshAfter:
@@ -110,8 +111,8 @@ spec:
                             minLength: 1
                             type: string
                           values:
-                            description: 'Values that the rule applies to. Default:
-                              all.'
+                            description: 'Values of the parameter that the rule allows
+                              or denies. Default: all.'
                             items:
                               type: string
                             type: array
@@ -142,8 +143,8 @@ spec:
                             minLength: 1
                             type: string
                           values:
-                            description: 'Values that the rule applies to. Default:
-                              all.'
+                            description: 'Values of the parameter that the rule allows
+                              or denies. Default: all.'
                             items:
                               type: string
                             type: array
@@ -155,8 +156,9 @@ spec:
                       - name
                       x-kubernetes-list-type: map
                     path:
-                      description: Path in the API, which can contain policy wildcards
-                        and templates. KV version 2 stores its values under MOUNT/data/.
+                      description: |-
+                        Path is the API path that the rule applies to. The path can contain policy wildcards and templates. KV version 2 stores
+                        its values under MOUNT/data/.
                       minLength: 1
                       type: string
                     requiredParameters:
@@ -172,8 +174,8 @@ spec:
                 type: array
               vaultAuthRef:
                 description: |-
-                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
-                  the VaultAuth named default in the operator's namespace.
+                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
+                  must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
                 maxLength: 317
                 type: string
             type: object
@@ -214,12 +216,14 @@ spec:
                   serverFields:
                     additionalProperties:
                       type: string
-                    description: ServerFields contains a hash of each field that the
-                      spec omits and that has a non-default value on the server.
+                    description: |-
+                      ServerFields contains hashes of the server's values for the fields that the spec omits. Fields that have their default
+                      value are left out.
                     type: object
                   writeOnlyFields:
-                    description: WriteOnlyFields are fields of the spec that the server
-                      does not return. Changes to them cannot be detected.
+                    description: |-
+                      WriteOnlyFields are fields of the spec that the server does not return. The operator cannot detect when these fields
+                      change on the server.
                     items:
                       type: string
                     type: array
@@ -227,12 +231,13 @@ spec:
                 - generation
                 type: object
               claim:
-                description: Claim is the path that this resource claims. It is set
-                  only if the login is allowed to write to that path.
+                description: |-
+                  Claim is the path on the server that this resource manages or wants to manage. Claim is set only if the login is allowed
+                  to write to that path.
                 properties:
                   accessRule:
-                    description: AccessRule means that the path is a policy or a role,
-                      which is deleted with the resource by default.
+                    description: AccessRule means that the path is a policy or a role.
+                      By default, policies and roles are deleted with the resource.
                     type: boolean
                   address:
                     description: Address of the server.
@@ -245,8 +250,9 @@ spec:
                     description: Namespace on the server.
                     type: string
                   owned:
-                    description: Owned means that this resource created or adopted
-                      the path. It is stored before the first write.
+                    description: |-
+                      Owned means that this resource created or adopted the path. The operator sets this field before it first writes to the
+                      path.
                     type: boolean
                   path:
                     description: Path of the API, without /v1/.
@@ -317,8 +323,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               lastSyncRequest:
-                description: LastSyncRequest is the last value of the annotation sync-now
-                  that the operator has handled.
+                description: LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now
+                  had when the operator last handled it.
                 type: string
               lastSyncTime:
                 description: |-

@@ -50,7 +50,7 @@ spec:
     schema:
       openAPIV3Schema:
         description: VaultSecret copies a secret from the server into a Kubernetes
-          Secret, and keeps it in sync.
+          Secret, and keeps the Kubernetes Secret in sync.
         properties:
           apiVersion:
             description: |-
@@ -75,8 +75,8 @@ spec:
             properties:
               refreshAfter:
                 description: |-
-                  RefreshAfter is the interval between reads of the source, with 10% jitter. The minimum is 1s. Default: 30s, or 1h while
-                  the server sends events for all changes.
+                  RefreshAfter is the interval between reads of the source, with 10% jitter. The minimum is 1s. Default: 30s. While the
+                  server notifies the operator of every change through events, the default is 1h.
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
               restartPolicy:
@@ -91,8 +91,9 @@ spec:
                     maxItems: 512
                     type: array
                   minInterval:
-                    description: MinInterval is the minimum time between two restarts.
-                      Changes during the interval cause a single restart when it ends.
+                    description: |-
+                      MinInterval is the minimum time between two restarts. Changes during the interval cause a single restart at the end of the
+                      interval.
                     pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
                     type: string
                 type: object
@@ -100,8 +101,9 @@ spec:
                 description: RolloutRestartTargets lists the workloads to restart
                   when the data changes.
                 items:
-                  description: RolloutRestartTarget is a workload to restart, as `kubectl
-                    rollout restart` does, when the Secret's data changes.
+                  description: |-
+                    RolloutRestartTarget is a workload to restart when the Secret's data changes. The operator restarts the workload as
+                    `kubectl rollout restart` does.
                   properties:
                     kind:
                       description: Kind of the workload.
@@ -174,20 +176,21 @@ spec:
                 type: array
               serviceAccount:
                 description: |-
-                  ServiceAccount in this namespace to log in as. Default: the service account set for the login, or else the one named
-                  default.
+                  ServiceAccount in this namespace to log in as. Default: the service account set in the VaultAuth or in spec.vault, or else
+                  the service account named default.
                 maxLength: 253
                 type: string
               source:
                 description: Source is the secret to read.
                 properties:
                   generate:
-                    description: Generate lists keys of the kv secret that get a random
-                      value if they have never had one. It requires KV version 2.
+                    description: |-
+                      Generate lists keys of the secret at kv.path. The operator generates a random value for each listed key that has never had
+                      a value. Generate requires KV version 2.
                     items:
-                      description: GeneratedKey is a key of a KV secret whose first
-                        value comes from a password policy. An existing value is never
-                        replaced.
+                      description: |-
+                        GeneratedKey is a key of a KV secret. The key's first value is generated from a password policy. An existing value is
+                        never replaced.
                       properties:
                         key:
                           description: Key in the secret on the server, before any
@@ -242,13 +245,13 @@ spec:
               sources:
                 description: |-
                   Sources combines several sources in one Secret. It is an error if two sources provide the same key; use rewrite to rename
-                  one.
+                  one of the keys.
                 items:
                   description: VaultSecretPart is one of several sources.
                   properties:
                     excludes:
-                      description: Excludes are regular expressions. Keys that match
-                        one are dropped. Applied before rewrite.
+                      description: Excludes are regular expressions. A key is dropped
+                        if it matches one of them. Excludes are applied before rewrite.
                       items:
                         type: string
                       maxItems: 64
@@ -257,8 +260,8 @@ spec:
                       description: Find reads all secrets under a prefix of a KV engine.
                       properties:
                         match:
-                          description: 'Match is a regular expression for paths below
-                            the prefix. Default: all.'
+                          description: 'Match is a regular expression that selects
+                            secrets by their path below the prefix. Default: all secrets.'
                           maxLength: 512
                           type: string
                         path:
@@ -277,12 +280,12 @@ spec:
                       - path
                       type: object
                     generate:
-                      description: Generate lists keys of the kv secret that get a
-                        random value if they have never had one. It requires KV version
-                        2.
+                      description: |-
+                        Generate lists keys of the secret at kv.path. The operator generates a random value for each listed key that has never had
+                        a value. Generate requires KV version 2.
                       items:
-                        description: GeneratedKey is a key of a KV secret whose first
-                          value comes from a password policy. An existing value is
+                        description: |-
+                          GeneratedKey is a key of a KV secret. The key's first value is generated from a password policy. An existing value is
                           never replaced.
                         properties:
                           key:
@@ -307,8 +310,9 @@ spec:
                       - key
                       x-kubernetes-list-type: map
                     includes:
-                      description: Includes are regular expressions. Only keys that
-                        match one are kept. Applied before rewrite.
+                      description: |-
+                        Includes are regular expressions. If any are set, only the keys that match at least one expression are kept. Includes are
+                        applied before rewrite.
                       items:
                         type: string
                       maxItems: 64
@@ -346,8 +350,9 @@ spec:
                       pattern: ^[A-Za-z_][A-Za-z0-9_]*$
                       type: string
                     path:
-                      description: Path is an API path of any engine to read with
-                        GET, such as pki/cert/ca or identity/oidc/.well-known/keys.
+                      description: |-
+                        Path is an API path to read with GET, such as pki/cert/ca or identity/oidc/.well-known/keys. The path can belong to any
+                        engine.
                       maxLength: 1024
                       minLength: 3
                       type: string
@@ -461,19 +466,21 @@ spec:
                     x-kubernetes-map-type: atomic
                   overwrite:
                     description: |-
-                      Overwrite takes over an existing Secret of that name if it has no controller. Otherwise that Secret is left unchanged.
-                      Overwrite applies only in the namespace of the VaultSecret, and never to copies.
+                      Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller as its
+                      owner. If overwrite is false, that Secret is left unchanged. Overwrite applies only in the namespace of the VaultSecret,
+                      and never to copies.
                     type: boolean
                   template:
                     description: |-
-                      Template defines the contents of the Secret. Without it, every key of the source becomes a key of the Secret. Strings are
-                      copied unchanged, and other values are encoded as JSON.
+                      Template defines the contents of the Secret. Without a template, every key of the source becomes a key of the Secret.
+                      Strings are copied unchanged, and other values are encoded as JSON.
                     properties:
                       annotations:
                         additionalProperties:
                           type: string
                         description: Annotations is the same as metadata.annotations.
-                          If both set a key, metadata takes precedence.
+                          If both fields set the same key, the value in metadata takes
+                          precedence.
                         type: object
                       data:
                         additionalProperties:
@@ -487,7 +494,7 @@ spec:
                         additionalProperties:
                           type: string
                         description: Labels is the same as metadata.labels. If both
-                          set a key, metadata takes precedence.
+                          fields set the same key, the value in metadata takes precedence.
                         type: object
                       metadata:
                         description: Metadata holds labels and annotations of the
@@ -505,14 +512,15 @@ spec:
                       stringData:
                         additionalProperties:
                           type: string
-                        description: 'StringData maps keys of the Secret to Go templates
-                          over the source: {{ .KEY }} or {{ .Secrets.KEY }}.'
+                        description: |-
+                          StringData maps keys of the Secret to Go templates. In a template, refer to a key of the source as {{ .KEY }} or
+                          {{ .Secrets.KEY }}.
                         maxProperties: 512
                         type: object
                       type:
-                        description: 'Type of the Secret. Default: Opaque. Changing
-                          it replaces the Secret, because Kubernetes does not allow
-                          editing the type.'
+                        description: |-
+                          Type of the Secret. Default: Opaque. Changing the type replaces the Secret, because Kubernetes does not allow editing the
+                          type.
                         maxLength: 253
                         type: string
                     type: object
@@ -557,7 +565,8 @@ spec:
                             minLength: 1
                             type: string
                           serviceAccount:
-                            description: 'ServiceAccount to log in as. Default: default.'
+                            description: 'ServiceAccount to log in as. Default: the
+                              service account named default.'
                             maxLength: 253
                             type: string
                         required:
@@ -575,16 +584,17 @@ spec:
                     maxLength: 512
                     type: string
                   skipTLSVerify:
-                    description: SkipTLSVerify accepts any certificate. Use it for
-                      tests only; it has no effect on http addresses.
+                    description: SkipTLSVerify accepts any certificate. Use this field
+                      only for tests. It has no effect on http addresses.
                     type: boolean
                 required:
                 - address
                 - auth
                 type: object
               vaultAuthRef:
-                description: VaultAuthRef names a VaultAuth in this namespace. Use
-                  NAMESPACE/NAME for one in another namespace that allows it.
+                description: |-
+                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
+                  must allow this namespace.
                 maxLength: 317
                 minLength: 1
                 type: string
@@ -671,15 +681,16 @@ spec:
                   type: string
                 type: array
               generated:
-                description: Generated lists the keys in generate that have had a
-                  value. They are never generated again.
+                description: Generated records which of the keys listed in generate
+                  have had a value. The operator never generates these keys again.
                 items:
                   description: GeneratedStatus records which version of a secret last
-                    supplied the keys of generate. It holds no value.
+                    supplied the keys listed in generate. It contains no secret values.
                   properties:
                     createdTime:
-                      description: CreatedTime of that version, as the server reports
-                        it. It is used to detect a secret that was restored or recreated.
+                      description: |-
+                        CreatedTime of that version, as the server reports it. The operator uses this time to detect that the secret was restored
+                        or recreated.
                       type: string
                     keys:
                       description: Keys that had a value.
@@ -705,18 +716,18 @@ spec:
                 format: date-time
                 type: string
               lastSyncRequest:
-                description: LastSyncRequest is the last value of the annotation secrets.hashicorp.com/sync-now
-                  that the operator has handled.
+                description: LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now
+                  had when the operator last handled it.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the target was last known to match the source. It is updated after every change, and otherwise only
-                  every five minutes, to reduce load on the API server.
+                  LastSyncTime is when the target was last known to match the source. The time is updated after every change. Without a
+                  change, it is updated only every five minutes, to reduce load on the API server.
                 format: date-time
                 type: string
               nextSyncTime:
                 description: NextSyncTime is when the source will be checked next.
-                  It is set only if that is more than a minute away.
+                  It is set only if the next check is more than a minute away.
                 format: date-time
                 type: string
               observedGeneration:
@@ -726,8 +737,9 @@ spec:
                 format: int64
                 type: integer
               restartedMAC:
-                description: RestartedMAC is an HMAC-SHA-256 of the watched keys at
-                  the last restart of rolloutRestartTargets.
+                description: |-
+                  RestartedMAC is an HMAC-SHA-256 of the Secret's data at the last restart of rolloutRestartTargets. Before the first
+                  restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a restart.
                 type: string
               restartedVersion:
                 description: RestartedVersion is the secretVersion at the last restart.
@@ -739,16 +751,17 @@ spec:
                 type: string
               secretMAC:
                 description: |-
-                  SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses it to detect edits without contacting the server. The
-                  HMAC key is stored in the target.
+                  SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses the HMAC to detect edits of the target without
+                  contacting the server. The HMAC key is stored in the target.
                 type: string
               secretVersion:
                 description: SecretVersion is the version of the secret in the target.
                   It is empty if the engine has no versions.
                 type: string
               sourcePath:
-                description: SourcePath is the path on the server's API that was read,
-                  such as secret/data/longhorn-r2.
+                description: |-
+                  SourcePath is the API path that the operator read on the server, such as secret/data/longhorn-r2. For a VaultPushSecret,
+                  it is the path that the operator wrote to.
                 type: string
               staticRoles:
                 additionalProperties:
@@ -768,14 +781,14 @@ spec:
                       description: RotationSchedule is a cron expression.
                       type: string
                     ttl:
-                      description: TTL is the number of seconds that remained until
-                        the next rotation when the credentials were read.
+                      description: TTL is the number of seconds from when the credentials
+                        were read until their next rotation.
                       format: int64
                       type: integer
                   type: object
                 description: |-
-                  StaticRoles contains the rotation fields of each source that is a static role, by path. The ttl in the target does not
-                  change until the next rotation.
+                  StaticRoles holds the rotation details of each source that is a static role, keyed by the source's path. The ttl value in
+                  the target does not change until the next rotation.
                 type: object
               status:
                 description: 'Status is the reason of the Ready condition: Valid,
@@ -792,16 +805,16 @@ spec:
                 type: string
               targets:
                 description: |-
-                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. It covers
-                  the resource's namespace and the namespaces with copies. The operator deletes only objects in this list, regardless of
-                  their labels.
+                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. Each entry
+                  stands for the object in the resource's namespace and for its copies in other namespaces. The operator never deletes an
+                  object that is not in this list, whatever labels the object has.
                 items:
                   type: string
                 type: array
               updates:
                 description: |-
                   Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
-                  subscribe to events, or if the server does not support them.
+                  subscribe to events, or if the server does not support events.
                 type: string
             type: object
         required:

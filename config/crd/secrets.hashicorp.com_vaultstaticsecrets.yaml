@@ -46,7 +46,7 @@ spec:
     schema:
       openAPIV3Schema:
         description: VaultStaticSecret copies a KV secret into a Kubernetes Secret,
-          and keeps it in sync.
+          and keeps the Kubernetes Secret in sync.
         properties:
           apiVersion:
             description: |-
@@ -80,8 +80,8 @@ spec:
                   create:
                     default: false
                     description: |-
-                      Create makes the operator create and own the Secret, which is deleted with the resource. Otherwise the Secret must already
-                      exist, and only its data is written.
+                      Create makes the operator create and own the Secret. By default, the Secret is then deleted with the resource. If create
+                      is false, the Secret must already exist, and only its data is written.
                     type: boolean
                   deletionPolicy:
                     description: 'DeletionPolicy specifies what happens to the Secret
@@ -107,8 +107,9 @@ spec:
                     type: string
                   overwrite:
                     default: false
-                    description: Overwrite takes over an existing Secret of that name
-                      if it has no controller. Requires create.
+                    description: |-
+                      Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller as its
+                      owner. Requires create.
                     type: boolean
                   transformation:
                     description: Transformation applies templates and filters to the
@@ -119,17 +120,17 @@ spec:
                           the server's full response.
                         type: boolean
                       excludes:
-                        description: Excludes are regular expressions. Source keys
-                          that match one are dropped. Use ".*" to keep only the keys
-                          from templates.
+                        description: |-
+                          Excludes are regular expressions. A source key is dropped if it matches one of them. Use ".*" to keep only the keys from
+                          templates.
                         items:
                           type: string
                         maxItems: 128
                         type: array
                       includes:
                         description: |-
-                          Includes are regular expressions. Only source keys that match one are kept. They are applied after excludes, and do not
-                          affect keys from templates.
+                          Includes are regular expressions. If any are set, only the source keys that match at least one expression are kept.
+                          Includes are applied after excludes, and do not affect keys from templates.
                         items:
                           type: string
                         maxItems: 128
@@ -140,7 +141,8 @@ spec:
                             .Metadata, .Labels and .Annotations.
                           properties:
                             name:
-                              description: Name of the template, for transformationRefs.
+                              description: Name of the template. An entry of transformationRefs
+                                can select the template by this name.
                               type: string
                             text:
                               description: Text of the template.
@@ -149,8 +151,8 @@ spec:
                           - text
                           type: object
                         description: |-
-                          Templates maps keys of the Secret to templates. They are always rendered, and take precedence over the templates of a
-                          SecretTransformation.
+                          Templates maps keys of the Secret to templates. These templates are always rendered, and take precedence over the
+                          templates of a SecretTransformation.
                         maxProperties: 512
                         type: object
                       transformationRefs:
@@ -183,13 +185,14 @@ spec:
                                 description: TemplateRef selects a template of a SecretTransformation.
                                 properties:
                                   keyOverride:
-                                    description: 'KeyOverride is the key of the Secret
-                                      that receives the result. Default: the template''s
-                                      key.'
+                                    description: 'KeyOverride is the Secret key under
+                                      which the rendered template is stored. Default:
+                                      the template''s key.'
                                     type: string
                                   name:
-                                    description: 'Name of the template: its key in
-                                      spec.templates, or its name.'
+                                    description: |-
+                                      Name of the template: either the template's key in spec.templates of the SecretTransformation, or the template's name
+                                      field.
                                     minLength: 1
                                     type: string
                                 required:
@@ -215,8 +218,8 @@ spec:
               hmacSecretData:
                 default: true
                 description: |-
-                  HMACSecretData stores an HMAC of the data in the status, to detect drift and changes. If it is false, workloads are not
-                  restarted.
+                  HMACSecretData stores an HMAC of the data in the status, to detect drift and changes. If hmacSecretData is false,
+                  workloads are not restarted.
                 type: boolean
               mount:
                 description: Mount of the engine.
@@ -232,8 +235,8 @@ spec:
                 type: string
               refreshAfter:
                 description: |-
-                  RefreshAfter is the interval between reads of the source, such as 30s, 1m or 24h. Default: 1m, or 1h while the server
-                  sends events for all changes.
+                  RefreshAfter is the interval between reads of the source, such as 30s, 1m or 24h. Default: 1m. While the server notifies
+                  the operator of every change through events, the default is 1h.
                 pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))$
                 type: string
               restartPolicy:
@@ -248,8 +251,9 @@ spec:
                     maxItems: 512
                     type: array
                   minInterval:
-                    description: MinInterval is the minimum time between two restarts.
-                      Changes during the interval cause a single restart when it ends.
+                    description: |-
+                      MinInterval is the minimum time between two restarts. Changes during the interval cause a single restart at the end of the
+                      interval.
                     pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
                     type: string
                 type: object
@@ -257,8 +261,9 @@ spec:
                 description: RolloutRestartTargets lists the workloads to restart
                   when the data changes.
                 items:
-                  description: RolloutRestartTarget is a workload to restart, as `kubectl
-                    rollout restart` does, when the Secret's data changes.
+                  description: |-
+                    RolloutRestartTarget is a workload to restart when the Secret's data changes. The operator restarts the workload as
+                    `kubectl rollout restart` does.
                   properties:
                     kind:
                       description: Kind of the workload.
@@ -329,11 +334,13 @@ spec:
                     rule: has(self.name) != has(self.selector)
                 type: array
               syncConfig:
-                description: SyncConfig controls how changes are detected.
+                description: SyncConfig is accepted but has no effect. The operator
+                  always subscribes to the server's events if it can.
                 properties:
                   instantUpdates:
-                    description: InstantUpdates subscribes to the server's events,
-                      in addition to polling.
+                    description: |-
+                      InstantUpdates is accepted but has no effect. The operator always subscribes to the server's events if it can, in addition
+                      to polling.
                     type: boolean
                 type: object
               type:
@@ -344,8 +351,8 @@ spec:
                 type: string
               vaultAuthRef:
                 description: |-
-                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
-                  the VaultAuth named default in the operator's namespace.
+                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
+                  must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
                 type: string
               version:
                 description: 'Version of the secret to read. It applies only to kv-v2.
@@ -435,18 +442,18 @@ spec:
                 format: date-time
                 type: string
               lastSyncRequest:
-                description: LastSyncRequest is the last value of the annotation secrets.hashicorp.com/sync-now
-                  that the operator has handled.
+                description: LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now
+                  had when the operator last handled it.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the target was last known to match the source. It is updated after every change, and otherwise only
-                  every five minutes, to reduce load on the API server.
+                  LastSyncTime is when the target was last known to match the source. The time is updated after every change. Without a
+                  change, it is updated only every five minutes, to reduce load on the API server.
                 format: date-time
                 type: string
               nextSyncTime:
                 description: NextSyncTime is when the source will be checked next.
-                  It is set only if that is more than a minute away.
+                  It is set only if the next check is more than a minute away.
                 format: date-time
                 type: string
               observedGeneration:
@@ -456,8 +463,9 @@ spec:
                 format: int64
                 type: integer
               restartedMAC:
-                description: RestartedMAC is an HMAC-SHA-256 of the watched keys at
-                  the last restart of rolloutRestartTargets.
+                description: |-
+                  RestartedMAC is an HMAC-SHA-256 of the Secret's data at the last restart of rolloutRestartTargets. Before the first
+                  restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a restart.
                 type: string
               restartedVersion:
                 description: RestartedVersion is the secretVersion at the last restart.
@@ -469,16 +477,17 @@ spec:
                 type: string
               secretMAC:
                 description: |-
-                  SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses it to detect edits without contacting the server. The
-                  HMAC key is stored in the target.
+                  SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses the HMAC to detect edits of the target without
+                  contacting the server. The HMAC key is stored in the target.
                 type: string
               secretVersion:
                 description: SecretVersion is the version of the secret in the target.
                   It is empty if the engine has no versions.
                 type: string
               sourcePath:
-                description: SourcePath is the path on the server's API that was read,
-                  such as secret/data/longhorn-r2.
+                description: |-
+                  SourcePath is the API path that the operator read on the server, such as secret/data/longhorn-r2. For a VaultPushSecret,
+                  it is the path that the operator wrote to.
                 type: string
               status:
                 description: 'Status is the reason of the Ready condition: Valid,
@@ -495,16 +504,16 @@ spec:
                 type: string
               targets:
                 description: |-
-                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. It covers
-                  the resource's namespace and the namespaces with copies. The operator deletes only objects in this list, regardless of
-                  their labels.
+                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. Each entry
+                  stands for the object in the resource's namespace and for its copies in other namespaces. The operator never deletes an
+                  object that is not in this list, whatever labels the object has.
                 items:
                   type: string
                 type: array
               updates:
                 description: |-
                   Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
-                  subscribe to events, or if the server does not support them.
+                  subscribe to events, or if the server does not support events.
                 type: string
             type: object
         required:

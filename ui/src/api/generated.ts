@@ -89,7 +89,7 @@ export interface components {
         AuthApproleSecretInfo: {
             cidr_list: string[];
             creation_time: string;
-            /** @description Expiry time. A date in the year 1 means that it never expires. */
+            /** @description Expiry time. A date in the year 1 means that the secret ID never expires. */
             expiration_time: string;
             last_updated_time: string;
             metadata: {
@@ -98,7 +98,7 @@ export interface components {
             secret_id_accessor: string;
             /** @description Remaining uses. 0 is unlimited. */
             secret_id_num_uses: number;
-            /** @description Lifetime in seconds. 0 means that it never expires. */
+            /** @description Lifetime in seconds. 0 means that the secret ID never expires. */
             secret_id_ttl: number;
             token_bound_cidrs: string[];
         };
@@ -107,7 +107,7 @@ export interface components {
             secret_id_accessor: string;
             /** @description Number of uses. 0 is unlimited. */
             secret_id_num_uses: number;
-            /** @description Lifetime in seconds. 0 means that it never expires. */
+            /** @description Lifetime in seconds. 0 means that the secret ID never expires. */
             secret_id_ttl: number;
         };
         AuthCertConfigInfo: {
@@ -439,7 +439,7 @@ export interface components {
              * @enum {string}
              */
             change: "gains" | "loses" | "restricted" | "constraints";
-            /** @description The first affected secrets or folders, as vault kv paths. */
+            /** @description The affected secrets or folders. A long list is truncated. Paths are in the form that vault kv accepts. */
             secrets: string[];
             total: number;
         };
@@ -558,7 +558,7 @@ export interface components {
             type: string;
         };
         DiscoverySearchResults: {
-            /** @description Not all names were searched. A warning gives the reason. */
+            /** @description Whether some names were not searched. A warning gives the reason. */
             incomplete: boolean;
             /** @description The results, with the best matches first. */
             results: components["schemas"]["DiscoveryItem"][];
@@ -579,49 +579,49 @@ export interface components {
             name: string;
             /** @description The mount's type. */
             type: string;
-            /** @description The name is a pattern, with + or a final *. */
+            /** @description Whether the name is a pattern that contains + or ends in *. */
             wildcard: boolean;
         };
         DiscoveryUsableItems: {
-            /** @description Empty for a root token, which has no rules. */
+            /** @description Items that the token can use. The list is empty for a root token, because a root token has no policy rules. */
             items: components["schemas"]["DiscoveryUsableItem"][];
-            /** @description The list was truncated because there are more than 5000 items. */
+            /** @description Whether the list was truncated because there are more than 5000 items. */
             truncated: boolean;
         };
         DryRun: {
             effects: components["schemas"]["Effect"][];
-            /** @description The policy would be replaced, not created. */
+            /** @description Whether the policy already exists, so that a write would replace it. */
             exists: boolean;
-            /** @description The server stopped before it had checked everyone who has the policy. */
+            /** @description Whether the server stopped before it had checked everyone who has the policy. */
             incomplete: boolean;
             policy: string;
             rules: components["schemas"]["RuleChange"][];
-            /** @description Number of effects, including those beyond the limit. */
+            /** @description Total number of effects, including those that the limit leaves out. */
             total: number;
         };
         Effect: {
-            /** @description Accessor of one of those tokens. */
+            /** @description Accessor of one of the tokens that this entry counts. */
             accessor?: string;
             changes: components["schemas"]["Change"][];
             /** @description For a token or a user, the name of its entity. */
             entity?: string;
-            /** @description The effect applies to a role's logins with these values. */
+            /** @description For a role, the identity values that a login must have for the effect to apply. */
             if?: {
                 [key: string]: string;
             };
             /** @enum {string} */
             kind: "policy" | "role" | "group" | "entity" | "token";
-            /** @description Name of the holder. For a token, its display name. */
+            /** @description Name of the policy, role, group or entity. For a token, its display name. */
             name: string;
-            /** @description Full path of the holder's namespace. Omitted for the root namespace. */
+            /** @description Full path of the namespace that contains this policy, role, group, entity or token. Omitted for the root namespace. */
             namespace?: string;
-            /** @description API path of the holder's record. For a token, the path that issued it. */
+            /** @description API path of the policy, role, group or entity. For a token, the path that issued the token. */
             path: string;
-            /** @description For a role, who can log in with it. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
+            /** @description For a role, the identities that can log in with the role. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
             subjects?: string[];
             /** @description Number of tokens with this name, path, entity and policies. */
             tokens?: number;
-            /** @description For an entity, the roles that give it this access. It must log in with one of them. */
+            /** @description For an entity, the roles that give it this access. The entity must log in with one of these roles. */
             via?: string[];
         };
         Envelope: {
@@ -641,7 +641,7 @@ export interface components {
             allowed: boolean;
             capability: string;
             hints: components["schemas"]["Hint"][];
-            /** @description Values that the caller's identity must have, for a templated rule. */
+            /** @description For a templated rule, the values that a client's identity must have for the rule to apply. */
             if?: {
                 [key: string]: string;
             };
@@ -649,7 +649,7 @@ export interface components {
             path: string;
             /** @description Other restrictions that the rule imposes. */
             restrictions?: ("parameters" | "wrapping" | "list_filter")[];
-            /** @description The deciding rule; empty if none matches. */
+            /** @description The rule that allows or denies the request. Empty if no rule matches. */
             rules: components["schemas"]["Rule"][];
             /** @description A rule that would allow the request, in HCL. */
             suggestion?: string;
@@ -662,31 +662,31 @@ export interface components {
             message: string;
         };
         Grant: {
-            /** @description Accessor of one of those tokens. */
+            /** @description Accessor of one of the tokens that this entry counts. */
             accessor?: string;
             /** @description For a token or a user, the name of its entity. */
             entity?: string;
-            /** @description Values that the caller's identity must have, for a templated rule. */
+            /** @description For a templated rule, the values that a client's identity must have for the rule to apply. */
             if?: {
                 [key: string]: string;
             };
             /** @enum {string} */
             kind: "policy" | "role" | "group" | "entity" | "token";
-            /** @description Name of the holder. For a token, its display name. */
+            /** @description Name of the policy, role, group or entity. For a token, its display name. */
             name: string;
-            /** @description Full path of the holder's namespace. Omitted for the root namespace. */
+            /** @description Full path of the namespace that contains this policy, role, group, entity or token. Omitted for the root namespace. */
             namespace?: string;
-            /** @description API path of the holder's record. For a token, the path that issued it. */
+            /** @description API path of the policy, role, group or entity. For a token, the path that issued the token. */
             path: string;
             /** @description Other restrictions that the rule imposes. */
             restrictions?: ("parameters" | "wrapping" | "list_filter")[];
-            /** @description The deciding rule, from each policy that has it. */
+            /** @description The rule that grants the access. If several policies have this rule, it is listed once for each policy. */
             rules: components["schemas"]["Rule"][];
-            /** @description For a role, who can log in with it. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
+            /** @description For a role, the identities that can log in with the role. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
             subjects?: string[];
             /** @description Number of tokens with this name, path, entity and policies. */
             tokens?: number;
-            /** @description For an entity, the roles that give it this access. It must log in with one of them. */
+            /** @description For an entity, the roles that give it this access. The entity must log in with one of these roles. */
             via?: string[];
         };
         Hint: {
@@ -696,7 +696,7 @@ export interface components {
             rules?: components["schemas"]["Rule"][];
         };
         HistoryNodeReport: {
-            /** @description Number of committed Raft entries that this node was behind. Null while it was active or unreachable. */
+            /** @description How far this node lagged behind, in committed Raft entries. Null while the node was active or unreachable. */
             lag: (number | null)[];
             node_id: string;
             /** @description Requests that clients sent to this node. */
@@ -714,15 +714,15 @@ export interface components {
             denied: (number | null)[];
             /** @description Seconds. */
             interval: number;
-            /** @description In milliseconds. Null if there were no requests. */
+            /** @description Median request latency in milliseconds. Null if there were no requests. */
             latency_p50: (number | null)[];
-            /** @description In milliseconds. Null if there were no requests. */
+            /** @description 99th percentile of request latency in milliseconds. Null if there were no requests. */
             latency_p99: (number | null)[];
-            /** @description Leases, including those of tokens. */
+            /** @description Number of leases, including token leases. */
             leases: (number | null)[];
             /** @description The current members, sorted by ID. */
             nodes: components["schemas"]["HistoryNodeReport"][];
-            /** @description Requests that finished in the interval, on all nodes that have data for it. */
+            /** @description Requests that finished in the interval, summed over all nodes that have data for that interval. */
             requests: (number | null)[];
             /** @description 5xx responses. */
             server_errors: (number | null)[];
@@ -732,23 +732,23 @@ export interface components {
             tokens: (number | null)[];
         };
         Holder: {
-            /** @description Accessor of one of those tokens. */
+            /** @description Accessor of one of the tokens that this entry counts. */
             accessor?: string;
             /** @description For a token or a user, the name of its entity. */
             entity?: string;
             /** @enum {string} */
             kind: "policy" | "role" | "group" | "entity" | "token";
-            /** @description Name of the holder. For a token, its display name. */
+            /** @description Name of the policy, role, group or entity. For a token, its display name. */
             name: string;
-            /** @description Full path of the holder's namespace. Omitted for the root namespace. */
+            /** @description Full path of the namespace that contains this policy, role, group, entity or token. Omitted for the root namespace. */
             namespace?: string;
-            /** @description API path of the holder's record. For a token, the path that issued it. */
+            /** @description API path of the policy, role, group or entity. For a token, the path that issued the token. */
             path: string;
-            /** @description For a role, who can log in with it. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
+            /** @description For a role, the identities that can log in with the role. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
             subjects?: string[];
             /** @description Number of tokens with this name, path, entity and policies. */
             tokens?: number;
-            /** @description For an entity, the roles that give it this access. It must log in with one of them. */
+            /** @description For an entity, the roles that give it this access. The entity must log in with one of these roles. */
             via?: string[];
         };
         InspectFlight: {
@@ -931,7 +931,7 @@ export interface components {
         MFAMethod: {
             id: string;
             name?: string;
-            /** @description The user has no second factor for this constraint yet, and can enroll one at identity/mfa/method/TYPE/self-enroll. */
+            /** @description True if the user has no second factor for this constraint yet, and can enroll in this method at identity/mfa/method/TYPE/self-enroll. */
             self_enrollment_enabled?: boolean;
             type: string;
             uses_passcode: boolean;
@@ -1225,7 +1225,7 @@ export interface components {
             error_description: string;
             /** @description The client's redirect URI, with the error. Omitted if the browser must not be redirected. */
             location?: string;
-            /** @description The state of the authentication request. */
+            /** @description The value of the state parameter in the authentication request. */
             state?: string;
         };
         OidcapiRole: {
@@ -1318,7 +1318,7 @@ export interface components {
             not_after: string;
             /** @description RFC 3339. */
             not_before: string;
-            /** @description Seconds since 1970, or 0 if it is not revoked. */
+            /** @description Revocation time in seconds since 1970, or 0 if the certificate is not revoked. */
             revocation_time: number;
             /** @description Colon-separated hexadecimal bytes. */
             serial_number: string;
@@ -1435,7 +1435,7 @@ export interface components {
             certificate: string;
             issuer_id: string;
             issuer_name: string;
-            /** @description Seconds since 1970, or 0 if it is not revoked. */
+            /** @description Revocation time in seconds since 1970, or 0 if the certificate is not revoked. */
             revocation_time: number;
             revocation_time_rfc3339?: string;
         };
@@ -1521,11 +1521,11 @@ export interface components {
             issuer_id?: string;
             not_after?: string;
             not_before?: string;
-            /** @description Seconds since 1970, or 0 if it is not revoked. */
+            /** @description Revocation time in seconds since 1970, or 0 if the certificate is not revoked. */
             revocation_time?: number;
             revocation_time_rfc3339?: string;
             serial_number?: string;
-            /** @description Subject in RFC 2253 format. For a CRL, subject, serial_number, not_before and not_after are omitted. */
+            /** @description Subject in RFC 2253 format. A response for a CRL omits subject, serial_number, not_before and not_after. */
             subject?: string;
         };
         PkiTidyInfo: {
@@ -2037,7 +2037,7 @@ export interface components {
                     allowed_domains: string[];
                     /** @description Allow identity templates, such as {{identity.entity.name}}, in allowed_domains. */
                     allowed_domains_template: boolean;
-                    /** @description Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard, and a single * allows all other SANs. */
+                    /** @description Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard. An entry that is just * allows every OID and value. */
                     allowed_other_sans: string[];
                     /** @description Allowed serial numbers in the subject. * is a wildcard. */
                     allowed_serial_numbers: string[];
@@ -2051,7 +2051,7 @@ export interface components {
                     basic_constraints_valid_for_non_ca: boolean;
                     /** @description Mark certificates for client authentication. */
                     client_flag: boolean;
-                    /** @description Allowed formats of the common name: email, hostname or both. Set only disabled to allow any string. */
+                    /** @description Allowed formats of the common name: email, hostname or both. To allow any string, use the single value disabled. */
                     cn_validations: string[];
                     /** @description Mark certificates for code signing. */
                     code_signing_flag: boolean;
@@ -2079,11 +2079,11 @@ export interface components {
                     locality: string[];
                     /** @description Maximum lifetime of certificates. 0 uses the mount's maximum. */
                     max_ttl: number;
-                    /** @description Do not store certificates. They then cannot be listed, or revoked by serial number. */
+                    /** @description Do not store certificates. They then cannot be listed, and cannot be revoked by serial number. */
                     no_store: boolean;
                     /** @description Without effect: no metadata is stored. */
                     no_store_metadata: boolean;
-                    /** @description When certificates expire, as YYYY-MM-ddTHH:MM:SSZ. A request can set an earlier expiry. */
+                    /** @description Expiry time of certificates, as YYYY-MM-ddTHH:MM:SSZ. A request can set an earlier expiry. */
                     not_after: string;
                     /** @description Backdate certificates by this much, to allow for clock skew. */
                     not_before_duration: number;
@@ -2471,7 +2471,7 @@ export interface components {
             errors: string[];
         };
         Review: {
-            /** @description Number of findings by code, including those beyond the limit. */
+            /** @description Number of findings for each code, including those that the limit leaves out. */
             counts: {
                 [key: string]: number;
             };
@@ -2584,7 +2584,7 @@ export interface components {
             message: string;
         };
         StaleStaleSecret: {
-            /** @description The day, in UTC, on which the secret is due or since which it has not been read. Empty for invalid_setting. */
+            /** @description UTC date when the secret or certificate expires, or when the rotation became due. For unread, the day of the last read, or the day when tracking started. Empty for invalid_setting. */
             date: string;
             message: string;
             mount: string;
@@ -2595,13 +2595,13 @@ export interface components {
             reason: string;
         };
         StaleStaleSecrets: {
-            /** @description Number of secrets that the caller may see, and that were checked. */
+            /** @description Number of secrets that were checked. Only secrets that the caller may see are checked. */
             checked: number;
             /** @description Number of entries for each reason. */
             counts: {
                 [key: string]: number;
             };
-            /** @description One entry for each secret and reason, sorted by path. */
+            /** @description The stale secrets, sorted by path. A secret has one entry for each reason that it is reported. */
             secrets: components["schemas"]["StaleStaleSecret"][];
             /** @description Number of entries, including those beyond the limit. */
             total: number;
@@ -2674,7 +2674,7 @@ export interface components {
         SysBackupSummary: {
             /** @description Age of the oldest change that is not yet backed up to a bucket. 0 if there is no such change, or no bucket. */
             behind_seconds: number;
-            /** @description Whether there are schedules that write to a bucket, and all of them work. */
+            /** @description True if at least one schedule writes to a bucket, and all schedules that write to a bucket work. */
             healthy: boolean;
             /** @description Time of the newest valid snapshot in a bucket, in RFC 3339 format. Empty if there is none. */
             last_offsite_snapshot: string;
@@ -2803,7 +2803,7 @@ export interface components {
         SysFounded: {
             /** @description The key shares, in hexadecimal. */
             keys: string[];
-            /** @description The cluster unseals itself, and the shares also unseal it and decrypt its snapshots. */
+            /** @description True if the cluster unseals itself, but the key shares can also unseal the cluster and decrypt its snapshots. */
             keys_also_unseal?: boolean;
             keys_base64: string[];
             /** @description With an auto seal, the shares of the recovery key. */
@@ -2886,7 +2886,7 @@ export interface components {
             cluster_name?: string;
             echo_duration_ms: number;
             enterprise: boolean;
-            /** @description On a standby, whether the node knows the current leader. */
+            /** @description On a standby, whether the node knows which node is active. */
             ha_connection_healthy?: boolean;
             initialized: boolean;
             performance_standby: boolean;
@@ -2992,12 +2992,12 @@ export interface components {
             allowed_response_headers?: string[];
             audit_non_hmac_request_keys?: string[];
             audit_non_hmac_response_keys?: string[];
-            /** @description In seconds. 0 uses the server's setting. */
+            /** @description Default lifetime of leases and tokens, in seconds. 0 uses the server's setting. */
             default_lease_ttl: number;
             force_no_cache: boolean;
             /** @enum {string} */
             listing_visibility?: "unauth" | "hidden";
-            /** @description In seconds. 0 uses the server's setting. */
+            /** @description Maximum lifetime of leases and tokens, in seconds. 0 uses the server's setting. */
             max_lease_ttl: number;
             passthrough_request_headers?: string[];
             /** @description Type of the tokens that an auth method issues. */
@@ -3316,7 +3316,7 @@ export interface components {
             seals: components["schemas"]["SysSanitizedSeal"][];
             service_registration?: components["schemas"]["SysSanitizedRegistration"];
             storage: components["schemas"]["SysSanitizedStorage"];
-            /** @description A suggested file_path in one of the audit_directories. Empty if none of them was writable when the server started. */
+            /** @description Suggested file_path for a file audit device, in one of the audit_directories. Empty if none of those directories was writable when the server started. */
             suggested_audit_file: string;
             unsafe_allow_api_audit_creation: boolean;
             user_lockout: {
@@ -3357,10 +3357,10 @@ export interface components {
             type: string;
         };
         SysSealBackend: {
-            /** @description The seal is in this node's configuration. */
+            /** @description Whether the seal is in this node's configuration. */
             configured: boolean;
             disabled: boolean;
-            /** @description The cluster stores a copy of the unseal key for the seal. */
+            /** @description Whether the cluster stores a copy of the unseal key for this seal. */
             enrolled: boolean;
             healthy: boolean;
             last_check?: string;
@@ -3374,9 +3374,9 @@ export interface components {
         };
         SysSealBackendStatus: {
             backends: components["schemas"]["SysSealBackend"][];
-            /** @description No seal change or seal migration is pending. */
+            /** @description True if no seal change or seal migration is pending. */
             fully_wrapped: boolean;
-            /** @description Every enabled seal works, and at least one enrolled seal does. */
+            /** @description True if every enabled seal works, and at least one enrolled seal works. */
             healthy: boolean;
             unhealthy_since?: string;
         };
@@ -3387,7 +3387,7 @@ export interface components {
             progress: number;
             required: number;
             started: boolean;
-            /** @description After the change completes, the nodes that have not yet confirmed their per-node copy. */
+            /** @description Nodes that have not yet confirmed that they store a copy of the unseal key. Per-node seals need a copy on each node. Set only after the change completes. */
             waiting_nodes?: string[];
             warnings: string[] | null;
         };
@@ -3405,12 +3405,12 @@ export interface components {
             recovery_seal: boolean;
             recovery_seal_type?: string;
             removed_from_cluster: boolean;
-            /** @description Set on an empty node with a restore block, and until restored data is unsealed. */
+            /** @description Progress of a restore. This field is set on an empty node that has a restore block in its configuration. It is also set after a restore, until the node is unsealed. */
             restore?: components["schemas"]["SysRestoreStatus"];
             sealed: boolean;
             /** @description The health of each seal on this node. Omitted if key shares are the only seal. */
             seals?: components["schemas"]["SysSealBackend"][];
-            /** @description The recovery keys can unseal the cluster without any other seal, and decrypt every snapshot. Omitted if there are no recovery keys. */
+            /** @description Whether the recovery keys alone can unseal the cluster and decrypt every snapshot. Omitted if there are no recovery keys. */
             shares_unseal?: boolean;
             storage_type: string;
             /** @description Strongroom version of this server. */
@@ -3419,7 +3419,7 @@ export interface components {
             t: number;
             /** @description Type of the seal, such as shamir. */
             type: string;
-            /** @description Set to found or conflict while the node does not serve requests because its storage directory contains Vault's data. */
+            /** @description Set only if the node does not serve requests because its storage directory contains data from Vault. The value is found or conflict. */
             vault_data?: string;
             /** @description API version, which clients use for version checks. */
             version: string;
@@ -3495,7 +3495,7 @@ export interface components {
             last_snapshot_url: string;
             /** Format: date-time */
             next_snapshot_start: string;
-            /** @description This cluster is a restored copy, and the original still writes to the bucket. */
+            /** @description Whether the schedule is paused. It pauses if this cluster is a restored copy, and the original cluster still writes to the bucket. */
             paused: boolean;
             /** Format: date-time */
             snapshot_start: string;
@@ -3511,7 +3511,7 @@ export interface components {
             /** @description Size in bytes. */
             size: number;
             url: string;
-            /** @description Identifies the snapshot's writer. It changes with every restore. Empty for a local file. */
+            /** @description Identifies the copy of the cluster that wrote the snapshot. A cluster gets a new writer ID after every restore. Empty for a local file. */
             writer_id: string;
         };
         SysStoredSnapshots: {
@@ -3531,7 +3531,7 @@ export interface components {
             entity_id: string;
             /** @description Expiry time, or null if the token never expires. */
             expire_time: string | null;
-            /** @description In seconds. 0 means no limit. */
+            /** @description Hard limit on the token's lifetime, in seconds. 0 means no limit. */
             explicit_max_ttl: number;
             /** @description The token itself, if the request included it. */
             id: string;
@@ -3636,7 +3636,7 @@ export interface components {
             creation_ttl: number;
         };
         TakeoverLoss: {
-            /** @description Whether the loss is a security risk, or the object was skipped because a restriction on it cannot be imported. */
+            /** @description True if the loss is a security risk, or if the object was skipped because a restriction on the object cannot be imported. */
             dangerous?: boolean;
             /** @description API path, including its namespace. */
             path: string;
@@ -3655,7 +3655,7 @@ export interface components {
             text: string;
         };
         TakeoverReport: {
-            /** @description How many objects outside mounts were imported, by kind. */
+            /** @description Number of imported objects that do not belong to a mount, by kind. */
             counts: {
                 [key: string]: number;
             };
@@ -3665,7 +3665,7 @@ export interface components {
             /** @description How many more losses were left out of the list. */
             more_lost: number;
             mounts: components["schemas"]["TakeoverMount"][];
-            /** @description Notes and next steps. They are not losses. */
+            /** @description Remarks and next steps. These do not describe lost data. */
             notes?: components["schemas"]["TakeoverNote"][];
         };
         TotpChecked: {
@@ -3786,11 +3786,11 @@ export interface components {
         Who: {
             capability: string;
             grants: components["schemas"]["Grant"][];
-            /** @description The path needs no policy. */
+            /** @description Whether the path is accessible without a policy. */
             open: boolean;
             /** @description The API path that was checked. */
             path: string;
-            /** @description Number of grants, including those beyond the limit. */
+            /** @description Total number of grants, including those that the limit leaves out. */
             total: number;
         };
         WrapInfo: {
@@ -6142,7 +6142,7 @@ export interface components {
                         allowed_domains: string[];
                         /** @description Allow identity templates, such as {{identity.entity.name}}, in allowed_domains. */
                         allowed_domains_template: boolean;
-                        /** @description Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard, and a single * allows all other SANs. */
+                        /** @description Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard. An entry that is just * allows every OID and value. */
                         allowed_other_sans: string[];
                         /** @description Allowed serial numbers in the subject. * is a wildcard. */
                         allowed_serial_numbers: string[];
@@ -6156,7 +6156,7 @@ export interface components {
                         basic_constraints_valid_for_non_ca: boolean;
                         /** @description Mark certificates for client authentication. */
                         client_flag: boolean;
-                        /** @description Allowed formats of the common name: email, hostname or both. Set only disabled to allow any string. */
+                        /** @description Allowed formats of the common name: email, hostname or both. To allow any string, use the single value disabled. */
                         cn_validations: string[];
                         /** @description Mark certificates for code signing. */
                         code_signing_flag: boolean;
@@ -6184,11 +6184,11 @@ export interface components {
                         locality: string[];
                         /** @description Maximum lifetime of certificates. 0 uses the mount's maximum. */
                         max_ttl: number;
-                        /** @description Do not store certificates. They then cannot be listed, or revoked by serial number. */
+                        /** @description Do not store certificates. They then cannot be listed, and cannot be revoked by serial number. */
                         no_store: boolean;
                         /** @description Without effect: no metadata is stored. */
                         no_store_metadata: boolean;
-                        /** @description When certificates expire, as YYYY-MM-ddTHH:MM:SSZ. A request can set an earlier expiry. */
+                        /** @description Expiry time of certificates, as YYYY-MM-ddTHH:MM:SSZ. A request can set an earlier expiry. */
                         not_after: string;
                         /** @description Backdate certificates by this much, to allow for clock skew. */
                         not_before_duration: number;

@@ -53,20 +53,20 @@ spec:
               allowedNamespaces:
                 description: |-
                   AllowedNamespaces lists the namespaces whose resources may refer to this SecretTransformation; "*" allows all. Default:
-                  only its own namespace.
+                  only the SecretTransformation's own namespace.
                 items:
                   type: string
                 type: array
               excludes:
-                description: Excludes are regular expressions. Source keys that match
-                  one are dropped.
+                description: Excludes are regular expressions. A source key is dropped
+                  if it matches one of them.
                 items:
                   type: string
                 maxItems: 128
                 type: array
               includes:
-                description: Includes are regular expressions. Only source keys that
-                  match one are kept.
+                description: Includes are regular expressions. If any are set, only
+                  the source keys that match at least one expression are kept.
                 items:
                   type: string
                 maxItems: 128
@@ -96,7 +96,8 @@ spec:
                     .Metadata, .Labels and .Annotations.
                   properties:
                     name:
-                      description: Name of the template, for transformationRefs.
+                      description: Name of the template. An entry of transformationRefs
+                        can select the template by this name.
                       type: string
                     text:
                       description: Text of the template.

@@ -59,11 +59,12 @@ spec:
             type: object
           spec:
             description: VaultAuthRoleSpec describes one role of an auth method. Parameters
-              that it omits are reset to their defaults.
+              that the spec omits are reset to their defaults.
             properties:
               adopt:
-                description: Adopt takes over a path that already exists on the server.
-                  Without it, the status is AlreadyExists and nothing is written.
+                description: |-
+                  Adopt lets this resource take over a path that already exists on the server. If the path exists and adopt is false, the
+                  status is AlreadyExists and nothing is written.
                 type: boolean
               data:
                 description: Data contains additional parameters of the role, named
@@ -80,23 +81,23 @@ spec:
                 type: string
               method:
                 description: 'Method is the type of the auth method, such as jwt,
-                  approle or cert. Default: kubernetes. It cannot be changed.'
+                  approle or cert. Default: kubernetes. This field cannot be changed.'
                 maxLength: 64
                 type: string
               mount:
                 description: 'Mount of the auth method, without auth/. Default: the
-                  method. It cannot be changed.'
+                  name of the method. This field cannot be changed.'
                 maxLength: 512
                 type: string
               name:
                 description: 'Name of the role on the server. Default: the name of
-                  the resource. It cannot be changed.'
+                  the resource. This field cannot be changed.'
                 maxLength: 512
                 type: string
               namespace:
                 description: |-
-                  Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace of the login. It
-                  cannot be changed.
+                  Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace set in the
+                  VaultAuth. This field cannot be changed.
                 maxLength: 512
                 type: string
               policies:
@@ -118,7 +119,7 @@ spec:
                   properties:
                     createOnly:
                       description: CreateOnly sends the value only when the path is
-                        created. Set it for a password that is rotated on the server.
+                        created. Use createOnly for a password that the server rotates.
                       type: boolean
                     field:
                       description: Field is the name of the parameter, such as password.
@@ -149,8 +150,9 @@ spec:
                 maxItems: 64
                 type: array
               serviceAccountNamespaces:
-                description: 'ServiceAccountNamespaces are the namespaces of these
-                  service accounts. Default: the namespace of the resource.'
+                description: |-
+                  ServiceAccountNamespaces are the Kubernetes namespaces of the accounts in serviceAccounts. Default: the namespace of the
+                  resource.
                 items:
                   type: string
                 type: array
@@ -165,8 +167,8 @@ spec:
                 type: string
               vaultAuthRef:
                 description: |-
-                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
-                  the VaultAuth named default in the operator's namespace.
+                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
+                  must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
                 maxLength: 317
                 type: string
             type: object
@@ -211,12 +213,14 @@ spec:
                   serverFields:
                     additionalProperties:
                       type: string
-                    description: ServerFields contains a hash of each field that the
-                      spec omits and that has a non-default value on the server.
+                    description: |-
+                      ServerFields contains hashes of the server's values for the fields that the spec omits. Fields that have their default
+                      value are left out.
                     type: object
                   writeOnlyFields:
-                    description: WriteOnlyFields are fields of the spec that the server
-                      does not return. Changes to them cannot be detected.
+                    description: |-
+                      WriteOnlyFields are fields of the spec that the server does not return. The operator cannot detect when these fields
+                      change on the server.
                     items:
                       type: string
                     type: array
@@ -224,12 +228,13 @@ spec:
                 - generation
                 type: object
               claim:
-                description: Claim is the path that this resource claims. It is set
-                  only if the login is allowed to write to that path.
+                description: |-
+                  Claim is the path on the server that this resource manages or wants to manage. Claim is set only if the login is allowed
+                  to write to that path.
                 properties:
                   accessRule:
-                    description: AccessRule means that the path is a policy or a role,
-                      which is deleted with the resource by default.
+                    description: AccessRule means that the path is a policy or a role.
+                      By default, policies and roles are deleted with the resource.
                     type: boolean
                   address:
                     description: Address of the server.
@@ -242,8 +247,9 @@ spec:
                     description: Namespace on the server.
                     type: string
                   owned:
-                    description: Owned means that this resource created or adopted
-                      the path. It is stored before the first write.
+                    description: |-
+                      Owned means that this resource created or adopted the path. The operator sets this field before it first writes to the
+                      path.
                     type: boolean
                   path:
                     description: Path of the API, without /v1/.
@@ -314,8 +320,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               lastSyncRequest:
-                description: LastSyncRequest is the last value of the annotation sync-now
-                  that the operator has handled.
+                description: LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now
+                  had when the operator last handled it.
                 type: string
               lastSyncTime:
                 description: |-

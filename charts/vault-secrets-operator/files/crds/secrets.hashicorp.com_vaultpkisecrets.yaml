@@ -45,8 +45,9 @@ spec:
     name: v1beta1
     schema:
       openAPIV3Schema:
-        description: VaultPKISecret syncs a certificate from a PKI engine into a Kubernetes
-          Secret, and replaces it before it expires.
+        description: |-
+          VaultPKISecret syncs a certificate from a PKI engine into a Kubernetes Secret, and replaces the certificate before it
+          expires.
         properties:
           apiVersion:
             description: |-
@@ -70,21 +71,23 @@ spec:
               from a PKI engine and which Secret to write it to.
             properties:
               altNames:
-                description: AltNames are DNS names and e-mail addresses.
+                description: AltNames are the DNS names and email addresses to request
+                  as subject alternative names.
                 items:
                   type: string
                 type: array
               clear:
-                description: Clear empties the Secret when the resource is deleted,
-                  if the Secret itself is kept.
+                description: |-
+                  Clear removes the Secret's data when the resource is deleted. Clear matters only if the Secret itself outlives the
+                  resource.
                 type: boolean
               commonName:
                 description: CommonName of the certificate.
                 type: string
               destination:
                 description: |-
-                  Destination is the Secret to write to. With type kubernetes.io/tls, it contains tls.key and tls.crt, which has the
-                  certificate and its chain.
+                  Destination is the Secret to write to. A Secret of type kubernetes.io/tls contains tls.key and tls.crt. The key tls.crt
+                  holds the certificate and its chain.
                 properties:
                   annotations:
                     additionalProperties:
@@ -94,8 +97,8 @@ spec:
                   create:
                     default: false
                     description: |-
-                      Create makes the operator create and own the Secret, which is deleted with the resource. Otherwise the Secret must already
-                      exist, and only its data is written.
+                      Create makes the operator create and own the Secret. By default, the Secret is then deleted with the resource. If create
+                      is false, the Secret must already exist, and only its data is written.
                     type: boolean
                   deletionPolicy:
                     description: 'DeletionPolicy specifies what happens to the Secret
@@ -121,8 +124,9 @@ spec:
                     type: string
                   overwrite:
                     default: false
-                    description: Overwrite takes over an existing Secret of that name
-                      if it has no controller. Requires create.
+                    description: |-
+                      Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller as its
+                      owner. Requires create.
                     type: boolean
                   transformation:
                     description: Transformation applies templates and filters to the
@@ -133,17 +137,17 @@ spec:
                           the server's full response.
                         type: boolean
                       excludes:
-                        description: Excludes are regular expressions. Source keys
-                          that match one are dropped. Use ".*" to keep only the keys
-                          from templates.
+                        description: |-
+                          Excludes are regular expressions. A source key is dropped if it matches one of them. Use ".*" to keep only the keys from
+                          templates.
                         items:
                           type: string
                         maxItems: 128
                         type: array
                       includes:
                         description: |-
-                          Includes are regular expressions. Only source keys that match one are kept. They are applied after excludes, and do not
-                          affect keys from templates.
+                          Includes are regular expressions. If any are set, only the source keys that match at least one expression are kept.
+                          Includes are applied after excludes, and do not affect keys from templates.
                         items:
                           type: string
                         maxItems: 128
@@ -154,7 +158,8 @@ spec:
                             .Metadata, .Labels and .Annotations.
                           properties:
                             name:
-                              description: Name of the template, for transformationRefs.
+                              description: Name of the template. An entry of transformationRefs
+                                can select the template by this name.
                               type: string
                             text:
                               description: Text of the template.
@@ -163,8 +168,8 @@ spec:
                           - text
                           type: object
                         description: |-
-                          Templates maps keys of the Secret to templates. They are always rendered, and take precedence over the templates of a
-                          SecretTransformation.
+                          Templates maps keys of the Secret to templates. These templates are always rendered, and take precedence over the
+                          templates of a SecretTransformation.
                         maxProperties: 512
                         type: object
                       transformationRefs:
@@ -197,13 +202,14 @@ spec:
                                 description: TemplateRef selects a template of a SecretTransformation.
                                 properties:
                                   keyOverride:
-                                    description: 'KeyOverride is the key of the Secret
-                                      that receives the result. Default: the template''s
-                                      key.'
+                                    description: 'KeyOverride is the Secret key under
+                                      which the rendered template is stored. Default:
+                                      the template''s key.'
                                     type: string
                                   name:
-                                    description: 'Name of the template: its key in
-                                      spec.templates, or its name.'
+                                    description: |-
+                                      Name of the template: either the template's key in spec.templates of the SecretTransformation, or the template's name
+                                      field.
                                     minLength: 1
                                     type: string
                                 required:
@@ -231,8 +237,9 @@ spec:
                   names.
                 type: boolean
               expiryOffset:
-                description: 'ExpiryOffset is how long before its expiry the certificate
-                  is replaced. Default: a tenth of its lifetime.'
+                description: |-
+                  ExpiryOffset makes the operator replace the certificate this long before it expires. Default: a tenth of the certificate's
+                  lifetime.
                 pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))$
                 type: string
               format:
@@ -245,12 +252,14 @@ spec:
                 - ""
                 type: string
               ipSans:
-                description: IPSans are IP addresses.
+                description: IPSans are the IP addresses to request as subject alternative
+                  names.
                 items:
                   type: string
                 type: array
               issuerRef:
-                description: IssuerRef selects the issuer by ID or name, or is default.
+                description: IssuerRef is the ID or name of the issuer, or "default"
+                  for the default issuer.
                 type: string
               mount:
                 description: Mount of the engine.
@@ -264,7 +273,8 @@ spec:
                 description: NotAfter is the expiry time of the certificate, as YYYY-MM-ddTHH:MM:SSZ.
                 type: string
               otherSans:
-                description: OtherSans are of the form OID;TYPE:VALUE.
+                description: OtherSans are custom subject alternative names, in the
+                  form OID;TYPE:VALUE.
                 items:
                   type: string
                 type: array
@@ -283,8 +293,9 @@ spec:
                     maxItems: 512
                     type: array
                   minInterval:
-                    description: MinInterval is the minimum time between two restarts.
-                      Changes during the interval cause a single restart when it ends.
+                    description: |-
+                      MinInterval is the minimum time between two restarts. Changes during the interval cause a single restart at the end of the
+                      interval.
                     pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
                     type: string
                 type: object
@@ -299,8 +310,9 @@ spec:
                 description: RolloutRestartTargets lists the workloads to restart
                   when the data changes.
                 items:
-                  description: RolloutRestartTarget is a workload to restart, as `kubectl
-                    rollout restart` does, when the Secret's data changes.
+                  description: |-
+                    RolloutRestartTarget is a workload to restart when the Secret's data changes. The operator restarts the workload as
+                    `kubectl rollout restart` does.
                   properties:
                     kind:
                       description: Kind of the workload.
@@ -375,7 +387,8 @@ spec:
                 pattern: ^([0-9]+(\.[0-9]+)?(s|m|h|d))$
                 type: string
               uriSans:
-                description: URISans are URIs.
+                description: URISans are the URIs to request as subject alternative
+                  names.
                 items:
                   type: string
                 type: array
@@ -386,8 +399,8 @@ spec:
                 type: array
               vaultAuthRef:
                 description: |-
-                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
-                  the VaultAuth named default in the operator's namespace.
+                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
+                  must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
                 type: string
             required:
             - destination
@@ -480,18 +493,18 @@ spec:
                 format: int64
                 type: integer
               lastSyncRequest:
-                description: LastSyncRequest is the last value of the annotation secrets.hashicorp.com/sync-now
-                  that the operator has handled.
+                description: LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now
+                  had when the operator last handled it.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the target was last known to match the source. It is updated after every change, and otherwise only
-                  every five minutes, to reduce load on the API server.
+                  LastSyncTime is when the target was last known to match the source. The time is updated after every change. Without a
+                  change, it is updated only every five minutes, to reduce load on the API server.
                 format: date-time
                 type: string
               nextSyncTime:
                 description: NextSyncTime is when the source will be checked next.
-                  It is set only if that is more than a minute away.
+                  It is set only if the next check is more than a minute away.
                 format: date-time
                 type: string
               observedGeneration:
@@ -501,8 +514,9 @@ spec:
                 format: int64
                 type: integer
               restartedMAC:
-                description: RestartedMAC is an HMAC-SHA-256 of the watched keys at
-                  the last restart of rolloutRestartTargets.
+                description: |-
+                  RestartedMAC is an HMAC-SHA-256 of the Secret's data at the last restart of rolloutRestartTargets. Before the first
+                  restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a restart.
                 type: string
               restartedVersion:
                 description: RestartedVersion is the secretVersion at the last restart.
@@ -514,8 +528,8 @@ spec:
                 type: string
               secretMAC:
                 description: |-
-                  SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses it to detect edits without contacting the server. The
-                  HMAC key is stored in the target.
+                  SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses the HMAC to detect edits of the target without
+                  contacting the server. The HMAC key is stored in the target.
                 type: string
               secretVersion:
                 description: SecretVersion is the version of the secret in the target.
@@ -525,8 +539,9 @@ spec:
                 description: SerialNumber of the certificate.
                 type: string
               sourcePath:
-                description: SourcePath is the path on the server's API that was read,
-                  such as secret/data/longhorn-r2.
+                description: |-
+                  SourcePath is the API path that the operator read on the server, such as secret/data/longhorn-r2. For a VaultPushSecret,
+                  it is the path that the operator wrote to.
                 type: string
               status:
                 description: 'Status is the reason of the Ready condition: Valid,
@@ -543,16 +558,16 @@ spec:
                 type: string
               targets:
                 description: |-
-                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. It covers
-                  the resource's namespace and the namespaces with copies. The operator deletes only objects in this list, regardless of
-                  their labels.
+                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. Each entry
+                  stands for the object in the resource's namespace and for its copies in other namespaces. The operator never deletes an
+                  object that is not in this list, whatever labels the object has.
                 items:
                   type: string
                 type: array
               updates:
                 description: |-
                   Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
-                  subscribe to events, or if the server does not support them.
+                  subscribe to events, or if the server does not support events.
                 type: string
             type: object
         required:

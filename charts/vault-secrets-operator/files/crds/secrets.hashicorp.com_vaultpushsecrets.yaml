@@ -75,8 +75,8 @@ spec:
             properties:
               deletionPolicy:
                 description: |-
-                  DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete deletes
-                  the latest version, which can be restored. Default: Retain.
+                  DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete
+                  soft-deletes the latest version, so that version can be undeleted. Default: Retain.
                 enum:
                 - Delete
                 - Retain
@@ -84,7 +84,7 @@ spec:
               driftPolicy:
                 description: |-
                   DriftPolicy specifies what happens when someone else writes to the path. Restore writes the Secret's values again. Report
-                  keeps the other values and reports the drift in the status. Default: Restore.
+                  leaves the changed values on the server and reports the drift in the status. Default: Restore.
                 enum:
                 - Restore
                 - Report
@@ -97,15 +97,17 @@ spec:
                 - Base64
                 type: string
               excludes:
-                description: Excludes are regular expressions; keys of the Secret
-                  that match one are not pushed. Applied before rewrite.
+                description: |-
+                  Excludes are regular expressions. A key of the Secret is not pushed if it matches one of them. Excludes are applied before
+                  rewrite.
                 items:
                   type: string
                 maxItems: 64
                 type: array
               includes:
-                description: Includes are regular expressions; only keys of the Secret
-                  that match one are pushed. Applied before rewrite.
+                description: |-
+                  Includes are regular expressions. If any are set, only the Secret's keys that match at least one expression are pushed.
+                  Includes are applied before rewrite.
                 items:
                   type: string
                 maxItems: 64
@@ -116,14 +118,15 @@ spec:
                 minLength: 1
                 type: string
               namespace:
-                description: 'Namespace on the server (X-Vault-Namespace). It is not
-                  a Kubernetes namespace. Default: the namespace of the login.'
+                description: |-
+                  Namespace on the server (X-Vault-Namespace). It is not a Kubernetes namespace. Default: the namespace set in the
+                  VaultAuth.
                 maxLength: 512
                 type: string
               overwrite:
                 description: |-
-                  Overwrite takes over an existing secret at the path that this resource did not write. Otherwise that secret is left
-                  unchanged.
+                  Overwrite lets this resource take over an existing secret at the path, even though this resource did not write it. If
+                  overwrite is false, that secret is left unchanged.
                 type: boolean
               path:
                 description: Path of the secret in the engine, without data/. This
@@ -133,8 +136,8 @@ spec:
                 type: string
               refreshAfter:
                 description: |-
-                  RefreshAfter is the interval between checks of the server, with 10% jitter. The minimum is 1s. Default: 1m, or 1h while
-                  the server sends events for all changes.
+                  RefreshAfter is the interval between checks of the server, with 10% jitter. The minimum is 1s. Default: 1m. While the
+                  server notifies the operator of every change through events, the default is 1h.
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
               rewrite:
@@ -173,8 +176,8 @@ spec:
                 type: object
               serviceAccount:
                 description: |-
-                  ServiceAccount in this namespace to log in as. Default: the service account set for the login, or else the one named
-                  default.
+                  ServiceAccount in this namespace to log in as. Default: the service account set in the VaultAuth, or else the service
+                  account named default.
                 maxLength: 253
                 type: string
               type:
@@ -186,8 +189,8 @@ spec:
                 type: string
               vaultAuthRef:
                 description: |-
-                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for one in another namespace that allows it. Default:
-                  the VaultAuth named default in the operator's namespace.
+                  VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
+                  must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
                 maxLength: 317
                 type: string
             required:
@@ -267,19 +270,21 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               former:
-                description: Former lists previous locations that have not been released
-                  yet according to deletionPolicy.
+                description: |-
+                  Former lists the locations that this resource pushed to earlier. The operator has yet to apply deletionPolicy to them. It
+                  retries while the server is sealed or unreachable. After any other refusal, the operator drops the location and records a
+                  warning event.
                 items:
-                  description: PushedPlace is a location on a server and the login
-                    used to reach it, as given in the spec.
+                  description: PushedPlace records a location on a server, and the
+                    login settings that the spec had for that location.
                   properties:
                     address:
                       description: Address of the server.
                       type: string
                     claim:
                       description: |-
-                        Claim is an HMAC-SHA-256 of the data that is about to be written to this location for the first time. The HMAC key is
-                        stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
+                        Claim is an HMAC-SHA-256 of the data that the operator is about to write to this location for the first time. The HMAC key
+                        is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
                       type: string
                     mount:
                       type: string
@@ -306,18 +311,18 @@ spec:
                 format: date-time
                 type: string
               lastSyncRequest:
-                description: LastSyncRequest is the last value of the annotation secrets.hashicorp.com/sync-now
-                  that the operator has handled.
+                description: LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now
+                  had when the operator last handled it.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the target was last known to match the source. It is updated after every change, and otherwise only
-                  every five minutes, to reduce load on the API server.
+                  LastSyncTime is when the target was last known to match the source. The time is updated after every change. Without a
+                  change, it is updated only every five minutes, to reduce load on the API server.
                 format: date-time
                 type: string
               nextSyncTime:
                 description: NextSyncTime is when the source will be checked next.
-                  It is set only if that is more than a minute away.
+                  It is set only if the next check is more than a minute away.
                 format: date-time
                 type: string
               observedGeneration:
@@ -335,8 +340,8 @@ spec:
                     type: string
                   claim:
                     description: |-
-                      Claim is an HMAC-SHA-256 of the data that is about to be written to this location for the first time. The HMAC key is
-                      stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
+                      Claim is an HMAC-SHA-256 of the data that the operator is about to write to this location for the first time. The HMAC key
+                      is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
                     type: string
                   mount:
                     type: string
@@ -356,8 +361,9 @@ spec:
                 - path
                 type: object
               restartedMAC:
-                description: RestartedMAC is an HMAC-SHA-256 of the watched keys at
-                  the last restart of rolloutRestartTargets.
+                description: |-
+                  RestartedMAC is an HMAC-SHA-256 of the Secret's data at the last restart of rolloutRestartTargets. Before the first
+                  restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a restart.
                 type: string
               restartedVersion:
                 description: RestartedVersion is the secretVersion at the last restart.
@@ -369,16 +375,17 @@ spec:
                 type: string
               secretMAC:
                 description: |-
-                  SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses it to detect edits without contacting the server. The
-                  HMAC key is stored in the target.
+                  SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses the HMAC to detect edits of the target without
+                  contacting the server. The HMAC key is stored in the target.
                 type: string
               secretVersion:
                 description: SecretVersion is the version of the secret in the target.
                   It is empty if the engine has no versions.
                 type: string
               sourcePath:
-                description: SourcePath is the path on the server's API that was read,
-                  such as secret/data/longhorn-r2.
+                description: |-
+                  SourcePath is the API path that the operator read on the server, such as secret/data/longhorn-r2. For a VaultPushSecret,
+                  it is the path that the operator wrote to.
                 type: string
               sourceResourceVersion:
                 description: SourceResourceVersion is the resourceVersion of the Secret
@@ -399,16 +406,16 @@ spec:
                 type: string
               targets:
                 description: |-
-                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. It covers
-                  the resource's namespace and the namespaces with copies. The operator deletes only objects in this list, regardless of
-                  their labels.
+                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. Each entry
+                  stands for the object in the resource's namespace and for its copies in other namespaces. The operator never deletes an
+                  object that is not in this list, whatever labels the object has.
                 items:
                   type: string
                 type: array
               updates:
                 description: |-
                   Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
-                  subscribe to events, or if the server does not support them.
+                  subscribe to events, or if the server does not support events.
                 type: string
             type: object
         required:
