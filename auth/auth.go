@@ -28,8 +28,8 @@ type Token struct {
 	ExplicitMaxTTL  int64    `json:"explicit_max_ttl" param:"token_explicit_max_ttl,seconds" help:"Hard limit on the token's lifetime, even for a periodic token. 0 sets no limit."`
 	Period          int64    `json:"period" param:"token_period,seconds" old:"period" help:"Makes the token periodic: each renewal resets its lifetime to this period. The token can be renewed indefinitely, unless it has an explicit maximum TTL."`
 	NoDefaultPolicy bool     `json:"no_default_policy" param:"token_no_default_policy" help:"Do not add the policy \"default\"."`
-	NumUses         int64    `json:"num_uses" param:"token_num_uses" old:"num_uses" help:"Number of requests that the token allows. 0 is unlimited." answer:"Number of uses. 0 is unlimited."`
-	BoundCIDRs      []string `json:"bound_cidrs" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks that may log in and use the token, in CIDR notation. Empty allows all."`
+	NumUses         int64    `json:"num_uses" param:"token_num_uses" old:"num_uses" help:"Number of requests that the token can be used for. 0 is unlimited." answer:"Number of uses. 0 is unlimited."`
+	BoundCIDRs      []string `json:"bound_cidrs" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks from which clients may log in and use the token, in CIDR notation. An empty list allows all networks."`
 	Type            string   `json:"type" param:"token_type" enum:"default,service,batch,default-service,default-batch" help:"Token type: \"service\", \"batch\", or \"default\" to use the mount's setting."`
 
 	AliasMetadata map[string]string `json:"alias_metadata,omitempty" help:"Custom metadata for the entity alias that is created at a caller's first login. Templated policies can use this metadata. Existing aliases do not change."`
@@ -117,7 +117,7 @@ func (t *Token) validate() error {
 func (t *Token) Warnings(mount engine.Mount, before Token) []string {
 	var out []string
 	if limit := int64(mount.MaxTTL / time.Second); limit > 0 && max(t.TTL, t.MaxTTL) > limit {
-		out = append(out, fmt.Sprintf("The role's TTLs exceed the mount's maximum of %v, so tokens expire after that maximum.", mount.MaxTTL))
+		out = append(out, fmt.Sprintf("The role's token_ttl or token_max_ttl exceeds the mount's maximum of %v, so the mount's maximum applies instead.", mount.MaxTTL))
 	}
 	if existed := before.Type != ""; existed && !maps.Equal(t.AliasMetadata, before.AliasMetadata) {
 		out = append(out, "The new alias_metadata applies only to callers who have never logged in. For existing aliases, write custom_metadata at identity/entity-alias/id/ID.")

@@ -9,8 +9,8 @@ import (
 // ImportToken converts the token parameters of a role stored by Vault into request parameters.
 //
 // If a role was written with a parameter's legacy name, Vault stores and returns the value under both the legacy and the current
-// name. The argument legacy lists such parameters in pairs: the stored name, then the API name without "token_". As in Vault, the
-// value under the current name takes precedence if it is set.
+// name. The legacy argument has two strings for each of these parameters: the legacy name in Vault's storage, then the
+// current name without its "token_" prefix. As in Vault, the value under the current name takes precedence if it is set.
 func ImportToken(r takeover.Record, legacy ...string) takeover.Record {
 	for pair := range slices.Chunk(legacy, 2) {
 		stored, name, current := pair[0], pair[1], "token_"+pair[1]

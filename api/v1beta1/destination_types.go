@@ -14,13 +14,13 @@ type Destination struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	Name string `json:"name"`
-	// Create makes the operator create and own the Secret. By default, the Secret is then deleted with the resource. If create
-	// is false, the Secret must already exist, and only its data is written.
+	// Create makes the operator create and own the Secret. By default, deleting the resource then deletes the Secret too. If
+	// create is false, the Secret must already exist, and only its data is written.
 	// +optional
 	// +kubebuilder:default=false
 	Create bool `json:"create,omitempty"`
-	// Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller as its
-	// owner. Requires create.
+	// Overwrite lets the operator take over a Secret that already exists under the target name. A Secret that a controller owns
+	// is never taken over. Requires create.
 	// +optional
 	// +kubebuilder:default=false
 	Overwrite bool `json:"overwrite,omitempty"`
@@ -36,7 +36,8 @@ type Destination struct {
 	// Transformation applies templates and filters to the data.
 	// +optional
 	Transformation Transformation `json:"transformation,omitempty"`
-	// Immutable marks the Secret as immutable. When the data changes, the Secret is replaced. Requires create.
+	// Immutable marks the Secret as immutable. When the data changes, the operator replaces the Secret with a new one. Requires
+	// create.
 	// +optional
 	Immutable bool `json:"immutable,omitempty"`
 	// DeletionPolicy specifies what happens to the Secret when the resource is deleted. Default: Delete.
@@ -66,12 +67,12 @@ type Transformation struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	TransformationRefs []TransformationRef `json:"transformationRefs,omitempty"`
-	// Includes are regular expressions. If any are set, only the source keys that match at least one expression are kept.
-	// Includes are applied after excludes, and do not affect keys from templates.
+	// Includes lists regular expressions. If the list is not empty, a source key is kept only if it matches one of them.
+	// This filter is applied after excludes, and does not affect the keys that templates produce.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions. A source key is dropped if it matches one of them. Use ".*" to keep only the keys from
+	// Excludes lists regular expressions. A source key is dropped if it matches one of them. Use ".*" to keep only the keys from
 	// templates.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
@@ -81,7 +82,7 @@ type Transformation struct {
 	ExcludeRaw bool `json:"excludeRaw,omitempty"`
 }
 
-// Template is a Go template. Its input has .Secrets, .Metadata, .Labels and .Annotations.
+// Template is a Go template. The template can refer to .Secrets, .Metadata, .Labels and .Annotations.
 type Template struct {
 	// Name of the template. An entry of transformationRefs can select the template by this name.
 	// +optional
@@ -102,21 +103,22 @@ type TransformationRef struct {
 	// TemplateRefs selects the templates to use. Default: all.
 	// +optional
 	TemplateRefs []TemplateRef `json:"templateRefs,omitempty"`
-	// IgnoreIncludes ignores the includes of the SecretTransformation.
+	// IgnoreIncludes makes the operator ignore the SecretTransformation's includes field.
 	// +optional
 	IgnoreIncludes bool `json:"ignoreIncludes,omitempty"`
-	// IgnoreExcludes ignores the excludes of the SecretTransformation.
+	// IgnoreExcludes makes the operator ignore the SecretTransformation's excludes field.
 	// +optional
 	IgnoreExcludes bool `json:"ignoreExcludes,omitempty"`
 }
 
 // TemplateRef selects a template of a SecretTransformation.
 type TemplateRef struct {
-	// Name of the template: either the template's key in spec.templates of the SecretTransformation, or the template's name
-	// field.
+	// Name of the template. Give either the template's key in the SecretTransformation's spec.templates, or the value of the
+	// template's name field.
 	// +kubebuilder:validation:MinLength=1
 	Name string `json:"name"`
-	// KeyOverride is the Secret key under which the rendered template is stored. Default: the template's key.
+	// KeyOverride is the Secret key under which the rendered template is stored. Default: the key that the template has in the
+	// SecretTransformation's spec.templates.
 	// +optional
 	KeyOverride string `json:"keyOverride,omitempty"`
 }
@@ -146,8 +148,8 @@ type RestartPolicy struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=512
 	Keys []string `json:"keys,omitempty"`
-	// MinInterval is the minimum time between two restarts. Changes during the interval cause a single restart at the end of the
-	// interval.
+	// MinInterval is the minimum time between two restarts. If the data changes sooner, the operator waits until minInterval has
+	// passed and then restarts the workloads once.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))+$`
 	MinInterval string `json:"minInterval,omitempty"`
@@ -164,18 +166,18 @@ type SyncConfig struct {
 // SyncStatus is the status shared by all kinds that write a Secret. It never contains a secret value.
 type SyncStatus struct {
 	Status `json:",inline"`
-	// LastSyncTime is when the target was last known to match the source. The time is updated after every change. Without a
-	// change, it is updated only every five minutes, to reduce load on the API server.
+	// LastSyncTime is when the target was last known to match the source. The operator updates this field after every change. If
+	// nothing changes, the operator updates the field only every five minutes, to reduce load on the API server.
 	// +optional
 	LastSyncTime *metav1.Time `json:"lastSyncTime,omitempty"`
 	// NextSyncTime is when the source will be checked next. It is set only if the next check is more than a minute away.
 	// +optional
 	NextSyncTime *metav1.Time `json:"nextSyncTime,omitempty"`
-	// Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
-	// subscribe to events, or if the server does not support events.
+	// Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token may not subscribe
+	// to events, or if the server does not support events.
 	// +optional
 	Updates string `json:"updates,omitempty"`
-	// SecretVersion is the version of the secret in the target. It is empty if the engine has no versions.
+	// SecretVersion shows which version of the server's secret the target contains. It is empty if the engine has no versions.
 	// +optional
 	SecretVersion string `json:"secretVersion,omitempty"`
 	// SourcePath is the API path that the operator read on the server, such as secret/data/longhorn-r2. For a VaultPushSecret,
@@ -185,30 +187,31 @@ type SyncStatus struct {
 	// SyncedGeneration is the generation of the spec that was last synced to the target.
 	// +optional
 	SyncedGeneration int64 `json:"syncedGeneration,omitempty"`
-	// Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. Each entry
-	// stands for the object in the resource's namespace and for its copies in other namespaces. The operator never deletes an
-	// object that is not in this list, whatever labels the object has.
+	// Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. One entry
+	// covers both the object in this resource's namespace and any copies of that object in other namespaces. The operator never
+	// deletes an object that is not in this list, whatever labels the object has.
 	// +optional
 	Targets []string `json:"targets,omitempty"`
 	// TargetResourceVersion is the resourceVersion of the target after the last sync.
 	// +optional
 	TargetResourceVersion string `json:"targetResourceVersion,omitempty"`
 	// SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses the HMAC to detect edits of the target without
-	// contacting the server. The HMAC key is stored in the target.
+	// contacting the server. The HMAC key is stored in an annotation on the target.
 	// +optional
 	SecretMAC string `json:"secretMAC,omitempty"`
-	// LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now had when the operator last handled it.
+	// LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now annotation that the operator acted on.
 	// +optional
 	LastSyncRequest string `json:"lastSyncRequest,omitempty"`
-	// RestartedMAC is an HMAC-SHA-256 of the Secret's data at the last restart of rolloutRestartTargets. Before the first
-	// restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a restart.
+	// RestartedMAC is an HMAC-SHA-256 of the data that the Secret had when the workloads in rolloutRestartTargets were last
+	// restarted. Before the first restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a
+	// restart.
 	// +optional
 	RestartedMAC string `json:"restartedMAC,omitempty"`
-	// RestartingMAC is the HMAC for a restart that has not reached all workloads yet. The restart is retried with the same
-	// lastRestartTime, so that no workload restarts twice.
+	// RestartingMAC is the HMAC of the Secret's data for a restart in progress, in which some workloads have not been restarted
+	// yet. The restart is retried with the same lastRestartTime, so that no workload restarts twice.
 	// +optional
 	RestartingMAC string `json:"restartingMAC,omitempty"`
-	// RestartedVersion is the secretVersion at the last restart.
+	// RestartedVersion is the value that secretVersion had when the workloads were last restarted.
 	// +optional
 	RestartedVersion string `json:"restartedVersion,omitempty"`
 	// LastRestartTime is when rolloutRestartTargets were last restarted.
@@ -216,27 +219,29 @@ type SyncStatus struct {
 	LastRestartTime *metav1.Time `json:"lastRestartTime,omitempty"`
 }
 
-// Reasons of the kinds that write a Secret, in addition to the common reasons.
+// Additional reasons for the Ready condition of the kinds that write a Secret.
 const (
-	ReasonDryRun        = "DryRun"        // the annotation requests a dry run
+	ReasonDryRun        = "DryRun"        // the resource has DryRunAnnotation set to "true"
 	ReasonRestartFailed = "RestartFailed" // the Secret is in sync, but a workload could not be restarted
 )
 
 // Names of annotations and labels.
 const (
-	// DryRunAnnotation, set to "true" on a resource, makes the operator report what it would do without doing it.
+	// DryRunAnnotation turns on a dry run when set to "true" on a resource. The operator then reports changes instead of making
+	// them.
 	DryRunAnnotation = Group + "/dry-run"
 	// SyncNowAnnotation on a resource triggers an immediate sync whenever its value changes. The operator then copies the value
 	// to status.lastSyncRequest.
 	SyncNowAnnotation = Group + "/sync-now"
-	// AcceptAnnotation on a Namespace is a comma-separated list of the namespaces whose resources may write Secrets to it.
+	// AcceptAnnotation on a Namespace lets resources in other namespaces write Secrets to the annotated Namespace. The value
+	// lists those other namespaces, separated by commas.
 	AcceptAnnotation = Group + "/accept-from"
-	// SourceAnnotation on a target names its resource: KIND/NAMESPACE/NAME.
+	// SourceAnnotation on a target names the resource that wrote the target, as KIND/NAMESPACE/NAME.
 	SourceAnnotation = Group + "/source"
-	// MACKeyAnnotation on a target holds the key of status.secretMAC.
+	// MACKeyAnnotation on a target holds the HMAC key for status.secretMAC.
 	MACKeyAnnotation = Group + "/mac-key"
-	// OwnerLabel on a target holds the UID of its resource.
+	// OwnerLabel on a target holds the UID of the resource that wrote the target.
 	OwnerLabel = Group + "/vso-ownerRefUID"
-	// RestartedAtAnnotation on a workload's pod template holds the time of its last restart.
+	// RestartedAtAnnotation on a workload's pod template holds the time of the workload's last restart.
 	RestartedAtAnnotation = "vso." + Group + "/restartedAt"
 )

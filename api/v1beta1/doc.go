@@ -1,6 +1,6 @@
 // Package v1beta1 holds the Kubernetes types of Strongroom's operator, group secrets.hashicorp.com, version v1beta1.
-// Manifests written for that group keep working. The package owns names, defaults and validation; it never talks to
-// a server.
+// Existing manifests for that API group work with this operator. The package defines names, defaults and validation rules,
+// and never contacts a server.
 //
 // +kubebuilder:object:generate=true
 // +groupName=secrets.hashicorp.com

@@ -2,11 +2,11 @@ package v1beta1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// Reasons of VaultPolicy, VaultAuthRole and VaultConfig, in addition to those of every kind.
+// Additional reasons for the Ready condition of a VaultPolicy, VaultAuthRole or VaultConfig.
 const (
 	ReasonAlreadyExists = "AlreadyExists" // the path exists on the server, and spec.adopt is not set
 	ReasonPathConflict  = "PathConflict"  // another resource claims the same path
-	ReasonWriteRefused  = "WriteRefused"  // the server rejects the values
+	ReasonWriteRefused  = "WriteRefused"  // the server refused to write the values in the spec
 )
 
 // ManagedSpec contains the fields that VaultPolicy, VaultAuthRole and VaultConfig share.
@@ -31,7 +31,7 @@ type ManagedSpec struct {
 	// roles, Retain for everything else.
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
-	// RefreshAfter is the interval between checks for changes on the server, at least 1s. Default: 1m.
+	// RefreshAfter specifies how often the operator checks the server for changes. The minimum is 1s. Default: 1m.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
@@ -45,7 +45,8 @@ type SecretField struct {
 	Field string `json:"field"`
 	// SecretKeyRef selects a key of a Secret in this namespace.
 	SecretKeyRef SecretKeyRef `json:"secretKeyRef"`
-	// CreateOnly sends the value only when the path is created. Use createOnly for a password that the server rotates.
+	// CreateOnly makes the operator send the value only when it creates the path on the server. Use createOnly for a password
+	// that the server rotates.
 	// +optional
 	CreateOnly bool `json:"createOnly,omitempty"`
 }
@@ -64,15 +65,15 @@ type SecretKeyRef struct {
 // ManagedStatus reports whether the server matches a VaultPolicy, VaultAuthRole or VaultConfig.
 type ManagedStatus struct {
 	Status `json:",inline"`
-	// LastSyncTime is when the server was last known to match the spec. It is updated after a write, and otherwise every five
-	// minutes.
+	// LastSyncTime is when the server was last known to match the spec. The operator updates this field after a write, and
+	// otherwise every five minutes.
 	// +optional
 	LastSyncTime *metav1.Time `json:"lastSyncTime,omitempty"`
-	// LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now had when the operator last handled it.
+	// LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now annotation that the operator acted on.
 	// +optional
 	LastSyncRequest string `json:"lastSyncRequest,omitempty"`
-	// Claim is the path on the server that this resource manages or wants to manage. Claim is set only if the login is allowed
-	// to write to that path.
+	// Claim is the path on the server that this resource manages or wants to manage. Claim is set only if the token that the
+	// operator obtains for this resource may write to that path.
 	// +optional
 	Claim *PathClaim `json:"claim,omitempty"`
 	// Applied describes the last successful write.
@@ -90,34 +91,36 @@ type PathClaim struct {
 	// Namespace on the server.
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
-	// Path of the API, without /v1/.
+	// Path is the API path on the server, without the /v1/ prefix.
 	Path string `json:"path"`
 	// Owned means that this resource created or adopted the path. The operator sets this field before it first writes to the
 	// path.
 	// +optional
 	Owned bool `json:"owned,omitempty"`
-	// AccessRule means that the path is a policy or a role. By default, policies and roles are deleted with the resource.
+	// AccessRule means that the path is a policy or a role. By default, deleting the resource also deletes the policy or role on
+	// the server.
 	// +optional
 	AccessRule bool `json:"accessRule,omitempty"`
 }
 
-// AppliedWrite records what the operator needs to detect later changes. The record contains no values from Secrets, and no
-// hashes of such values.
+// AppliedWrite describes a write to the server, so that the operator can detect later changes. The record contains no values
+// from Secrets, and no hashes of such values.
 type AppliedWrite struct {
-	// Generation of the spec that was written.
+	// Generation identifies which generation of the spec was written to the server.
 	Generation int64 `json:"generation"`
-	// SecretVersions maps each Secret that was used to its UID and resourceVersion.
+	// SecretVersions records the UID and resourceVersion of the Secrets that supplied values for the write.
 	// +optional
 	SecretVersions map[string]string `json:"secretVersions,omitempty"`
-	// Fields lists the fields that the spec set. A field that is removed from the spec is reset to its default.
+	// Fields lists the fields that were set in the spec at the time of the write. A field that is removed from the spec is reset
+	// to its default.
 	// +optional
 	Fields []string `json:"fields,omitempty"`
 	// WriteOnlyFields are fields of the spec that the server does not return. The operator cannot detect when these fields
 	// change on the server.
 	// +optional
 	WriteOnlyFields []string `json:"writeOnlyFields,omitempty"`
-	// ServerFields contains hashes of the server's values for the fields that the spec omits. Fields that have their default
-	// value are left out.
+	// ServerFields tracks fields that the spec omits, by storing a hash of each field's value on the server. Fields that have
+	// their default value are left out.
 	// +optional
 	ServerFields map[string]string `json:"serverFields,omitempty"`
 }

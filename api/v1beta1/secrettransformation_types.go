@@ -12,11 +12,11 @@ type SecretTransformationSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	SourceTemplates []SourceTemplate `json:"sourceTemplates,omitempty"`
-	// Includes are regular expressions. If any are set, only the source keys that match at least one expression are kept.
+	// Includes lists regular expressions. If the list is not empty, a source key is kept only if it matches one of them.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions. A source key is dropped if it matches one of them.
+	// Excludes lists regular expressions. A source key is dropped if it matches one of them.
 	// +optional
 	// +kubebuilder:validation:MaxItems=128
 	Excludes []string `json:"excludes,omitempty"`

@@ -2,30 +2,30 @@ package v1beta1
 
 import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-// ConditionReady is the only condition, and every kind has it. It is True with ReasonValid, or False with the reason for the
-// failure.
+// ConditionReady is the only condition, and every kind has it. On success, its status is True and its reason is ReasonValid.
+// Otherwise its status is False, and its reason names the failure.
 const ConditionReady = "Ready"
 
 // Reasons of the Ready condition. The reason also appears in the Status column and in events.
 const (
 	ReasonValid                  = "Valid"
-	ReasonPermissionDenied       = "PermissionDenied"       // the login lacks a policy for the path
-	ReasonLoginFailed            = "LoginFailed"            // the server refused the service account's login
-	ReasonNotFound               = "NotFound"               // no secret at the path, or its version is deleted
+	ReasonPermissionDenied       = "PermissionDenied"       // the token's policies do not allow the request
+	ReasonLoginFailed            = "LoginFailed"            // the operator could not log in to the server
+	ReasonNotFound               = "NotFound"               // the path has no secret, or the secret's version was deleted
 	ReasonMountNotFound          = "MountNotFound"          // no secrets engine or auth method at the path in the spec
 	ReasonServerSealed           = "ServerSealed"           // sealed or not yet initialised
-	ReasonServerUnreachable      = "ServerUnreachable"      // no response, or not a Vault response
-	ReasonTemplateError          = "TemplateError"          // a key of target.template does not render
+	ReasonServerUnreachable      = "ServerUnreachable"      // the server did not respond, or does not speak Vault's API
+	ReasonTemplateError          = "TemplateError"          // the data of the Secret cannot be rendered
 	ReasonTargetConflict         = "TargetConflict"         // the target Secret belongs to someone else
 	ReasonTargetRefused          = "TargetRefused"          // the API server rejects the rendered Secret
-	ReasonInvalidSpec            = "InvalidSpec"            // the resource itself is wrong
+	ReasonInvalidSpec            = "InvalidSpec"            // the resource's spec is invalid
 	ReasonServiceAccountNotFound = "ServiceAccountNotFound" // no such service account in the namespace
-	ReasonNamespaceNotAllowed    = "NamespaceNotAllowed"    // a VaultAuth does not allow this namespace
+	ReasonNamespaceNotAllowed    = "NamespaceNotAllowed"    // a reference or copy across namespaces is not allowed
 	ReasonConnectionNotFound     = "ConnectionNotFound"     // vaultConnectionRef refers to a missing resource
 	ReasonAuthNotFound           = "AuthNotFound"           // vaultAuthRef refers to a missing resource
 	ReasonAuthGlobalNotFound     = "AuthGlobalNotFound"     // vaultAuthGlobalRef refers to a missing resource
-	ReasonCredentialNotFound     = "CredentialNotFound"     // the login's Secret or its key is missing
-	ReasonThrottled              = "Throttled"              // a login or an issuance repeats too fast, and is postponed
+	ReasonCredentialNotFound     = "CredentialNotFound"     // the Secret with the login credential is missing, or lacks the expected key
+	ReasonThrottled              = "Throttled"              // a request, such as a login, is postponed because it repeats too often
 	ReasonMethodNotSupported     = "MethodNotSupported"     // an auth method that this operator does not support
 )
 
@@ -35,7 +35,7 @@ type Status struct {
 	// +optional
 	Status string `json:"status,omitempty"`
 	// ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-	// resource, because Flux and Helm 4 treat a resource without a status as ready.
+	// resource. Without this default, a new resource would have no status, and Flux and Helm 4 would treat it as ready.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// Conditions contains the Ready condition. Its message describes any problem and how to fix it.
@@ -45,10 +45,10 @@ type Status struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// Values of SyncStatus.Updates, which shows how changes are detected.
+// Values of SyncStatus.Updates. That field shows how the operator detects changes on the server.
 const (
-	UpdatesEvents  = "Events"  // immediately, from the server's event stream, with occasional polls as a fallback
-	UpdatesPolling = "Polling" // by reading again after refreshAfter
+	UpdatesEvents  = "Events"  // the server's events report changes immediately; occasional polls are a fallback
+	UpdatesPolling = "Polling" // the operator reads the source once per refreshAfter interval
 )
 
 // CommonStatus returns the part of the status that all kinds share.

@@ -24,5 +24,5 @@ func (s *VaultDynamicSecret) SyncStatus() *SyncStatus { return &s.Status.SyncSta
 // SyncStatus returns the status shared by all kinds that write a Secret.
 func (s *VaultPKISecret) SyncStatus() *SyncStatus { return &s.Status.SyncStatus }
 
-// CopiedTo returns the namespaces that have a copy of the target, or are about to get one.
+// CopiedTo returns the namespaces that the target Secret has been copied to, or is about to be copied to.
 func (s *VaultSecret) CopiedTo() *[]string { return &s.Status.Copies }

@@ -5,7 +5,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // The auth methods. MethodAWS and MethodGCP are accepted by the schema, but fail with MethodNotSupported.
 const (
 	MethodKubernetes = "kubernetes" // a short-lived token of a service account
-	MethodJWT        = "jwt"        // the same, or a token kept in a Secret
+	MethodJWT        = "jwt"        // a service account token, or a token stored in a Secret
 	MethodAppRole    = "appRole"    // a role ID, and a secret ID stored in a Secret
 	MethodAWS        = "aws"
 	MethodGCP        = "gcp"
@@ -44,8 +44,8 @@ type VaultAuthSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Headers map[string]string `json:"headers,omitempty"`
-	// AllowedNamespaces lists the Kubernetes namespaces whose resources may refer to this VaultAuth as NAMESPACE/NAME; "*"
-	// allows all. The VaultAuth's own namespace and the operator's namespace are always allowed.
+	// AllowedNamespaces lists the Kubernetes namespaces whose resources may use this VaultAuth; "*" allows all. Those resources
+	// refer to it as NAMESPACE/NAME. The VaultAuth's own namespace and the operator's namespace are always allowed.
 	// +optional
 	// +kubebuilder:validation:MaxItems=256
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
@@ -71,7 +71,7 @@ type VaultAuthSpec struct {
 
 // KubernetesAuth logs in with a short-lived token of a service account.
 type KubernetesAuth struct {
-	// Role on the server.
+	// Role is the auth method's role to log in with.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Role string `json:"role,omitempty"`
@@ -80,7 +80,7 @@ type KubernetesAuth struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
-	// Audiences of the token. Default: the API server's audience.
+	// Audiences of the token. Default: the audience of the Kubernetes API server.
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	Audiences []string `json:"audiences,omitempty"`
@@ -92,7 +92,7 @@ type KubernetesAuth struct {
 
 // JWTAuth logs in with a service account token, or with a token stored in a Secret.
 type JWTAuth struct {
-	// Role on the server.
+	// Role is the auth method's role to log in with.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Role string `json:"role,omitempty"`
@@ -106,7 +106,7 @@ type JWTAuth struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
-	// Audiences of the service account token. Default: the API server's audience.
+	// Audiences of the service account token. Default: the audience of the Kubernetes API server.
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	Audiences []string `json:"audiences,omitempty"`
@@ -118,7 +118,7 @@ type JWTAuth struct {
 
 // AppRoleAuth logs in with a role ID and a secret ID.
 type AppRoleAuth struct {
-	// RoleID of the role.
+	// RoleID is the role ID to log in with.
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	RoleID string `json:"roleId,omitempty"`
@@ -134,7 +134,8 @@ type AppRoleAuth struct {
 	SecretRef string `json:"secretRef,omitempty"`
 }
 
-// AWSAuth is accepted so that existing manifests can be applied. The login fails with MethodNotSupported.
+// AWSAuth is accepted so that existing manifests can be applied. A login with this method fails with the reason
+// MethodNotSupported.
 type AWSAuth struct {
 	// +optional
 	Role string `json:"role,omitempty"`
@@ -154,7 +155,8 @@ type AWSAuth struct {
 	IRSAServiceAccount string `json:"irsaServiceAccount,omitempty"`
 }
 
-// GCPAuth is accepted so that existing manifests can be applied. The login fails with MethodNotSupported.
+// GCPAuth is accepted so that existing manifests can be applied. A login with this method fails with the reason
+// MethodNotSupported.
 type GCPAuth struct {
 	// +optional
 	Role string `json:"role,omitempty"`

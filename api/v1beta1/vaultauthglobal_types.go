@@ -6,7 +6,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 const (
 	MergeNone    = "none"    // use only the VaultAuth's values (the default)
 	MergeUnion   = "union"   // use both; the VaultAuth's values take precedence
-	MergeReplace = "replace" // use the first non-empty set: the VaultAuth's, the global one for the method, the global default
+	MergeReplace = "replace" // use the VaultAuth's values; if it has none, the VaultAuthGlobal's values for the method, or else its defaults
 )
 
 // VaultAuthGlobalRef names the VaultAuthGlobal that a VaultAuth inherits from.
@@ -23,15 +23,15 @@ type VaultAuthGlobalRef struct {
 	// MergeStrategy specifies how headers and params are merged.
 	// +optional
 	MergeStrategy *MergeStrategy `json:"mergeStrategy,omitempty"`
-	// AllowDefault makes the VaultAuth inherit from the VaultAuthGlobal named default if name is empty. If the namespace field
-	// is set, the operator looks for that VaultAuthGlobal only in that namespace. Otherwise it looks in the VaultAuth's
-	// namespace and then in the operator's namespace. Requires the operator option
+	// AllowDefault applies if the name field is empty. It makes the VaultAuth inherit from the VaultAuthGlobal named "default".
+	// If the namespace field is set, the operator looks for that VaultAuthGlobal only in that namespace. Otherwise the operator
+	// looks in the VaultAuth's namespace and then in the operator's namespace. Requires the operator option
 	// --global-vault-auth-options=allow-default-globals.
 	// +optional
 	AllowDefault *bool `json:"allowDefault,omitempty"`
 }
 
-// MergeStrategy specifies how headers and params are merged. Both default to none.
+// MergeStrategy specifies how headers and params are merged. The default strategy for both is "none".
 type MergeStrategy struct {
 	// Headers is the merge strategy for headers: union, replace or none.
 	// +optional
@@ -69,11 +69,11 @@ type VaultAuthGlobalSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	DefaultMount string `json:"defaultMount,omitempty"`
-	// Params are sent with login requests, if the VaultAuth's merge strategy includes them.
+	// Params are sent with login requests. A VaultAuth's mergeStrategy determines whether the VaultAuth inherits these params.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Params map[string]string `json:"params,omitempty"`
-	// Headers are sent with requests, if the VaultAuth's merge strategy includes them.
+	// Headers are sent with requests. A VaultAuth's mergeStrategy determines whether the VaultAuth inherits these headers.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Headers map[string]string `json:"headers,omitempty"`
@@ -109,19 +109,19 @@ type GlobalAuth struct {
 	Headers map[string]string `json:"headers,omitempty"`
 }
 
-// GlobalKubernetesAuth is for VaultAuths of method kubernetes.
+// GlobalKubernetesAuth holds the settings that a VaultAuth inherits if its method is kubernetes.
 type GlobalKubernetesAuth struct {
 	KubernetesAuth `json:",inline"`
 	GlobalAuth     `json:",inline"`
 }
 
-// GlobalJWTAuth is for VaultAuths of method jwt.
+// GlobalJWTAuth holds the settings that a VaultAuth inherits if its method is jwt.
 type GlobalJWTAuth struct {
 	JWTAuth    `json:",inline"`
 	GlobalAuth `json:",inline"`
 }
 
-// GlobalAppRoleAuth is for VaultAuths of method appRole.
+// GlobalAppRoleAuth holds the settings that a VaultAuth inherits if its method is appRole.
 type GlobalAppRoleAuth struct {
 	AppRoleAuth `json:",inline"`
 	GlobalAuth  `json:",inline"`
@@ -139,7 +139,8 @@ type GlobalGCPAuth struct {
 	GlobalAuth `json:",inline"`
 }
 
-// VaultAuthGlobalStatus reports whether the settings are valid, independently of any VaultAuth.
+// VaultAuthGlobalStatus reports whether the VaultAuthGlobal's own settings are valid. The status does not depend on any
+// VaultAuth.
 type VaultAuthGlobalStatus struct {
 	Status `json:",inline"`
 }

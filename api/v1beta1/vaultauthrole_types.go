@@ -30,7 +30,7 @@ type VaultAuthRoleSpec struct {
 	// TTL of the role's tokens, such as 24h. Default: the mount's default TTL.
 	// +optional
 	TTL string `json:"ttl,omitempty"`
-	// ServiceAccounts that may log in, for the method kubernetes.
+	// ServiceAccounts lists the service accounts that may log in. Use this field with the kubernetes auth method.
 	// +optional
 	ServiceAccounts []string `json:"serviceAccounts,omitempty"`
 	// ServiceAccountNamespaces are the Kubernetes namespaces of the accounts in serviceAccounts. Default: the namespace of the

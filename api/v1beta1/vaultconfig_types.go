@@ -5,10 +5,11 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// VaultConfigSpec describes a path of the server's API that can be written and read back.
+// VaultConfigSpec describes one API path on the server. The path must support both writes and reads.
 type VaultConfigSpec struct {
 	ManagedSpec `json:",inline"`
-	// Path of the API, without /v1/, such as sys/mounts/secret or pki/roles/web. This field cannot be changed.
+	// Path is the API path on the server, without the /v1/ prefix, such as sys/mounts/secret or pki/roles/web. This field cannot
+	// be changed.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
 	// +kubebuilder:validation:XValidation:rule="self == oldSelf",message="path cannot be changed: create another resource instead"

@@ -8,10 +8,12 @@ type VaultConnectionSpec struct {
 	// +kubebuilder:validation:Pattern=`^https?://[^\s?#@]+$`
 	// +kubebuilder:validation:MaxLength=512
 	Address string `json:"address"`
-	// SkipTLSVerify accepts any certificate. Use this field only for tests. It has no effect on http addresses.
+	// SkipTLSVerify turns off verification of the server's certificate. Use this field only for tests. It has no effect on http
+	// addresses.
 	// +optional
 	SkipTLSVerify bool `json:"skipTLSVerify,omitempty"`
-	// CACertSecretRef names a Secret in this namespace that contains the trusted PEM certificates under the key ca.crt.
+	// CACertSecretRef names a Secret in this namespace. The Secret's ca.crt key must contain the CA certificates to trust, in
+	// PEM.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	CACertSecretRef string `json:"caCertSecretRef,omitempty"`
@@ -32,9 +34,9 @@ type VaultConnectionSpec struct {
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	Timeout string `json:"timeout,omitempty"`
-	// AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultConnection as NAMESPACE/NAME;
-	// "*" allows all. The VaultConnection's own namespace and the operator's namespace are always allowed. If this
-	// VaultConnection is named default and is in the operator's namespace, an empty list allows all namespaces.
+	// AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may use this VaultConnection; "*" allows all. Those
+	// VaultAuths refer to it as NAMESPACE/NAME. The VaultConnection's own namespace and the operator's namespace are always
+	// allowed. If this VaultConnection is named default and is in the operator's namespace, an empty list allows all namespaces.
 	// +optional
 	// +kubebuilder:validation:MaxItems=256
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
@@ -43,7 +45,7 @@ type VaultConnectionSpec struct {
 // VaultConnectionStatus reports whether the server is reachable.
 type VaultConnectionStatus struct {
 	Status `json:",inline"`
-	// ServerVersion as the server reports it.
+	// ServerVersion is the version that the server reports.
 	// +optional
 	ServerVersion string `json:"serverVersion,omitempty"`
 }

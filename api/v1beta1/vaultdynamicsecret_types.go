@@ -24,7 +24,8 @@ type VaultDynamicSecretSpec struct {
 	// Params are sent with the request. If params is set, the HTTP method is always PUT.
 	// +optional
 	Params map[string]string `json:"params,omitempty"`
-	// RenewalPercent is the percentage of the lease duration after which the lease is renewed. A small random jitter is added.
+	// RenewalPercent is the percentage of the lease duration after which the lease is renewed. The operator adds a small random
+	// delay.
 	// +optional
 	// +kubebuilder:default=67
 	// +kubebuilder:validation:Minimum=0
@@ -33,8 +34,8 @@ type VaultDynamicSecretSpec struct {
 	// Revoke the lease when the resource is deleted.
 	// +optional
 	Revoke bool `json:"revoke,omitempty"`
-	// AllowStaticCreds is for credentials that the server rotates automatically (static-creds). The operator reads them again at
-	// the rotation time that the server reports.
+	// AllowStaticCreds is for credentials that the server rotates automatically (static-creds). The server reports when the next
+	// rotation is due, and the operator reads the credentials again at that time.
 	// +optional
 	AllowStaticCreds bool `json:"allowStaticCreds,omitempty"`
 	// RolloutRestartTargets lists the workloads to restart when the data changes.
@@ -45,8 +46,8 @@ type VaultDynamicSecretSpec struct {
 	RestartPolicy *RestartPolicy `json:"restartPolicy,omitempty"`
 	// Destination is the Secret to write to.
 	Destination Destination `json:"destination"`
-	// RefreshAfter is the interval between reads of credentials that have no lease. If there is a lease, the lease duration
-	// takes precedence.
+	// RefreshAfter is the interval between reads of credentials that have no lease. For credentials with a lease, the lease
+	// duration determines the schedule instead.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
@@ -58,7 +59,7 @@ type VaultSecretLease struct {
 	// ID of the lease.
 	// +optional
 	ID string `json:"id"`
-	// LeaseDuration in seconds, as last granted.
+	// LeaseDuration is the duration that the server last granted for the lease, in seconds.
 	// +optional
 	LeaseDuration int `json:"duration"`
 	// Renewable reports whether the lease can be renewed.
@@ -74,12 +75,12 @@ type VaultClientMeta struct {
 	// CacheKey is unused. It exists for compatibility with older manifests.
 	// +optional
 	CacheKey string `json:"cacheKey,omitempty"`
-	// ID changes when the operator logs in again. At that point, the leases of the previous login have expired or will expire
+	// ID changes when the operator logs in again. A new ID means that the previous token's leases have expired or will expire
 	// soon.
 	// +optional
 	ID string `json:"id,omitempty"`
-	// Accessor is the token accessor. After the operator restarts, it uses the accessor to renew the token. The accessor grants
-	// no other access.
+	// Accessor is the token accessor. After the operator restarts, it uses the accessor to renew the token. The accessor by
+	// itself grants no access.
 	// +optional
 	Accessor string `json:"accessor,omitempty"`
 }
@@ -95,7 +96,7 @@ type VaultStaticCredsMetaData struct {
 	// RotationSchedule is a cron expression.
 	// +optional
 	RotationSchedule string `json:"rotationSchedule,omitempty"`
-	// TTL is the number of seconds from when the credentials were read until their next rotation.
+	// TTL is the time until the next rotation, in seconds, counted from when the operator read the credentials.
 	// +optional
 	TTL int64 `json:"ttl"`
 }
@@ -119,8 +120,8 @@ type VaultDynamicSecretStatus struct {
 	// the lease is revoked.
 	// +optional
 	MadeLease string `json:"madeLease,omitempty"`
-	// FormerLeases are leases that newer leases have replaced. The operator lets them expire. If revoke is set, the operator
-	// revokes them when the resource is deleted.
+	// FormerLeases are leases that newer leases have replaced. The operator lets the replaced leases expire. If spec.revoke is
+	// set, the operator revokes them when the resource is deleted.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	FormerLeases []string `json:"formerLeases,omitempty"`

@@ -20,12 +20,12 @@ type VaultPKISecretSpec struct {
 	// Revoke the certificate when the resource is deleted.
 	// +optional
 	Revoke bool `json:"revoke,omitempty"`
-	// Clear removes the Secret's data when the resource is deleted. Clear matters only if the Secret itself outlives the
-	// resource.
+	// Clear removes the Secret's data when the resource is deleted. This field has no effect if the Secret is deleted together
+	// with the resource.
 	// +optional
 	Clear bool `json:"clear,omitempty"`
-	// ExpiryOffset makes the operator replace the certificate this long before it expires. Default: a tenth of the certificate's
-	// lifetime.
+	// ExpiryOffset specifies how long before the certificate expires the operator replaces it. Default: a tenth of the
+	// certificate's lifetime.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))$`
 	ExpiryOffset string `json:"expiryOffset,omitempty"`
@@ -38,7 +38,7 @@ type VaultPKISecretSpec struct {
 	// RestartPolicy controls when rolloutRestartTargets are restarted.
 	// +optional
 	RestartPolicy *RestartPolicy `json:"restartPolicy,omitempty"`
-	// Destination is the Secret to write to. A Secret of type kubernetes.io/tls contains tls.key and tls.crt. The key tls.crt
+	// Destination is the Secret to write to. A Secret of type kubernetes.io/tls contains tls.key and tls.crt. The tls.crt entry
 	// holds the certificate and its chain.
 	Destination Destination `json:"destination"`
 	// CommonName of the certificate.

@@ -24,14 +24,14 @@ type VaultPolicySpec struct {
 
 // PolicyRule is one path block of a policy.
 type PolicyRule struct {
-	// Path is the API path that the rule applies to. The path can contain policy wildcards and templates. KV version 2 stores
-	// its values under MOUNT/data/.
+	// Path is the API path that the rule applies to. The path can contain policy wildcards and templates. For KV version 2, the
+	// API paths of secrets begin with MOUNT/data/.
 	// +kubebuilder:validation:MinLength=1
 	Path string `json:"path"`
 	// Capabilities on the path, such as read, list or deny.
 	// +kubebuilder:validation:MinItems=1
 	Capabilities []string `json:"capabilities"`
-	// RequiredParameters must be in every request.
+	// RequiredParameters lists the parameters that a request to the path must contain.
 	// +optional
 	RequiredParameters []string `json:"requiredParameters,omitempty"`
 	// AllowedParameters are the only parameters that a request may have.
@@ -40,7 +40,7 @@ type PolicyRule struct {
 	// +listMapKey=name
 	// +kubebuilder:validation:MinItems=1
 	AllowedParameters []PolicyParameter `json:"allowedParameters,omitempty"`
-	// DeniedParameters must not be in a request.
+	// DeniedParameters lists the parameters that a request to the path must not contain.
 	// +optional
 	// +listType=map
 	// +listMapKey=name
@@ -53,7 +53,7 @@ type PolicyParameter struct {
 	// Name of the parameter.
 	// +kubebuilder:validation:MinLength=1
 	Name string `json:"name"`
-	// Values of the parameter that the rule allows or denies. Default: all.
+	// Values limits the rule to these values of the parameter. Default: all values.
 	// +optional
 	Values []string `json:"values,omitempty"`
 }

@@ -32,17 +32,17 @@ type VaultPushSecretSpec struct {
 	// +kubebuilder:default=kv-v2
 	// +kubebuilder:validation:Enum=kv-v1;kv-v2
 	Type string `json:"type,omitempty"`
-	// Path of the secret in the engine, without data/. This resource manages all keys at that path.
+	// Path of the secret in the engine, without data/. This resource manages all keys of that secret.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
 	Path string `json:"path"`
-	// Includes are regular expressions. If any are set, only the Secret's keys that match at least one expression are pushed.
-	// Includes are applied before rewrite.
+	// Includes lists regular expressions. If the list is not empty, a key of the Secret is pushed only if it matches one of
+	// them. Keys are matched before the rewrite rules rename them.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions. A key of the Secret is not pushed if it matches one of them. Excludes are applied before
-	// rewrite.
+	// Excludes lists regular expressions. A key of the Secret is not pushed if it matches one of them. Keys are matched before
+	// the rewrite rules rename them.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Excludes []string `json:"excludes,omitempty"`
@@ -54,22 +54,23 @@ type VaultPushSecretSpec struct {
 	// +optional
 	// +kubebuilder:validation:Enum=Text;Base64
 	Encoding string `json:"encoding,omitempty"`
-	// RefreshAfter is the interval between checks of the server, with 10% jitter. The minimum is 1s. Default: 1m. While the
-	// server notifies the operator of every change through events, the default is 1h.
+	// RefreshAfter specifies how often the operator checks the secret on the server. The interval has 10% jitter. The minimum is
+	// 1s. Default: 1m. The default rises to 1h as long as the operator receives an event from the server for every change.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
-	// Overwrite lets this resource take over an existing secret at the path, even though this resource did not write it. If
-	// overwrite is false, that secret is left unchanged.
+	// Overwrite lets this resource take over a secret that someone else wrote at the path. If overwrite is false, that secret is
+	// left unchanged.
 	// +optional
 	Overwrite bool `json:"overwrite,omitempty"`
-	// DriftPolicy specifies what happens when someone else writes to the path. Restore writes the Secret's values again. Report
-	// leaves the changed values on the server and reports the drift in the status. Default: Restore.
+	// DriftPolicy specifies what happens when someone else writes to the path. With Restore, the operator writes the Secret's
+	// values again. With Report, the operator leaves the changed values on the server and reports the drift in the status.
+	// Default: Restore.
 	// +optional
 	// +kubebuilder:validation:Enum=Restore;Report
 	DriftPolicy string `json:"driftPolicy,omitempty"`
-	// DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete
-	// soft-deletes the latest version, so that version can be undeleted. Default: Retain.
+	// DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete only
+	// soft-deletes the latest version, which you can undelete. Default: Retain.
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
 }
@@ -83,14 +84,14 @@ type PushedSecretRef struct {
 	Name string `json:"name"`
 }
 
-// Values of VaultPushSecretSpec.
+// Values for the DriftPolicy, Encoding and Type fields of VaultPushSecretSpec.
 const (
 	DriftReport    = "Report"
 	EncodingBase64 = "Base64"
 	EngineKVv1     = "kv-v1"
 )
 
-// Reasons of a VaultPushSecret, in addition to the common reasons.
+// Additional reasons for the Ready condition of a VaultPushSecret.
 const (
 	ReasonSourceNotFound = "SourceNotFound" // there is no Secret to push, or the filters select none of its keys
 	ReasonDrift          = "Drift"          // someone else wrote to the path, and driftPolicy is Report
@@ -99,21 +100,21 @@ const (
 // VaultPushSecretStatus reports whether the secret on the server matches the Kubernetes Secret.
 type VaultPushSecretStatus struct {
 	SyncStatus `json:",inline"`
-	// SourceResourceVersion is the resourceVersion of the Secret when it was last pushed.
+	// SourceResourceVersion is the resourceVersion that the Secret had at the last push.
 	// +optional
 	SourceResourceVersion string `json:"sourceResourceVersion,omitempty"`
 	// Pushed is the location that this resource pushes to. It is recorded before the first write.
 	// +optional
 	Pushed *PushedPlace `json:"pushed,omitempty"`
-	// Former lists the locations that this resource pushed to earlier. The operator has yet to apply deletionPolicy to them. It
-	// retries while the server is sealed or unreachable. After any other refusal, the operator drops the location and records a
-	// warning event.
+	// Former lists the locations that this resource pushed to earlier. A location stays in this list until the operator has
+	// applied deletionPolicy to it. The operator retries if the server is sealed or unreachable. If the request is refused for
+	// any other reason, the operator removes the location from the list and records a warning event.
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	Former []PushedPlace `json:"former,omitempty"`
 }
 
-// PushedPlace records a location on a server, and the login settings that the spec had for that location.
+// PushedPlace records a location on a server, and the login settings for pushing to that location.
 type PushedPlace struct {
 	// Address of the server.
 	Address string `json:"address"`
@@ -127,8 +128,8 @@ type PushedPlace struct {
 	// +optional
 	Type string `json:"type,omitempty"`
 	Path string `json:"path"`
-	// Claim is an HMAC-SHA-256 of the data that the operator is about to write to this location for the first time. The HMAC key
-	// is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
+	// Claim is set just before the operator's first write to this location. It is an HMAC-SHA-256 of the data to be written. The
+	// HMAC key is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
 	// +optional
 	Claim string `json:"claim,omitempty"`
 }

@@ -10,7 +10,7 @@ import (
 // +kubebuilder:validation:XValidation:rule="has(self.vault) != has(self.vaultAuthRef)",message="set exactly one of spec.vault (server and login inline) and spec.vaultAuthRef (the name of a VaultAuth)"
 // +kubebuilder:validation:XValidation:rule="has(self.source) != has(self.sources)",message="set exactly one of spec.source and spec.sources"
 type VaultSecretSpec struct {
-	// Vault defines the server and the login inline.
+	// Vault specifies the server and the login settings in this resource, as an alternative to vaultAuthRef.
 	// +optional
 	Vault *VaultSecretServer `json:"vault,omitempty"`
 	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
@@ -19,13 +19,13 @@ type VaultSecretSpec struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=317
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// ServiceAccount in this namespace to log in as. Default: the service account set in the VaultAuth or in spec.vault, or else
-	// the service account named default.
+	// ServiceAccount in this namespace to log in as. Default: the service account set in the VaultAuth or in spec.vault. If none
+	// is set there, the service account named default is used.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
-	// RefreshAfter is the interval between reads of the source, with 10% jitter. The minimum is 1s. Default: 30s. While the
-	// server notifies the operator of every change through events, the default is 1h.
+	// RefreshAfter is the interval between reads of the source, with 10% jitter. The minimum is 1s. Default: 30s. The default
+	// rises to 1h as long as the operator receives an event from the server for every change.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
@@ -49,13 +49,14 @@ type VaultSecretSpec struct {
 	RestartPolicy *RestartPolicy `json:"restartPolicy,omitempty"`
 }
 
-// VaultSecretServer defines a server and a login inline.
+// VaultSecretServer specifies a server and how to log in to it, without a VaultAuth.
 type VaultSecretServer struct {
 	// Address of the server: http://HOST:PORT or https://HOST:PORT.
 	// +kubebuilder:validation:Pattern=`^https?://[^\s?#@]+$`
 	// +kubebuilder:validation:MaxLength=512
 	Address string `json:"address"`
-	// SkipTLSVerify accepts any certificate. Use this field only for tests. It has no effect on http addresses.
+	// SkipTLSVerify turns off verification of the server's certificate. Use this field only for tests. It has no effect on http
+	// addresses.
 	// +optional
 	SkipTLSVerify bool `json:"skipTLSVerify,omitempty"`
 	// CACert holds the PEM certificates to trust.
@@ -69,7 +70,7 @@ type VaultSecretServer struct {
 	Auth VaultSecretAuth `json:"auth"`
 }
 
-// VaultSecretAuth is the login of a VaultSecret.
+// VaultSecretAuth specifies how the operator logs in for a VaultSecret.
 type VaultSecretAuth struct {
 	// Kubernetes logs in with a short-lived token of a service account.
 	Kubernetes VaultSecretKubernetesAuth `json:"kubernetes"`
@@ -78,7 +79,7 @@ type VaultSecretAuth struct {
 // VaultSecretKubernetesAuth logs in with a short-lived service account token. The service account must be in the
 // VaultSecret's namespace.
 type VaultSecretKubernetesAuth struct {
-	// Role on the server.
+	// Role is the auth method's role to log in with.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=512
 	Role string `json:"role"`
@@ -91,7 +92,7 @@ type VaultSecretKubernetesAuth struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	ServiceAccount string `json:"serviceAccount,omitempty"`
-	// Audiences of the token. Default: the API server's audience.
+	// Audiences of the token. Default: the audience of the Kubernetes API server.
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	Audiences []string `json:"audiences,omitempty"`
@@ -101,8 +102,8 @@ type VaultSecretKubernetesAuth struct {
 type VaultSecretSource struct {
 	// KV is a secret of a KV engine.
 	KV KVSource `json:"kv"`
-	// Generate lists keys of the secret at kv.path. The operator generates a random value for each listed key that has never had
-	// a value. Generate requires KV version 2.
+	// Generate lists the keys to generate in the secret at kv.path. The operator writes a random value to a listed key only if
+	// that key has never had a value. Generate requires KV version 2.
 	// +optional
 	// +kubebuilder:validation:MaxItems=32
 	// +listType=map
@@ -113,7 +114,7 @@ type VaultSecretSource struct {
 // GeneratedKey is a key of a KV secret. The key's first value is generated from a password policy. An existing value is
 // never replaced.
 type GeneratedKey struct {
-	// Key in the secret on the server, before any rewrite or template.
+	// Key is the key's name on the server, before any rewrite rule or template is applied.
 	// +kubebuilder:validation:Pattern=`^[-._a-zA-Z0-9]+$`
 	// +kubebuilder:validation:MaxLength=253
 	Key string `json:"key"`
@@ -125,8 +126,8 @@ type GeneratedKey struct {
 
 // KVSource is a secret of a KV engine.
 type KVSource struct {
-	// Path is the mount and the secret's path, as in `vault kv get`, such as secret/longhorn-r2. The operator asks the server
-	// which part is the mount.
+	// Path of the secret, including the mount, such as secret/longhorn-r2. Use the same path as for `vault kv get`. The operator
+	// asks the server which part of the path is the mount.
 	// +kubebuilder:validation:MinLength=3
 	// +kubebuilder:validation:MaxLength=1024
 	Path string `json:"path"`
@@ -136,7 +137,7 @@ type KVSource struct {
 	Version *intstr.IntOrString `json:"version,omitempty"`
 }
 
-// VaultSecretPart is one of several sources.
+// VaultSecretPart is one entry in the sources list of a VaultSecret.
 //
 // +kubebuilder:validation:XValidation:rule="(has(self.kv) ? 1 : 0) + (has(self.find) ? 1 : 0) + (has(self.path) ? 1 : 0) == 1",message="set exactly one of kv, find and path"
 // +kubebuilder:validation:XValidation:rule="!has(self.generate) || has(self.kv)",message="generate works only with kv, not with find or path"
@@ -149,8 +150,8 @@ type VaultSecretPart struct {
 	// KV is a secret of a KV engine.
 	// +optional
 	KV *KVSource `json:"kv,omitempty"`
-	// Generate lists keys of the secret at kv.path. The operator generates a random value for each listed key that has never had
-	// a value. Generate requires KV version 2.
+	// Generate lists the keys to generate in the secret at kv.path. The operator writes a random value to a listed key only if
+	// that key has never had a value. Generate requires KV version 2.
 	// +optional
 	// +kubebuilder:validation:MaxItems=32
 	// +listType=map
@@ -165,12 +166,13 @@ type VaultSecretPart struct {
 	// +kubebuilder:validation:MinLength=3
 	// +kubebuilder:validation:MaxLength=1024
 	Path string `json:"path,omitempty"`
-	// Includes are regular expressions. If any are set, only the keys that match at least one expression are kept. Includes are
-	// applied before rewrite.
+	// Includes lists regular expressions. If the list is not empty, a key is kept only if it matches one of them. Keys are
+	// matched before the rewrite rules rename them.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Includes []string `json:"includes,omitempty"`
-	// Excludes are regular expressions. A key is dropped if it matches one of them. Excludes are applied before rewrite.
+	// Excludes lists regular expressions. A key is dropped if it matches one of them. Keys are matched before the rewrite rules
+	// rename them.
 	// +optional
 	// +kubebuilder:validation:MaxItems=64
 	Excludes []string `json:"excludes,omitempty"`
@@ -183,7 +185,7 @@ type VaultSecretPart struct {
 // FindSource selects all secrets under a prefix of a KV engine. Each key of each secret is renamed to PATH_KEY, where PATH
 // is the secret's path below the prefix. Characters that are invalid in a Secret key are replaced with _.
 type FindSource struct {
-	// Path is the mount and the prefix, such as secret/teams/red.
+	// Path is the prefix to search, including the mount, such as secret/teams/red.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
 	Path string `json:"path"`
@@ -216,23 +218,23 @@ type VaultSecretTarget struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	Name string `json:"name"`
-	// Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller as its
-	// owner. If overwrite is false, that Secret is left unchanged. Overwrite applies only in the namespace of the VaultSecret,
-	// and never to copies.
+	// Overwrite lets the operator take over a Secret that already exists under the target name. If overwrite is false, the
+	// existing Secret is left unchanged. A Secret that a controller owns is never taken over. Overwrite applies only in the
+	// namespace of the VaultSecret, and never to copies in other namespaces.
 	// +optional
 	Overwrite bool `json:"overwrite,omitempty"`
 	// Kind of the target: Secret, or ConfigMap for data that is not secret. Default: Secret.
 	// +optional
 	// +kubebuilder:validation:Enum=Secret;ConfigMap
 	Kind string `json:"kind,omitempty"`
-	// Immutable marks the target as immutable. When the data changes, the target is replaced.
+	// Immutable marks the target as immutable. When the data changes, the operator replaces the target with a new object.
 	// +optional
 	Immutable bool `json:"immutable,omitempty"`
 	// DeletionPolicy specifies what happens to the target when the VaultSecret is deleted. Default: Delete.
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
-	// NamespaceSelector copies the target to each namespace that has these labels. A namespace must opt in with the annotation
-	// secrets.hashicorp.com/accept-from: NAMESPACE, where NAMESPACE is the namespace of the VaultSecret.
+	// NamespaceSelector copies the target to each namespace that has these labels. Each receiving namespace must opt in with the
+	// annotation secrets.hashicorp.com/accept-from: NAMESPACE, where NAMESPACE is the namespace of the VaultSecret.
 	// +optional
 	NamespaceSelector *metav1.LabelSelector `json:"namespaceSelector,omitempty"`
 	// Template defines the contents of the Secret. Without a template, every key of the source becomes a key of the Secret.
@@ -253,7 +255,7 @@ type SecretTemplate struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=512
 	StringData map[string]string `json:"stringData,omitempty"`
-	// Data maps keys of the Secret to fixed values in base64. They are not rendered as templates.
+	// Data maps keys of the Secret to fixed values in base64. These values are not rendered as templates.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=512
 	Data map[string][]byte `json:"data,omitempty"`
@@ -279,14 +281,15 @@ type SecretTemplateMetadata struct {
 // VaultSecretStatus reports whether the target matches the source.
 type VaultSecretStatus struct {
 	SyncStatus `json:",inline"`
-	// Copies are the namespaces that have a copy of the target, or are about to get one.
+	// Copies lists the namespaces that the target has been copied to, or is about to be copied to.
 	// +optional
 	Copies []string `json:"copies,omitempty"`
-	// Generated records which of the keys listed in generate have had a value. The operator never generates these keys again.
+	// Generated records which of the keys listed in generate have had a value. The operator never generates a new value for a
+	// key that is recorded here.
 	// +optional
 	Generated []GeneratedStatus `json:"generated,omitempty"`
-	// StaticRoles holds the rotation details of each source that is a static role, keyed by the source's path. The ttl value in
-	// the target does not change until the next rotation.
+	// StaticRoles holds the rotation details of each source that is a static role, keyed by the source's path. The target's ttl
+	// key does not count down: its value stays the same until the next rotation.
 	// +optional
 	StaticRoles map[string]VaultStaticCredsMetaData `json:"staticRoles,omitempty"`
 }
@@ -299,15 +302,15 @@ type GeneratedStatus struct {
 	Keys []string `json:"keys"`
 	// Version of the secret.
 	Version int64 `json:"version"`
-	// CreatedTime of that version, as the server reports it. The operator uses this time to detect that the secret was restored
-	// or recreated.
+	// CreatedTime is when that version was created, according to the server. The operator uses this time to detect that the
+	// secret was restored or recreated.
 	// +optional
 	CreatedTime string `json:"createdTime,omitempty"`
 }
 
-// Reasons of a VaultSecret with generate.
+// Reasons for the Ready condition of a VaultSecret that sets the generate field.
 const (
-	ReasonGenerateRefused = "GenerateRefused" // a key is missing on the server, but may have had a value
+	ReasonGenerateRefused = "GenerateRefused" // a missing key is not generated, because it may have had a value before
 	ReasonValueConflict   = "ValueConflict"   // a sync would replace a password that may exist only in the target
 )
 

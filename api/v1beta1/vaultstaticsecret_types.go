@@ -24,8 +24,8 @@ type VaultStaticSecretSpec struct {
 	// Type of the engine.
 	// +kubebuilder:validation:Enum=kv-v1;kv-v2
 	Type string `json:"type"`
-	// RefreshAfter is the interval between reads of the source, such as 30s, 1m or 24h. Default: 1m. While the server notifies
-	// the operator of every change through events, the default is 1h.
+	// RefreshAfter is the interval between reads of the source, such as 30s, 1m or 24h. Default: 1m. The default rises to 1h as
+	// long as the operator receives an event from the server for every change.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`

@@ -15,8 +15,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Vault and OpenBao store only HMAC-SHA256(role's key, secret ID), not the secret ID itself. The import hashes that HMAC again,
-// with a different input prefix than for ordinary secret IDs. An attacker who learns the HMAC therefore cannot log in with it.
+// Vault and OpenBao store only HMAC-SHA256(role's key, secret ID), not the secret ID itself. The import hashes that HMAC
+// again, and uses a different input prefix than for ordinary secret IDs. If an attacker submits the HMAC as a secret ID, the
+// hashes therefore do not match, and the login fails.
 
 // vaultHash returns the HMAC under which Vault stores value, which is a secret ID or a role name.
 func vaultHash(key, value string) string {
@@ -66,8 +67,8 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	if err != nil {
 		return err
 	}
-	// Skip the indexes, which are rebuilt. Also skip the remaining secret IDs: their roles were deleted, or have already been reported
-	// as not imported.
+	// Skip the indexes, which are rebuilt. Also skip any secret IDs that the loop above did not import. Their roles were either
+	// deleted or already reported as not imported.
 	for _, prefix := range []string{"accessor/", "accessor_local/", "role_id/", "salt", "secret_id/", "secret_id_local/"} {
 		if err := from.Skip(prefix); err != nil {
 			return err

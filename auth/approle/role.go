@@ -24,7 +24,7 @@ type role struct {
 	UID             string     `json:"uid" param:"-"` // another with each creation, so that no secret id outlives its role
 	RoleID          string     `json:"role_id" param:",writeonly" help:"The role ID. The default is a random UUID."`
 	BindSecretID    bool       `json:"bind_secret_id" default:"true" help:"Require a secret ID to log in."`
-	SecretIDCIDRs   []string   `json:"secret_id_bound_cidrs" old:"bound_cidr_list" help:"Networks that may log in, in CIDR notation. Empty allows all."`
+	SecretIDCIDRs   []string   `json:"secret_id_bound_cidrs" old:"bound_cidr_list" help:"Networks from which clients may log in, in CIDR notation. An empty list allows all networks."`
 	SecretIDNumUses int64      `json:"secret_id_num_uses" help:"Number of logins that one secret ID allows. 0 is unlimited."`
 	SecretIDTTL     int64      `json:"secret_id_ttl" param:",seconds" help:"Lifetime of a secret ID. With 0, secret IDs never expire." answer:"Lifetime in seconds. 0 means that secret IDs never expire."`
 	LocalSecretIDs  bool       `json:"local_secret_ids" help:"Kept for compatibility. It has no effect, because there is no replication. It can be set only when the role is created."`
@@ -138,7 +138,7 @@ func (r *role) validate() error {
 	case r.SecretIDNumUses < 0:
 		return engine.Invalidf("secret_id_num_uses cannot be negative; 0 sets no limit")
 	case !r.BindSecretID && len(r.SecretIDCIDRs) == 0 && len(r.Token.BoundCIDRs) == 0:
-		return engine.Invalidf("anyone who knows the role ID could log in: set bind_secret_id=true, secret_id_bound_cidrs or token_bound_cidrs")
+		return engine.Invalidf("with these settings, anyone who knows the role ID could log in: set bind_secret_id=true, secret_id_bound_cidrs or token_bound_cidrs")
 	}
 	return auth.CheckCIDRs("secret_id_bound_cidrs", r.SecretIDCIDRs)
 }

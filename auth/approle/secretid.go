@@ -58,10 +58,10 @@ type secretIDs struct {
 // wanted is what the caller wants of a new secret id.
 type wanted struct {
 	Metadata   json.RawMessage `param:"metadata" help:"Metadata for the tokens issued with this secret ID: an object of strings, or that object as a JSON string. The audit log does not hash the metadata."`
-	CIDRs      []string        `param:"cidr_list" help:"Networks that may use the secret ID. They must be within the role's secret_id_bound_cidrs."`
-	TokenCIDRs []string        `param:"token_bound_cidrs" help:"Networks that may use the tokens issued with this secret ID. These networks must be within the role's token_bound_cidrs."`
-	Uses       *int64          `param:"num_uses" help:"Number of logins that the secret ID allows. The role's value is the default and the maximum."`
-	TTL        *int64          `param:"ttl,seconds" help:"Lifetime of the secret ID. The role's value is the default and the maximum."`
+	CIDRs      []string        `param:"cidr_list" help:"Networks from which clients may use the secret ID. These networks must be within the role's secret_id_bound_cidrs."`
+	TokenCIDRs []string        `param:"token_bound_cidrs" help:"Networks from which clients may use the tokens issued with this secret ID. These networks must be within the role's token_bound_cidrs."`
+	Uses       *int64          `param:"num_uses" help:"Number of logins that the secret ID allows. The role's secret_id_num_uses is the default and the maximum."`
+	TTL        *int64          `param:"ttl,seconds" help:"Lifetime of the secret ID. The role's secret_id_ttl is the default and the maximum."`
 }
 
 func (ids *secretIDs) routes() []engine.Route {
@@ -79,7 +79,7 @@ func (ids *secretIDs) routes() []engine.Route {
 	return []engine.Route{
 		{Path: "role/{role_name}/secret-id", Help: "Generate a secret ID, or list the accessors of the role's secret IDs.", Fields: append(params, auth.ListFields()...),
 			Answers: engine.Answers{engine.Update: secretMade{}, engine.List: engine.Keys{}}, Write: ids.generate, List: ids.listAccessors},
-		{Path: "role/{role_name}/custom-secret-id", Help: "Add a custom secret ID to the role. The caller chooses its value.", Fields: append(params[:len(params):len(params)], secret),
+		{Path: "role/{role_name}/custom-secret-id", Help: "Add a custom secret ID to the role. The caller chooses the value of the secret ID.", Fields: append(params[:len(params):len(params)], secret),
 			Answers: engine.Answers{engine.Update: secretMade{}}, Write: ids.custom},
 		by("secret-id/lookup", "Look up a secret ID.", secret, lookup(ids.bySecret), false),
 		by("secret-id/destroy", "Destroy a secret ID.", secret, destroy(ids.bySecret), true),

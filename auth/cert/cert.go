@@ -46,12 +46,12 @@ func (m *Method) Routes() []engine.Route {
 		},
 		{Path: "crls", Help: "List the CRLs.", List: m.listCRLs, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "crls/{name}", Help: "Manage a CRL. A certificate cannot log in if the CRL lists its serial number.",
+			Path: "crls/{name}", Help: "Manage a CRL. A client cannot log in if the CRL lists the serial number of the client's certificate.",
 			Answers: engine.Answers{engine.Read: crlInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields: []engine.Field{
 				{Name: "name", Type: engine.Name, Help: "Name of the CRL."},
 				{Name: "crl", Help: "The CRL, in PEM."},
-				{Name: "url", Help: "URL of the CRL. This is not supported: write the CRL itself whenever it changes."},
+				{Name: "url", Help: "URL of the CRL. Fetching a CRL from a URL is not supported: write the crl parameter whenever the CRL changes."},
 			},
 			Read: m.readCRL, Write: m.writeCRL, Delete: m.deleteCRL,
 		},

@@ -48,7 +48,8 @@ func convertRole(r takeover.Record) takeover.Record {
 }
 
 // importCRLs imports the revoked serial numbers, which are the only part of a CRL that Vault stores.
-// It reports whether the imported CRLs will reject every certificate that Vault's CRLs would have rejected.
+// It reports whether the import is complete, which means that this server will reject every certificate that Vault's CRLs
+// would reject.
 func importCRLs(ctx context.Context, from takeover.Source, into takeover.Target) (complete bool, err error) {
 	complete = true
 	for key, err := range from.Keys("crls/") {
@@ -69,7 +70,7 @@ func importCRLs(ctx context.Context, from takeover.Source, into takeover.Target)
 		name := strings.TrimPrefix(key, "crls/")
 		if old.CDP != nil && old.CDP.URL != "" {
 			complete = false
-			into.Alert("crls/"+name, "this server does not fetch CRLs from a URL. Only the serial numbers that the old server last fetched are imported; write the CRL whenever it changes")
+			into.Alert("crls/"+name, "this server does not fetch CRLs from a URL. The import copies only the serial numbers from the old server's last download of the CRL. Write the CRL to this server whenever the CRL changes")
 		}
 		c := crl{Serials: slices.AppendSeq([]string{}, maps.Keys(old.Serials))}
 		slices.Sort(c.Serials)

@@ -99,7 +99,7 @@ func (m *Method) match(ctx context.Context, req *engine.Request, only string) (s
 		return "", nil, refusal
 	}
 	if trusted {
-		return "", nil, engine.Invalidf("no role accepts this certificate: its CA is trusted, but the certificate is revoked or does not meet the role's allowed_* and required_extensions")
+		return "", nil, engine.Invalidf("no role accepts this certificate: its CA is trusted, but the certificate is revoked or does not satisfy the role's allowed_* and required_extensions parameters")
 	}
 	return "", nil, engine.Invalidf("invalid certificate or no client certificate supplied")
 }

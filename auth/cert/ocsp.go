@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	defaultOCSPCacheSize = 100              // responses to cache if ocsp_cache_size is not set
+	defaultOCSPCacheSize = 100              // number of cached responses if ocsp_cache_size is not set
 	ocspRequestTimeout   = 5 * time.Second  // for one OCSP request
 	ocspTotalTimeout     = 20 * time.Second // for all OCSP requests of one login
 	maxOCSPResponseSize  = 64 << 10         // bytes
@@ -35,7 +35,7 @@ type ocspConfig struct {
 	Servers  []string `json:"ocsp_servers_override,omitempty" help:"URLs of OCSP servers to use instead of those in the certificate."`
 	FailOpen bool     `json:"ocsp_fail_open,omitempty" help:"Allow the login if no OCSP server responds, or if the certificate's status is unknown."`
 	QueryAll bool     `json:"ocsp_query_all_servers,omitempty" help:"Query all OCSP servers, and require each to report the certificate as good."`
-	MaxAge   int64    `json:"ocsp_this_update_max_age,omitempty" param:",seconds" help:"Maximum age of an OCSP response. With 0, only the response's own expiry applies."`
+	MaxAge   int64    `json:"ocsp_this_update_max_age,omitempty" param:",seconds" help:"Maximum age of an OCSP response. With 0, a response is accepted at any age until it expires."`
 	Retries  int64    `json:"ocsp_max_retries,omitempty" default:"4" help:"Number of retries for a server that does not respond. The default is 4."`
 
 	signers []*x509.Certificate // parsed from the CAs field
@@ -74,8 +74,8 @@ type ocspChecker struct {
 	cache map[ocspCacheKey]ocspResult
 }
 
-// ocspCacheKey identifies a certificate and the role that the certificate was checked for. The key holds a pointer to the role.
-// Changing a role creates a new pointer, which invalidates the role's cached results.
+// ocspCacheKey identifies a certificate and the role that the certificate was checked for. The key holds a pointer to the
+// role. A changed role has a new pointer, so the results cached under the old pointer are never used again.
 type ocspCacheKey struct {
 	role        *role
 	fingerprint string
@@ -141,8 +141,8 @@ func findIssuer(c *x509.Certificate, candidates []*x509.Certificate) *x509.Certi
 	return nil
 }
 
-// queryServers queries the servers in order until one returns the certificate's status. With ocsp_query_all_servers, it continues
-// until all servers have responded or one server reports the certificate as revoked.
+// queryServers queries the servers in order until one returns the certificate's status. With ocsp_query_all_servers, it
+// queries every server, and stops early only if a server reports the certificate as revoked.
 func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x509.Certificate) (ocspResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, ocspTotalTimeout)
 	defer cancel()
@@ -209,7 +209,7 @@ func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]b
 	resp, err := a.client.Do(req)
 	if err != nil {
 		if e, ok := errors.AsType[*url.Error](err); ok {
-			err = e.Err // the outer error would repeat the URL
+			err = e.Err // drop url.Error's copy of the URL, because queryServers adds the URL
 		}
 		return nil, err
 	}
@@ -220,8 +220,8 @@ func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]b
 	return io.ReadAll(io.LimitReader(resp.Body, maxOCSPResponseSize))
 }
 
-// verifyResponse parses and verifies an OCSP response. The response must be signed by the issuer, by one of the role's OCSP CAs,
-// or by a responder that the issuer or one of those CAs has authorized.
+// verifyResponse parses and verifies an OCSP response. The response must be signed by the issuer or by one of the role's
+// OCSP CAs. Any of those CAs may also authorize a responder to sign for it.
 func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) (ocspResult, error) {
 	var resp *ocsp.Response
 	var err error

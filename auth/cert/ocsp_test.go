@@ -15,7 +15,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// responder is an OCSP server on loopback. It returns the response that sign creates, or status 503 if sign is nil.
+// responder is an OCSP server on loopback. It builds each response by calling the sign field. If sign is nil, it returns
+// status 503.
 type responder struct {
 	url      string
 	requests atomic.Int64
@@ -39,7 +40,7 @@ func newResponder(t *testing.T) *responder {
 	return r
 }
 
-// setResponse makes the responder return status for certificates of ca, in a response signed by signer.
+// setResponse makes the responder report the given status for certificates that ca issued. The responder signs as signer.
 func (r *responder) setResponse(t *testing.T, status int, ca, signer identity, edit func(*ocsp.Response)) {
 	r.sign = func(q *ocsp.Request) []byte {
 		a := ocsp.Response{Status: status, SerialNumber: q.SerialNumber, ThisUpdate: time.Now(), NextUpdate: time.Now().Add(time.Hour), RevokedAt: time.Now()}

@@ -24,14 +24,14 @@ const (
 type role struct {
 	Certificate        string   `json:"certificate" answer:"In PEM." help:"The CA that signs the client certificates, or the client certificates themselves, in PEM."`
 	DisplayName        string   `json:"display_name" help:"Display name of the tokens. The default is the role's name."`
-	Names              []string `json:"allowed_names" help:"Deprecated: common names, DNS names or email addresses that may log in. * is a wildcard."`
-	CommonNames        []string `json:"allowed_common_names" help:"Common names that may log in. * is a wildcard."`
+	Names              []string `json:"allowed_names" help:"Deprecated: the certificate must have one of these names as its common name, a DNS name or an email address. * is a wildcard."`
+	CommonNames        []string `json:"allowed_common_names" help:"The certificate must have one of these common names. * is a wildcard."`
 	DNSNames           []string `json:"allowed_dns_sans" help:"The certificate must have one of these DNS names."`
 	Emails             []string `json:"allowed_email_sans" help:"The certificate must have one of these email addresses."`
 	URIs               []string `json:"allowed_uri_sans" help:"The certificate must have one of these URIs."`
 	Units              []string `json:"allowed_organizational_units" help:"The certificate must have one of these organizational units."`
 	Organizations      []string `json:"allowed_organizations,omitempty" api:"null" help:"The certificate must have one of these organizations."`
-	RequiredExtensions []string `json:"required_extensions" help:"The certificate must have all of these extensions. Each is oid:pattern or hex:oid:pattern."`
+	RequiredExtensions []string `json:"required_extensions" help:"The certificate must have all of these extensions. Give each extension as OID:PATTERN, or as hex:OID:PATTERN to match its value in hexadecimal."`
 	MetadataExtensions []string `json:"allowed_metadata_extensions" help:"OIDs of the extensions to copy into the token's metadata."`
 	ocspConfig
 	Token auth.Token `json:"token" old:"policies,ttl,max_ttl,period,bound_cidrs"`

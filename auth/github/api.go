@@ -119,7 +119,7 @@ func (a *apiClient) statusError(resp *http.Response, body []byte) error {
 	case status == http.StatusForbidden, status == http.StatusNotFound && resp.Request.URL.String() != a.base+"user":
 		return errForbidden // GitHub hides with 404 what a token may not see, but every token may see its user
 	case status < 500:
-		return a.upstream("responded with status %d: check base_url, which must not redirect", status)
+		return a.upstream("responded with status %d: check that base_url is correct and does not redirect", status)
 	default:
 		return a.upstream("responded with status %d: try again", status)
 	}
@@ -170,7 +170,7 @@ func eachPage[T any](ctx context.Context, a *apiClient, path string, org int64, 
 			return nil
 		}
 	}
-	return a.upstream("lists more than %d pages of %s for this user, which is not supported", maxPages, path)
+	return a.upstream("lists more than %d pages of %s for this user; this server cannot read that many pages", maxPages, path)
 }
 
 // hiddenBySSO reports whether a list may lack the items of org, because the token is not authorized for its SAML single sign-on.

@@ -22,7 +22,7 @@ const (
 type config struct {
 	Organization   string     `json:"organization" param:",trim" help:"Name of the organization whose members may log in."`
 	OrganizationID int64      `json:"organization_id" help:"ID of the organization. Logins are checked against this ID. If omitted, the ID is looked up from the organization's name."`
-	BaseURL        string     `json:"base_url" param:",trim" help:"URL of the API, such as https://github.example.com/api/v3/. Empty for github.com."`
+	BaseURL        string     `json:"base_url" param:",trim" help:"URL of GitHub's API, such as https://github.example.com/api/v3/. Leave it empty to use github.com."`
 	Token          auth.Token `json:"token" old:"ttl,max_ttl"`
 }
 
@@ -104,7 +104,7 @@ func (c *config) complete() error {
 func (c *config) warnings(mount engine.Mount, old *config) []string {
 	warnings := c.Token.Warnings(mount, old.Token)
 	if c.OrganizationID == old.OrganizationID && !strings.EqualFold(c.Organization, old.Organization) { // a private server cannot confirm a rename
-		warnings = append(warnings, "organization changed but organization_id did not, so members of the same organization as before can log in. Unless the organization was renamed, set organization_id to the new organization's ID.")
+		warnings = append(warnings, "You changed organization but not organization_id, so logins are still checked against the same organization as before. Unless that organization was only renamed, set organization_id to the new organization's ID.")
 	}
 	if u, err := url.Parse(c.BaseURL); err == nil && u.Scheme == "http" && u.Hostname() != "127.0.0.1" && u.Hostname() != "localhost" {
 		warnings = append(warnings, "base_url is not https: GitHub tokens cross the network unencrypted.")
@@ -133,7 +133,7 @@ func (m *Method) resolveOrganization(ctx context.Context, req *engine.Request, c
 	case err != nil:
 		return 0, err
 	case given != 0 && given != found:
-		return 0, engine.Invalidf("organization_id %d belongs to the previously configured organization, but %q has the ID %d: write that organization's ID, or omit organization_id", given, c.Organization, found)
+		return 0, engine.Invalidf("organization_id %d belongs to the previously configured organization, but %q has the ID %d: set organization_id to the new ID, or omit organization_id", given, c.Organization, found)
 	}
 	return found, nil
 }

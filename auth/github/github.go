@@ -64,7 +64,7 @@ func (m *Method) Routes() []engine.Route {
 		},
 		{Path: "accounts", Help: "List the GitHub user names that have logged in.", Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: m.accounts.List},
 		{
-			Path: "accounts/{login}", Help: "Read or delete the binding between a user name and a GitHub account. Delete the binding to let another account log in under that name.",
+			Path: "accounts/{login}", Help: "Read or delete the binding between a user name and a GitHub account. Deleting the binding lets another account log in under that name.",
 			Fields:  []engine.Field{{Name: "login", Type: engine.Name, Help: "GitHub user name."}},
 			Answers: engine.Answers{engine.Read: param.Answer[account]{}, engine.Delete: engine.Nothing{}}, Read: m.accounts.Read, Delete: m.accounts.Delete,
 		},

@@ -14,7 +14,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	complete := true
 	for _, s := range []mappings{m.teams, m.users} {
 		err := takeover.EachRecord(ctx, from, "struct/"+s.path()+"/", func(name string, r takeover.Record) error {
-			// Vault stores the whole request, but uses only the request's "value" field, and only if that field is a string.
+			// Vault stores the whole request, but uses only the "value" field. Vault ignores that field unless it is a string.
 			if key := r.Text("key"); strings.EqualFold(key, name) {
 				name = key
 			}
@@ -35,9 +35,9 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	case err != nil:
 		return err
 	case !complete: // the missing policies might contain deny rules
-		into.Alert("config", "not imported, so nobody can log in: a team or user could not be imported, and logins would lack that team's or user's policies. Write the team or user first, then write the configuration")
+		into.Alert("config", "not imported, so nobody can log in: the policy mapping of a team or user could not be imported, and tokens would lack the mapped policies. Write the mapping first, then write the configuration")
 	case r.IsBlank("organization_id"):
-		into.Alert("config", "not imported, so nobody can log in: the configuration has no organization_id, and the organization's name may have a new owner. Check the name, and write the configuration again")
+		into.Alert("config", "not imported, so nobody can log in: the configuration has no organization_id, and someone else may have registered the organization's name on GitHub. Check that the name is still yours, then write the configuration")
 	default:
 		return into.Write(ctx, "config", auth.ImportToken(r, "ttl", "ttl", "max_ttl", "max_ttl"))
 	}

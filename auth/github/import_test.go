@@ -18,7 +18,7 @@ func TestImport(t *testing.T) {
 	vault, fakeGitHub := vaultdata.Load(t, "github"), githubtest.New(t)
 	vault.Run(t, func(t *testing.T, s *activetest.Server) {
 		s.Session.Close()
-		s.Types["github"] = mount.Type{Factory: github.FactoryServedBy(fakeGitHub), Auth: true} // nothing listens on the recorded port
+		s.Types["github"] = mount.Type{Factory: github.FactoryServedBy(fakeGitHub), Auth: true} // use a fake, because nothing listens at the base_url in the recorded data
 		s.Reopen()
 		defer s.Session.Close()
 		var lost []string

@@ -46,7 +46,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	}
 	resp := &engine.Response{Grant: who.identify(params.Grant())}
 	if !strings.EqualFold(who.org, c.Organization) {
-		resp.Warnings = []string{fmt.Sprintf("The organization with the ID %d is now called %q. Update organization in %sconfig.", c.OrganizationID, who.org, req.Mount.Path)}
+		resp.Warnings = []string{fmt.Sprintf("The organization with the ID %d is now called %q. Update the organization parameter in %sconfig.", c.OrganizationID, who.org, req.Mount.Path)}
 	}
 	resp.Grant.Proof, err = encryptProof(ctx, req, c, token)
 	return resp, err

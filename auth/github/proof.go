@@ -58,7 +58,7 @@ func decryptProof(ctx context.Context, req *engine.Request, c *config, proof str
 		token, err = aead.Open(nil, nil, token, []byte(c.api()))
 	}
 	if err != nil {
-		return "", engine.Invalidf("cannot renew the token because this server has not stored the login's GitHub token for the current base_url: log in again")
+		return "", engine.Invalidf("cannot renew the token because no GitHub token is stored for this login, or base_url has changed since the login: log in again")
 	}
 	return auth.Secret(token), nil
 }

@@ -33,15 +33,15 @@ type jwks struct {
 
 // config says who signs tokens, as it is stored.
 type config struct {
-	DiscoveryURL string      `json:"oidc_discovery_url,omitempty" param:",trim" help:"URL of an OIDC provider, without .well-known."`
+	DiscoveryURL string      `json:"oidc_discovery_url,omitempty" param:",trim" help:"URL of an OIDC provider, without the /.well-known/openid-configuration suffix."`
 	DiscoveryCA  string      `json:"oidc_discovery_ca_pem,omitempty" help:"CA of the provider, in PEM. The default is the system's CAs."`
 	ClientID     string      `json:"oidc_client_id,omitempty" help:"Client ID that the provider gave you."`
 	ClientSecret auth.Secret `json:"oidc_client_secret,omitempty" param:",writeonly" help:"Client secret that the provider gave you."`
 	JWKS         []jwks      `json:"jwks,omitempty" param:"-"`  // of jwks_url, or of jwks_pairs
 	Pairs        bool        `json:"pairs,omitempty" param:"-"` // they were given as jwks_pairs
 	PublicKeys   []string    `json:"jwt_validation_pubkeys,omitempty" help:"The issuer's public keys, in PEM."`
-	Issuer       string      `json:"bound_issuer,omitempty" help:"The issuer that tokens must have."`
-	Algorithms   []string    `json:"jwt_supported_algs,omitempty" help:"Allowed signature algorithms. The default is all for JWT roles, and RS256 for OIDC roles."`
+	Issuer       string      `json:"bound_issuer,omitempty" help:"Required value of a token's iss claim."`
+	Algorithms   []string    `json:"jwt_supported_algs,omitempty" help:"Allowed signature algorithms. By default, JWT roles allow all supported algorithms, and OIDC roles allow only RS256."`
 	DefaultRole  string      `json:"default_role,omitempty" param:",lower" help:"Role for logins that do not name one."`
 
 	Published          published          `json:"-"` // JWKS as the API has it
@@ -55,7 +55,7 @@ type config struct {
 type published struct {
 	URL   string  `param:"jwks_url,trim" help:"URL of the issuer's public keys (JWKS)."`
 	CA    string  `param:"jwks_ca_pem" help:"CA of the JWKS server, in PEM. The default is the system's CAs."`
-	Pairs keySets `param:"jwks_pairs,any" help:"Several JWKS servers: a list of objects with jwks_url and jwks_ca_pem."`
+	Pairs keySets `param:"jwks_pairs,any" help:"List of JWKS servers. Each entry is an object with the fields jwks_url and jwks_ca_pem."`
 }
 
 // response says how the provider answers.

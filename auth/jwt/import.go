@@ -44,8 +44,8 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	if r.IsBlank("provider_config") {
 		r.Drop("provider_config")
 	}
-	if !r.IsBlank("unsupported_critical_cert_extensions") { // safe to drop, because it only relaxes a check
-		into.ReportLoss("config", "unsupported_critical_cert_extensions is not supported: logins fail if the provider's certificate has such an extension")
+	if !r.IsBlank("unsupported_critical_cert_extensions") { // safe to drop, because certificate checks are stricter without this setting
+		into.ReportLoss("config", "unsupported_critical_cert_extensions is not supported: logins fail if the provider's certificate has an unsupported critical extension")
 		r.Drop("unsupported_critical_cert_extensions")
 	}
 	fields := param.Fields[config]()

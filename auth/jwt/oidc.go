@@ -89,7 +89,7 @@ func random() string {
 // authURL is where to send the browser; empty if the role does not allow the way back.
 type authURL struct {
 	URL          string `json:"auth_url"`
-	State        string `json:"state,omitempty" help:"In direct mode, the state to send to oidc/poll."`
+	State        string `json:"state,omitempty" help:"The state to send to oidc/poll, if the role has callback_mode=direct."`
 	PollInterval int64  `json:"poll_interval,omitempty" help:"In seconds."`
 }
 
@@ -309,7 +309,7 @@ func (r *role) checkID(c *config, p *provider, fl *flow, cl claims, now time.Tim
 	case cl.text("iss") != p.Issuer || c.Issuer != "" && cl.text("iss") != c.Issuer:
 		return denied("invalid issuer (iss) claim")
 	case !slices.Contains(audiences, c.ClientID):
-		return denied("invalid audience (aud) claim: the token is not for oidc_client_id")
+		return denied("invalid audience (aud) claim: the token's audiences do not include the configured oidc_client_id")
 	case len(audiences) > 1 && cl.text("azp") != c.ClientID, cl["azp"] != nil && cl.text("azp") != c.ClientID:
 		return denied("invalid authorized party (azp) claim")
 	case exp == 0 || t > exp+skew:
