@@ -19,23 +19,23 @@ const (
 
 // role says whose tokens may log in, as it is stored.
 type role struct {
-	Type         string            `json:"role_type" enum:"jwt,oidc" help:"\"oidc\" (the default) for browser logins, or \"jwt\"."`
+	Type         string            `json:"role_type" enum:"jwt,oidc" help:"Type of role: \"oidc\" (the default) for browser logins, or \"jwt\" for logins with a JWT."`
 	Audiences    []string          `json:"bound_audiences" help:"The token must have one of these audiences."`
 	Subject      string            `json:"bound_subject" help:"The subject that the token must have."`
-	Claims       boundClaims       `json:"bound_claims" param:",object" help:"Required claims, each with its allowed values. A claim's name may be a JSON pointer."`
-	ClaimsGlob   globbed           `json:"bound_claims_glob" param:"bound_claims_type" enum:"string,glob" help:"How bound claims match: string (the default) is exact, and glob allows * as a wildcard."`
-	UserClaim    string            `json:"user_claim" help:"The claim that names the user."`
-	UserPointer  bool              `json:"user_claim_json_pointer" help:"Read the user claim as a JSON pointer."`
+	Claims       boundClaims       `json:"bound_claims" param:",object" help:"Claims that the token must have, as a map from claim name to allowed values. A claim's name may be a JSON pointer."`
+	ClaimsGlob   globbed           `json:"bound_claims_glob" param:"bound_claims_type" enum:"string,glob" help:"How the values in bound_claims are matched: \"string\" (the default) requires an exact match, and \"glob\" allows * as a wildcard."`
+	UserClaim    string            `json:"user_claim" help:"The claim that contains the user's name."`
+	UserPointer  bool              `json:"user_claim_json_pointer" help:"Interpret user_claim as a JSON pointer."`
 	GroupsClaim  string            `json:"groups_claim" help:"The claim that lists the user's groups, given as a name or a JSON pointer."`
-	Mappings     map[string]string `json:"claim_mappings" api:"null" help:"Claims to copy into the token's metadata, each with its metadata key. A claim's name may be a JSON pointer."`
+	Mappings     map[string]string `json:"claim_mappings" api:"null" help:"Claims to copy into the token's metadata, as a map from claim name to metadata key. A claim's name may be a JSON pointer."`
 	Leeway       leeway            `json:"clock_skew_leeway" param:",any" help:"Allowed clock skew, for JWT roles. 0 means 60s, and -1 allows no skew."`
 	ExpiryLeeway leeway            `json:"expiration_leeway" param:",any" help:"For JWT roles: how long a JWT without an exp claim is valid. 0 means 150s, and -1 means no leeway."`
-	NotBefore    leeway            `json:"not_before_leeway" param:",any" help:"For JWT roles: a JWT that has neither nbf nor iat becomes valid this long before it expires. 0 means 150s, and -1 means no leeway."`
+	NotBefore    leeway            `json:"not_before_leeway" param:",any" help:"For JWT roles: how long before its expiry a JWT becomes valid. This applies only to a JWT that has no nbf or iat claim. 0 means 150s, and -1 means no leeway."`
 	Scopes       []string          `json:"oidc_scopes" help:"Scopes to request in addition to openid."`
 	RedirectURIs []string          `json:"allowed_redirect_uris" help:"Callback URLs that the provider may redirect to."`
-	Direct       directMode        `json:"direct,omitempty" param:"callback_mode" enum:"client,direct" help:"With client (the default), the browser returns to the client application after the login. With direct, the browser returns to this server. In direct mode, anyone who gets a user to open a login link can log in as that user."`
-	PollInterval int64             `json:"poll_interval,omitempty" param:",seconds,omitempty" answer:"Polling interval in seconds, for direct mode." help:"How long to wait between polls in direct mode; 5s by default."`
-	MaxAge       int64             `json:"max_age" param:",seconds" help:"Maximum time since the user last authenticated at the provider."` // 0: any
+	Direct       directMode        `json:"direct,omitempty" param:"callback_mode" enum:"client,direct" help:"In client mode (the default), the browser returns to the client application after the login. In direct mode, the browser returns to this server. Direct mode has a risk: an attacker who persuades a user to open a login link can log in as that user."`
+	PollInterval int64             `json:"poll_interval,omitempty" param:",seconds,omitempty" answer:"Polling interval in seconds, for direct mode." help:"How long the client waits between polls for the login result, if callback_mode is direct. The default is 5s."`
+	MaxAge       int64             `json:"max_age" param:",seconds" help:"Maximum time that may have passed since the user last authenticated with the OIDC provider."` // 0: any
 	Verbose      bool              `json:"verbose_oidc_logging" help:"Log which claims were received. Claim values and tokens are never logged."`
 	Token        auth.Token        `json:"token"`
 }
@@ -87,7 +87,7 @@ func (r *role) validate() error {
 	case r.UserClaim == "":
 		return engine.Invalidf("user_claim is missing: name the claim that identifies the caller, such as \"sub\"")
 	case r.Type == typeOIDC && len(r.RedirectURIs) == 0:
-		return engine.Invalidf("a role for browser logins needs allowed_redirect_uris; for logins with a token, set role_type=jwt")
+		return engine.Invalidf("a role for browser logins needs allowed_redirect_uris; for logins with a JWT, set role_type=jwt")
 	case r.Type == typeJWT && len(r.Audiences) == 0 && r.Subject == "" && len(r.Claims) == 0 && len(r.Token.BoundCIDRs) == 0:
 		return engine.Invalidf("this role would accept every token of the issuer: restrict it with bound_audiences, bound_subject, bound_claims or token_bound_cidrs")
 	}

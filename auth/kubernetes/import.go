@@ -10,7 +10,7 @@ import (
 // Import implements takeover.Importer.
 func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := takeover.Write(ctx, from, into, "config", "config", func(r takeover.Record) takeover.Record {
-		if r.IsBlank("disable_iss_validation") { // Vault before 1.4 has no such field and checks the issuer; the API's default is not to check
+		if r.IsBlank("disable_iss_validation") { // Vault before 1.4 lacks this field and checks the issuer. The default of true would turn that check off.
 			r.Set("disable_iss_validation", false)
 		}
 		if !r.IsBlank("use_annotations_as_alias_metadata") {

@@ -60,7 +60,7 @@ func (m *Method) Routes() []engine.Route {
 		},
 		{Path: "role", Help: "List the roles.", List: m.roles.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "role/{name}", Help: "Manage a role, which defines the service accounts that can log in and what token they get.",
+			Path: "role/{name}", Help: "Manage a role. A role defines which service accounts can log in, and the settings of the tokens that they receive.",
 			Answers: engine.Answers{engine.Read: param.Answer[roleInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields:  m.roles.Fields("Name of the role."), Exists: m.roles.Exists, Read: m.roles.Read, Write: m.writeRole, Delete: m.roles.Delete,
 		},

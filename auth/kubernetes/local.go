@@ -34,14 +34,14 @@ type published struct {
 // its pod are gone, shows only when the token ends; so one that never ends is refused.
 func (m *Method) verify(ctx context.Context, conf *config, version uint64, c *claims, r *role, now time.Time) (account, error) {
 	if c.Expiry == nil {
-		return account{}, engine.Errorf(engine.Denied, "permission denied: the jwt never expires, and local_token_verification does not accept such tokens; log in with a token that Kubernetes renews")
+		return account{}, engine.Errorf(engine.Denied, "permission denied: the jwt never expires, and local_token_verification does not accept such tokens; log in with a service account token that expires")
 	}
 	if c.NotBefore != nil && now.Add(leeway).Before(c.NotBefore.Time()) {
 		return account{}, engine.Errorf(engine.Denied, "permission denied: the jwt is not valid before %s; check the clocks", c.NotBefore.Time().UTC().Format(time.RFC3339))
 	}
 	// The API server's own audience is its issuer, unless it was told otherwise (--api-audiences).
 	if r.Audience == "" && !slices.Contains(c.Audience, c.Issuer) {
-		return account{}, engine.Errorf(engine.Denied, "invalid audience (aud) claim: the role has no audience, so the jwt's audience must include its issuer (iss); to accept another audience, set audience on the role")
+		return account{}, engine.Errorf(engine.Denied, "invalid audience (aud) claim: the role has no audience, so the jwt's aud claim must include the value of its iss claim; to accept another audience, set audience on the role")
 	}
 	if a, err := kube.ParseUsername(c.Subject); err != nil || a.Namespace != c.Namespace || a.Name != c.Name || c.UID == "" {
 		return account{}, engine.Errorf(engine.Denied, "permission denied: the jwt is not a service account token")

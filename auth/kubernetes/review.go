@@ -78,7 +78,7 @@ func judge(s kube.Review, jwt, audience string) (account, error) {
 	// An API server that knows nothing of audiences would have passed a token
 	// made for somebody else.
 	if audience != "" && !slices.Contains(s.Audiences, audience) {
-		return account{}, engine.Errorf(engine.Denied, "lookup failed: the API server did not confirm the role's audience %q", audience)
+		return account{}, engine.Errorf(engine.Denied, "lookup failed: the API server did not confirm that the token has the role's audience %q", audience)
 	}
 	a, err := kube.ParseUsername(s.User.Username)
 	if err != nil || s.User.UID == "" {
@@ -210,7 +210,7 @@ func judgeStatus(host string, status int, w whose) error {
 	case status == http.StatusUnauthorized && w == callers:
 		return engine.Errorf(kind, "permission denied: %s does not accept %s; the token may be invalid, expired, or for another audience", host, subject)
 	case status == http.StatusUnauthorized:
-		return engine.Errorf(kind, "lookup failed: %s does not accept %s; the token may have expired or belong to another cluster: write the config with a valid token_reviewer_jwt, or omit that field to use the pod's token", host, subject)
+		return engine.Errorf(kind, "lookup failed: %s does not accept %s; the token may have expired or belong to another cluster: write the config with a valid token_reviewer_jwt, or omit that field to use the token of this server's pod", host, subject)
 	case status == http.StatusForbidden:
 		return engine.Errorf(kind, "lookup failed: %s does not let %s create TokenReviews; bind the cluster role system:auth-delegator to that token's service account", host, subject)
 	case status/100 == 3:

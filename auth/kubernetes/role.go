@@ -23,7 +23,7 @@ const (
 type role struct {
 	Names       []string   `json:"bound_service_account_names" help:"Service accounts that may log in. * is a wildcard."`
 	Namespaces  []string   `json:"bound_service_account_namespaces" help:"Kubernetes namespaces whose service accounts may log in. * is a wildcard."`
-	Selector    string     `json:"bound_service_account_namespace_selector,omitempty" help:"Label selector in JSON or YAML. Service accounts in matching namespaces may also log in. The token that creates TokenReviews then needs permission to get namespaces."`
+	Selector    string     `json:"bound_service_account_namespace_selector,omitempty" help:"Label selector in JSON or YAML. Service accounts in matching namespaces may also log in. If you set a selector, the reviewer token needs permission to get namespaces."`
 	Audience    string     `json:"audience" param:",omitempty" help:"Audience that the token must have."` // "": the API server's own
 	AliasSource string     `json:"alias_name_source" enum:"serviceaccount_uid,serviceaccount_name" default:"serviceaccount_uid" help:"Source of the entity alias's name: serviceaccount_uid (the default) or serviceaccount_name."`
 	Token       auth.Token `json:"token"`
@@ -41,8 +41,8 @@ func (m *Method) writeRole(ctx context.Context, req *engine.Request) (*engine.Re
 		}
 		var warnings []string
 		if r.Audience == "" {
-			warnings = append(warnings, fmt.Sprintf("Role %q has no audience, so a token whose audience is the API server itself can log in. "+
-				"If the callers can request tokens with an audience, set that audience on the role.", req.Data.String("name")))
+			warnings = append(warnings, fmt.Sprintf("Role %q has no audience, so it accepts tokens that were issued for the Kubernetes API server itself. "+
+				"If your clients can request tokens for a dedicated audience, set that audience on the role.", req.Data.String("name")))
 		}
 		return append(warnings, r.Token.Warnings(m.mount, before)...), nil
 	})

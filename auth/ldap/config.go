@@ -28,7 +28,7 @@ type config struct {
 	membership
 	Dereference   string     `json:"dereference_aliases" default:"never" param:",trim" enum:"never,finding,searching,always" help:"When to dereference aliases: never (the default), finding, searching or always."`
 	MaxPageSize   int64      `json:"max_page_size" help:"Page size of the group search. 0 or less turns paging off."`
-	UsernameAlias bool       `json:"username_as_alias" help:"Use the login name as the entity alias's name, instead of the value of the user attribute."`
+	UsernameAlias bool       `json:"username_as_alias" help:"Name the entity alias after the login name. Otherwise, the alias is named after the value of the userattr attribute."`
 	CaseSensitive bool       `json:"case_sensitive_names" help:"Treat the names of users and groups as case-sensitive."`
 	DenyNullBind  bool       `json:"deny_null_bind" default:"true" answer:"Without effect: an empty password is always refused." help:"Kept for compatibility: an empty password is always refused."`
 	Schema        string     `json:"schema,omitempty" default:"openldap" enum:"openldap" help:"Only openldap is supported, because config/rotate-root uses LDAP's password change operation."`
@@ -44,10 +44,10 @@ type people struct {
 	// may be right.
 	NextPass       auth.Secret `json:"next_bindpass,omitempty" param:"-"`
 	UserDN         string      `json:"userdn" param:",trim" help:"Base DN of the user search, such as ou=people,dc=example,dc=com."`
-	UserAttr       string      `json:"userattr" default:"cn" param:",trim" help:"Attribute with the login name, such as uid or sAMAccountName. The default is cn. Users must not be able to change it."`
+	UserAttr       string      `json:"userattr" default:"cn" param:",trim" help:"Attribute that contains the login name, such as uid or sAMAccountName. The default is cn. Choose an attribute that users cannot change themselves."`
 	UserFilter     string      `json:"userfilter" default:"({{.UserAttr}}={{.Username}})" help:"Filter that finds a user. It can use {{.UserAttr}} and {{.Username}}. The default is ({{.UserAttr}}={{.Username}})."` // "": by UserAttr, or UPNDomain
 	UPNDomain      string      `json:"upndomain" param:",trim" help:"Active Directory domain. It is appended to usernames to form the userPrincipalName."`
-	SAMAccountName bool        `json:"enable_samaccountname_login" help:"With a UPN domain, accept sAMAccountName as well as userPrincipalName."`
+	SAMAccountName bool        `json:"enable_samaccountname_login" help:"If upndomain is set, let users log in with their sAMAccountName as well as their userPrincipalName."`
 	DiscoverDN     bool        `json:"discoverdn" help:"Search for users with an anonymous bind."`
 }
 
@@ -55,7 +55,7 @@ type people struct {
 type membership struct {
 	GroupDN        string `json:"groupdn" param:",trim" help:"Base DN of the group search. If empty, there is no group search, but use_token_groups still applies."`
 	GroupFilter    string `json:"groupfilter" default:"(|(memberUid={{.Username}})(member={{.UserDN}})(uniqueMember={{.UserDN}}))" help:"Filter that finds a user's groups. It can use {{.UserDN}} and {{.Username}}. The default matches memberUid, member and uniqueMember."`
-	GroupAttr      string `json:"groupattr" default:"cn" param:",trim" help:"Attribute with a group's name. The default is cn. If the attribute holds a DN, as memberOf does, the cn in that DN is used."`
+	GroupAttr      string `json:"groupattr" default:"cn" param:",trim" help:"Attribute that contains a group's name. The default is cn. If the attribute contains a DN, as memberOf does, the group's name is the cn in that DN."`
 	AnonymousGroup bool   `json:"anonymous_group_search" help:"Search for groups with an anonymous bind."`
 	TokenGroups    bool   `json:"use_token_groups" help:"Read groups, including nested groups, from Active Directory's tokenGroups. Off by default."`
 }

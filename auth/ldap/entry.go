@@ -115,7 +115,7 @@ func (f folder) write(ctx context.Context, req *engine.Request) (*engine.Respons
 		return nil, err
 	}
 	if len(name) > maxName || tidy(name) != name { // what is not tidy, no name of the directory comes to
-		return nil, engine.Invalidf("a name must be at most %d bytes in Unicode form NFKC, without leading, trailing or repeated spaces", maxName)
+		return nil, engine.Invalidf("a name must be at most %d bytes long, must be in Unicode form NFKC, and must not have leading, trailing or repeated spaces", maxName)
 	}
 	if strings.HasSuffix(name, "/") {
 		return nil, engine.Invalidf("a name cannot end with a slash: remove it from the path")

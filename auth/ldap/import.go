@@ -35,15 +35,15 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	if complete {
 		return nil
 	}
-	// The missing policies might contain deny rules, so remove the configuration to block all logins.
-	into.Alert("config", "not imported, so nobody can log in: a group or user could not be imported, and logins would lack that group's or user's policies. Write the group or user first, then write the configuration")
+	// A group or user was not imported, and its policies might contain deny rules. Remove the configuration, which blocks all logins.
+	into.Alert("config", "not imported, so nobody can log in. A group or user failed to import, so tokens would be issued without that group's or user's policies. Write the group or user first, then write the configuration")
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 		req.Storage.Delete(configKey)
 		return nil
 	})
 }
 
-// importEntry imports a group or a user. It reports whether the entry grants the same policies as it did in Vault.
+// importEntry imports a group or a user. It reports whether that group or user still grants the same policies as in Vault.
 func importEntry(ctx context.Context, from takeover.Source, into takeover.Target, key string, caseSensitive bool) (bool, error) {
 	value, err := from.Get(key)
 	if err != nil {
@@ -55,7 +55,7 @@ func importEntry(ctx context.Context, from takeover.Source, into takeover.Target
 	}
 	kind, name, _ := strings.Cut(key, "/")
 	path := kind + "s/" + name
-	if !caseSensitive && name != strings.ToLower(name) { // the entry dates from when names were case-sensitive; importing it would activate an entry that Vault ignores
+	if !caseSensitive && name != strings.ToLower(name) { // Vault ignores this entry, which was written while names were case-sensitive. Importing it would activate it.
 		into.Note(path, "skipped: this entry had no effect on the old server, because its name has uppercase letters and case_sensitive_names is off")
 		return true, nil
 	}
@@ -72,12 +72,12 @@ func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 		"EnableSamaccountnameLogin", "enable_samaccountname_login").ConvertTokenFields()
 }
 
-// dropRotationSettings drops settings that affect only the rotation of bindpass, not logins. It reports a loss for each one that
-// was set.
+// dropRotationSettings drops the named settings, which affect the rotation of bindpass but not logins. If a dropped setting had a
+// value, the import report lists the setting as lost.
 func dropRotationSettings(r takeover.Record, into takeover.Target, names ...string) {
 	for _, name := range names {
 		if !r.IsBlank(name) {
-			into.ReportLoss("config", name+" is not supported. Logins work; before you call config/rotate-root, check that it works with your directory")
+			into.ReportLoss("config", name+" is not supported. Logins are not affected. Before you rely on config/rotate-root, check that your directory supports it")
 		}
 		r.Drop(name)
 	}

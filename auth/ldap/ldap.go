@@ -49,8 +49,8 @@ func (m *Method) folders() (groups, users folder) {
 // Routes implements engine.Engine.
 func (m *Method) Routes() []engine.Route {
 	groups, users := m.folders()
-	policies := engine.Field{Name: "policies", Type: engine.StringList, Help: "Policies of the tokens."}
-	rotate := engine.Route{Path: "config/rotate-root", Help: "Rotate the binddn password. Only this server knows the new password.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, External: true, Write: m.rotateRoot}
+	policies := engine.Field{Name: "policies", Type: engine.StringList, Help: "Policies to attach to tokens at login."}
+	rotate := engine.Route{Path: "config/rotate-root", Help: "Rotate the binddn password. The new password is stored on this server and is never returned.", Answers: engine.Answers{engine.Update: engine.Nothing{}}, External: true, Write: m.rotateRoot}
 	alias := rotate
 	alias.Path = "rotate-root"
 	return []engine.Route{
@@ -59,7 +59,7 @@ func (m *Method) Routes() []engine.Route {
 		{Path: "groups", Help: "List the groups that have policies.", List: groups.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "groups/{name...}", Help: "Manage the policies of an LDAP group.", Answers: engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Fields: []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the group, as it appears in groupattr."}, policies},
+			Fields: []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the LDAP group, as given by the attribute that groupattr names."}, policies},
 			Exists: groups.exists, Read: groups.read, Write: groups.write, Delete: groups.delete,
 		},
 		{Path: "users", Help: "List the users that have policies or groups assigned here.", List: users.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},

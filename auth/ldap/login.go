@@ -44,7 +44,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 		p.alias = p.name
 	}
 	if p.alias == "" {
-		return nil, engine.Invalidf("cannot read your %s attribute, which identifies you to this server: ask the directory's administrator to set the attribute, or to let binddn read it", c.UserAttr)
+		return nil, engine.Invalidf("cannot read your %s attribute, which identifies you to this server: ask the directory's administrator to set the attribute, or to let the binddn account read it", c.UserAttr)
 	}
 	e, err := m.entitle(ctx, req, c, p.name, p.groups)
 	if err != nil {

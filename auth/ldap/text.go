@@ -58,7 +58,7 @@ func render(template string, values map[string]string) (string, error) {
 func checkFilter(template string, variables ...string) error {
 	for _, at := range variable.FindAllStringSubmatchIndex(template, -1) {
 		if i := strings.LastIndexAny(template[:at[0]], "(="); template[at[2]:at[3]] != "UserAttr" && (i < 0 || template[i] != '=') {
-			return fmt.Errorf("%s must follow an =, as in (uid=%[1]s)", template[at[0]:at[1]])
+			return fmt.Errorf("%s must come after an equals sign, as in (uid=%[1]s)", template[at[0]:at[1]])
 		}
 	}
 	values := map[string]string{}

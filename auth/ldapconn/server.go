@@ -26,7 +26,7 @@ type Server struct {
 	StartTLS       bool        `json:"starttls" help:"Upgrade an ldap:// connection to TLS."`
 	InsecureTLS    bool        `json:"insecure_tls" help:"Do not verify the directory's certificate. An attacker on the network can then read all passwords."`
 	Certificate    string      `json:"certificate" help:"CA of the directory, in PEM. The default is the system's CAs."`
-	ClientCert     string      `json:"client_tls_cert" help:"Client certificate for the directory, in PEM."`
+	ClientCert     string      `json:"client_tls_cert" help:"Client certificate to present to the directory, in PEM."`
 	ClientKey      auth.Secret `json:"client_tls_key" param:",trim,writeonly" help:"Key of the client certificate, in PEM. It is never returned."`
 	TLSMin         string      `json:"tls_min_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"Minimum TLS version: tls10, tls11, tls12 (the default) or tls13."`
 	TLSMax         string      `json:"tls_max_version" default:"tls12" param:",trim" enum:"tls10,tls11,tls12,tls13" help:"Maximum TLS version: tls10, tls11, tls12 (the default) or tls13."`
@@ -71,7 +71,7 @@ func (s *Server) Warnings() []string {
 		out = append(out, "Passwords are sent unencrypted over ldap://. Use ldaps://, or set starttls=true.")
 	}
 	if s.InsecureTLS {
-		out = append(out, "With insecure_tls, an attacker between this server and the directory can read all passwords. Set certificate instead.")
+		out = append(out, "With insecure_tls, an attacker between this server and the directory can read all passwords. Instead of insecure_tls, set the certificate parameter to the directory's CA.")
 	}
 	return out
 }

@@ -12,7 +12,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	return takeover.EachRecord(ctx, from, "user/", func(name string, r takeover.Record) error {
 		if hash := r.Bytes("PasswordHash"); len(hash) > 0 {
 			r.Set("password_hash", string(hash))
-		} else if r.IsBlank("Password") { // the plaintext field of Vault versions that did not hash passwords
+		} else if r.IsBlank("Password") { // early Vault versions stored the password unhashed in this field
 			into.ReportLoss("users/"+name, "the user has no password")
 			return nil
 		}

@@ -137,13 +137,13 @@ func checkHash(hash string) (warnings []string, err error) {
 	cost, err := bcrypt.Cost([]byte(hash))
 	// bcrypt would refuse a malformed end only at the login, and faster than a wrong password.
 	if err != nil || len(hash) != 60 || strings.Trim(hash[7:], bcryptAlphabet) != "" {
-		return nil, engine.Invalidf("password_hash is not a bcrypt hash, such as \"$2b$10$…\" with 60 characters")
+		return nil, engine.Invalidf("password_hash is not a bcrypt hash: expected 60 characters, such as \"$2b$10$…\"")
 	}
 	if cost > maxCost {
 		return nil, engine.Invalidf("password_hash has cost %d; the maximum is %d, because every login must compute the hash", cost, maxCost)
 	}
 	if cost != bcrypt.DefaultCost {
-		return []string{fmt.Sprintf("password_hash has cost %d, not %d, so a login takes a different time than for an unknown user, which reveals that the user exists. "+
+		return []string{fmt.Sprintf("password_hash has cost %d, not %d. Login attempts therefore take a different amount of time for this user than for unknown users. The timing reveals that the user exists. "+
 			"Set password instead, so that this server generates the hash.", cost, bcrypt.DefaultCost)}, nil
 	}
 	return nil, nil

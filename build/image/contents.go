@@ -111,7 +111,7 @@ func (p packages) serverSystem() (tree, error) {
 	t.add("usr/share/common-licenses/GPL-2", 0o644, gpl)
 	t.add("usr/share/doc/busybox-static/SOURCE", 0o644, fmt.Appendf(nil, "/bin/busybox is Debian's package busybox-static %s (%s), unchanged.\n"+
 		"It is built from Debian's source package %s, and linked with: %s.\n"+
-		"Debian's snapshot archive has every version of these packages; apt-get source fetches the current one.\n",
+		"Debian's snapshot archive has every version of these packages; \"apt-get source\" fetches only the current version.\n",
 		p.busybox.version, p.busybox.arch, p.busybox.source, p.busybox.builtUsing))
 	t.mkdir("tmp", 0o1777, 0, 0)
 	for _, dir := range []string{"home/vault", "vault", "vault/config", "vault/data", "vault/file", "vault/logs"} {

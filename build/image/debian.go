@@ -46,7 +46,7 @@ func openApt(architectures []string) (a apt, close func() error, err error) {
 	for _, program := range []string{"apt-get", "dpkg-deb"} {
 		if _, err := exec.LookPath(program); err != nil {
 			return a, nil, fmt.Errorf("%w: the image's busybox and CA certificates come from Debian packages; build on Debian or Ubuntu, "+
-				"or with docker build, which uses Debian", err)
+				"or run docker build, which builds in a Debian container", err)
 		}
 	}
 	cache, err := os.UserCacheDir()
@@ -119,8 +119,8 @@ func (a apt) fetch(ctx context.Context, names ...string) ([]deb, error) {
 			d, err = a.download(ctx, name)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("%w\nCheck that this machine's apt sources provide the package %s. The mirror may not carry the requested architecture "+
-				"(Ubuntu uses a separate mirror): build only for this machine's architecture, or add an apt source", err, name)
+			return nil, fmt.Errorf("%w\nCheck that this machine's apt sources provide the package %s. The apt mirror may not have the requested architecture "+
+				"(Ubuntu uses a separate mirror for some architectures): build only for this machine's architecture, or add an apt source", err, name)
 		}
 		debs = append(debs, d)
 	}

@@ -94,7 +94,7 @@ func checkPINCounter(token pkcs11.TokenInfo) error {
 	case token.Flags&pkcs11.CKF_USER_PIN_LOCKED != 0:
 		return status.Errorf(codeRefused, "the PIN of the token %q is locked: unlock it with the security officer's PIN", token.Label)
 	case token.Flags&pkcs11.CKF_USER_PIN_FINAL_TRY != 0:
-		return status.Errorf(codeRefused, "one more wrong PIN would lock the token %q, so no login was tried: "+
+		return status.Errorf(codeRefused, "one more wrong PIN would lock the token %q, so the plugin did not try to log in: "+
 			"check the configured PIN, then reset the counter by logging in once with \"pkcs11-tool --login\"", token.Label)
 	}
 	return nil
@@ -122,9 +122,9 @@ func findToken(lib *pkcs11.Ctx, c hsmconfig.Config) (slot uint, token pkcs11.Tok
 	}
 	switch {
 	case matches > 1:
-		return 0, token, status.Errorf(codeSettings, "%d tokens match: add slot or serial to choose among %s", matches, strings.Join(present, ", "))
+		return 0, token, status.Errorf(codeSettings, "%d tokens match: set slot or serial to choose one of %s", matches, strings.Join(present, ", "))
 	case len(present) == 0:
-		return 0, token, status.Error(codeUnreachable, "the library found no token: connect it, and check that the server's user may access it")
+		return 0, token, status.Error(codeUnreachable, "the library found no token: connect the token, and check that the server's operating system user may access it")
 	case matches == 0:
 		return 0, token, status.Errorf(codeUnreachable, "the configured token is not present: connect it, or correct token_label, slot or serial. The library found %s", strings.Join(present, ", "))
 	}
@@ -140,7 +140,7 @@ func is(err error, codes ...pkcs11.Error) bool {
 func tokenError(action string, err error) error {
 	switch {
 	case is(err, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_EXPIRED, pkcs11.CKR_USER_PIN_NOT_INITIALIZED):
-		return status.Errorf(codeRefused, "%s: %v; set the PIN again with the token's own tools", action, err)
+		return status.Errorf(codeRefused, "%s: %v; set the PIN again with the token vendor's tools", action, err)
 	case is(err, pkcs11.CKR_KEY_FUNCTION_NOT_PERMITTED, pkcs11.CKR_USER_NOT_LOGGED_IN, pkcs11.CKR_FUNCTION_REJECTED):
 		return status.Errorf(codeRefused, "%s: %v; the key must allow this user to encrypt and decrypt", action, err)
 	case is(err, pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_MECHANISM_PARAM_INVALID, pkcs11.CKR_ARGUMENTS_BAD, pkcs11.CKR_KEY_TYPE_INCONSISTENT):

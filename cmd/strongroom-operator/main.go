@@ -67,8 +67,8 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 	flags.DurationVar(&s.LeaseDuration, "leader-election-lease-duration", 0, "a replica is considered dead if it has not renewed its Lease for this `time` (default 8s)")
 	flags.IntVar(&s.Shards, "shards", 1, "`number` of shards to divide the namespaces into; with more than one shard, all replicas are active")
 	flags.IntVar(&s.Replicas, "replicas", 1, "expected `number` of replicas, used to distribute the shards evenly")
-	flags.StringVar(&s.OperatorNamespace, "operator-namespace", ownNamespace(), "`namespace` whose resources named \"default\" apply to all other namespaces (default the pod's namespace)")
-	flags.Func("global-vault-auth-options", "comma-separated `options` for VaultAuths: allow-default-globals lets a VaultAuth inherit from the default VaultAuthGlobal without naming it", func(value string) error {
+	flags.StringVar(&s.OperatorNamespace, "operator-namespace", ownNamespace(), "the operator's `namespace`. Resources named \"default\" in this namespace serve as defaults for all other namespaces (default the pod's namespace)")
+	flags.Func("global-vault-auth-options", "comma-separated `options` for VaultAuths: with allow-default-globals, a VaultAuth that names no VaultAuthGlobal can inherit from the default one", func(value string) error {
 		for option := range strings.SplitSeq(value, ",") {
 			if option != "allow-default-globals" {
 				return fmt.Errorf("unknown option %q: only allow-default-globals is supported", option)
@@ -87,7 +87,7 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 		return nil
 	})
 	flags.BoolVar(&s.ConfigResources, "config-resources", false, "manage policies, roles and mounts with VaultPolicy, VaultAuthRole and VaultConfig")
-	flags.StringVar(&s.ReportAs, "report-as", "", "cluster `name` to use in reports to each Strongroom server. A report lists the resources that use the server's secrets, and the status of each resource. It contains no secret values (default: no reports)")
+	flags.StringVar(&s.ReportAs, "report-as", "", "send reports to each Strongroom server under this cluster `name`. A report gives the name and status of each resource that uses the server's secrets. Reports contain no secret values (default: no reports)")
 	flags.Float64Var(&s.QPS, "kube-client-qps", 0, "average `requests` per second to the API server (default 500)")
 	flags.IntVar(&s.Burst, "kube-client-burst", 0, "maximum burst of `requests` to the API server (default 1000)")
 	flags.IntVar(&s.Concurrency, "concurrency", 0, "`number` of resources of each kind to reconcile concurrently (default 16)")
@@ -103,7 +103,7 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 		return nil
 	})
 	flags.Func("resolve", "`HOST:PORT=ADDRESS:PORT`: connect to ADDRESS:PORT instead of HOST:PORT, like curl's --connect-to. "+
-		"TLS still verifies HOST. Use this flag when in-cluster host names do not resolve locally; may be repeated", func(value string) error {
+		"TLS still verifies HOST. Use this flag when in-cluster host names do not resolve locally. The flag may be repeated", func(value string) error {
 		return addResolve(instead, value)
 	})
 	if err := flags.Parse(args); err != nil {

@@ -79,7 +79,7 @@ func (d schemaDiff) err() error {
 		text += fmt.Sprintf(" and %d more", len(missing)-named)
 	}
 	return fmt.Errorf("the cluster's CustomResourceDefinitions lack %s; stop any other operator that installs these CRDs, "+
-		"then upgrade the Helm release with its hooks or run: strongroom-operator crds apply", text)
+		"then upgrade the Helm release with hooks enabled, or run: strongroom-operator crds apply", text)
 }
 
 // schemaChecker compares the schemas that a cluster serves with this version's. It is not safe for concurrent use.
@@ -164,7 +164,7 @@ func (c *schemaChecker) diff(ctx context.Context) (schemaDiff, error) {
 			return schemaDiff{}, fmt.Errorf("check the cluster's definitions: read %s: %w", schemasPath, err)
 		}
 	default:
-		return schemaDiff{}, fmt.Errorf("check the cluster's definitions: GET %s: %s; the ClusterRole system:discovery must allow it", schemasPath, response.Status)
+		return schemaDiff{}, fmt.Errorf("check the cluster's definitions: GET %s: %s; the ClusterRole system:discovery must allow this request", schemasPath, response.Status)
 	}
 	c.etag, c.last = response.Header.Get("Etag"), compareSchemas(c.want, document.Components.Schemas)
 	return c.last, nil

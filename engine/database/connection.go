@@ -59,9 +59,9 @@ func (b *backend) connectionRoutes() []engine.Route {
 		{Path: "config/{name}", Help: "A connection to a database.", Fields: fields, Answers: one(engine.Either{Connection{}, PluginConnection{}}), Exists: exists(connectionPrefix), External: true,
 			Read: readConnection, Write: b.writeConnection, Delete: b.deleteConnection},
 		{Path: "reset/{name}", Help: "Close a connection's pool and reconnect.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.reset},
-		{Path: "reload/{plugin_name}", Help: "Close the pools of all connections that use a plugin. Each connection reconnects on its next use.", External: true, Write: b.servers.reload,
+		{Path: "reload/{plugin_name}", Help: "Close the pool of every connection that uses the named plugin. Each connection reconnects on its next use.", External: true, Write: b.servers.reload,
 			Fields: []engine.Field{{Name: "plugin_name", Required: true, Help: "Name of the plugin."}}, Answers: engine.Answers{engine.Update: Reloaded{}}},
-		{Path: "rotate-root/{name}", Help: "Rotate the password of the connection's own user. The new password cannot be read.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.rotateRoot},
+		{Path: "rotate-root/{name}", Help: "Rotate the password that the connection logs in with. The new password is never returned.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.rotateRoot},
 	}
 }
 
@@ -239,7 +239,7 @@ func (c *connection) cancelRotation(req *engine.Request) (warnings []string) {
 	}
 	sameUser := !d.Has("username") || d.String("username") == c.Username
 	if sameUser && isStoredPassword(c, d) {
-		return []string{"an unfinished rotate-root request will replace this password; to cancel the rotation, set a different password in the database and write it to this connection"}
+		return []string{"an unfinished rotate-root request will replace this password. To cancel the rotation, set a different password in the database, then write that password to this connection"}
 	}
 	req.Work.Remove(c.Root.Next, rootWork+c.name)
 	c.Root = root{}

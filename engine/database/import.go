@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// importer imports the database engine's data that Vault or OpenBao has stored.
+// importer imports a database mount from Vault's or OpenBao's storage.
 type importer struct {
 	plugins engine.DatabasePlugins // nil if plugins are disabled
 }
@@ -20,12 +20,12 @@ var credentialTypes = []string{"password", "rsa_private_key", "client_certificat
 
 // Import implements takeover.Importer. It does not connect to any database.
 func (i importer) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
-	refused := map[string]*connection{} // the connections that were not imported, with only their plugin and allowed roles
+	refused := map[string]*connection{} // the plugin and allowed roles of each connection that was not imported
 	if err := takeover.EachRecord(ctx, from, "config/", func(name string, r takeover.Record) error {
 		stored, err := i.importConnection(ctx, into, name, r)
 		if !stored {
 			refused[name] = &connection{Plugin: r.Text("plugin_name")}
-			_ = json.Unmarshal(r["allowed_roles"], &refused[name].AllowedRoles) // on error, no roles are allowed
+			_ = json.Unmarshal(r["allowed_roles"], &refused[name].AllowedRoles) // if decoding fails, the list stays empty and allows no roles
 		}
 		return err
 	}); err != nil {
@@ -67,7 +67,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 		importRedis(r)
 	}
 	var seconds json.Number
-	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // stored as the client sent it, so a number is in seconds, not nanoseconds
+	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // Vault stores this value as the client sent it, so a number means seconds, not nanoseconds
 		r.Set("max_connection_lifetime", seconds.String())
 	}
 	var stored bool
@@ -81,14 +81,14 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 		return false, err
 	}
 	if !stored {
-		into.Alert(path, "this server cannot drop the users that the old server created in this database: revoke their leases on the old server before the switch")
+		into.Alert(path, "this server cannot drop the database users that the old server created: revoke their leases on the old server before you switch to this server")
 		return false, nil
 	}
 	if paramsOf(r.Text("plugin_name")) == (mysqlParams{}) {
 		into.Note(path, "the connection's user needs GRANT SELECT (User, Host) ON mysql.user to create and revoke users. The old server did not need this grant")
 	}
 	if scheduled {
-		into.Alert(path, "imported without scheduled rotation of the root password: write to rotate-root on your own schedule")
+		into.Alert(path, "imported without scheduled rotation of the root password: call the rotate-root endpoint on your own schedule")
 	}
 	return true, into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		c, err := needConnection(ctx, req.Storage, name)
@@ -96,7 +96,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 			return err
 		}
 		if c.params() == (redisParams{}) && c.Redis.Persistence == "" {
-			into.Note(path, "this server runs ACL SAVE after every change to a user, and the change fails if the save fails. If the database cannot write its ACL file, set persistence_mode=none")
+			into.Note(path, "this server runs ACL SAVE after every change to a database user. If ACL SAVE fails, the change fails too. If the database cannot write its ACL file, set persistence_mode=none")
 		}
 		c.Verify, c.Rotation = verify, importedRotation(c.Plugin, c.Rotation)
 		return c.save(req.Storage)

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/test/pgtest"
 )
 
-// These are shortened copies of the Vault 2.0.1 records in test/vaultdata/engines.
+// The records that these helpers build are shortened copies of the Vault 2.0.1 records in test/vaultdata/engines.
 func oldStaticRole(user, password, last, schedule string) string {
 	return fmt.Sprintf(`{"db_name":"pg","credential_type":0,"static_account":{"username":%q,"password":%q,"last_vault_rotation":%q,%s}}`, user, password, last, schedule)
 }
@@ -23,7 +23,7 @@ func oldStaticWAL(role, password, last string) string {
 }
 
 // Vault changed the passwords of the users "admin" and "pending", but stopped before storing the new passwords. Vault also missed
-// the rotation of "overdue".
+// a scheduled rotation for the user "overdue".
 func TestImportFinishesRotations(t *testing.T) {
 	pg := pgtest.New(t)
 	pg.Query(t, `CREATE ROLE admin LOGIN SUPERUSER PASSWORD 'new'; CREATE ROLE pending LOGIN PASSWORD 'new'; CREATE ROLE done LOGIN PASSWORD 'old'; CREATE ROLE overdue LOGIN PASSWORD 'old'`)
@@ -79,7 +79,8 @@ func TestImportOfMySQLRolesThatShareAName(t *testing.T) {
 	}
 }
 
-// If a connection is not imported, its static role is kept only if the connection allowed that role.
+// This test's connection cannot be imported. A static role that uses it is imported only if the connection's allowed_roles
+// includes the role.
 func TestImportWithoutConnection(t *testing.T) {
 	m := &mounted{enginetest.New(t, storage.NewMem(), "database/", Factory, nil), t}
 	const last, period = "2020-01-01T00:00:00Z", `"rotation_period":60000000000`

@@ -11,8 +11,8 @@ import (
 )
 
 // importPluginConnection stores a connection whose plugin is not built in, and reports whether the connection was stored. It does
-// not start the plugin. The argument r has the parameters that this server handles, and the argument details has the plugin's
-// parameters.
+// not start the plugin. The parameters that this server handles are in r, and the plugin's own
+// parameters are in details.
 func (i importer) importPluginConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage) (stored bool, err error) {
 	path, plugin := "config/"+name, r.Text("plugin_name")
 	body, unknown := r.RequestBody(commonFields())

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// oldStatic is a static role as the old server stores it. Durations are nanoseconds.
+// oldStatic is a static role as the old server stores it. Durations are in nanoseconds.
 type oldStatic struct {
 	name   string
 	plugin string // the plugin of the role's connection; set only if that connection was not imported
@@ -31,8 +31,8 @@ type oldStatic struct {
 	}
 }
 
-// importStaticRoles imports the static roles. A role whose connection was not imported is still imported with its password, on two
-// conditions. The connection must have allowed the role, and the connection's plugin must be built in.
+// importStaticRoles imports the static roles. A role and its password can be imported even if the role's connection was not.
+// In that case, the connection's allowed_roles must include the role, and the connection's plugin must be built in.
 func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.Target, refused map[string]*connection) error {
 	var all []*oldStatic
 	if err := takeover.EachRecord(ctx, from, "static-role/", func(name string, r takeover.Record) error {
@@ -40,14 +40,14 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 		if json.Unmarshal(r["static_account"], &old.account) != nil {
 			return takeover.Malformed("the stored static role %s", name)
 		}
-		const advice = ": read its credentials on the old server before the switch"
+		const advice = ": read the role's credentials on the old server before you switch to this server"
 		path, c := "static-roles/"+name, refused[r.Text("db_name")]
 		switch {
 		case c != nil && (kinds()[c.Plugin].open == nil || !c.allows(name)):
 			into.ReportLoss(path, "not imported, because its connection was not imported"+advice)
 			return nil
 		case !old.IsBlank("credential_type") && old.Text("credential_type") != "password" || old.account.SelfManaged != "":
-			into.ReportLoss(path, "not imported, because static roles support only passwords, and cannot be self-managed"+advice)
+			into.ReportLoss(path, "not imported, because the role is self-managed or its credential is not a password"+advice)
 			return nil
 		case c != nil:
 			into.Alert(path, "imported with its password. The password is not rotated until you write the role's connection again")
@@ -60,7 +60,7 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 	}); err != nil {
 		return err
 	}
-	// This server allows only one role per user. If several roles share a user, the role that rotated last has the valid password.
+	// This server allows only one static role per user. If several roles share a user, the most recently rotated role has the valid password.
 	slices.SortStableFunc(all, func(a, b *oldStatic) int { return b.account.Last.Compare(a.account.Last) })
 	for _, old := range all {
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error { return old.store(ctx, req, into) }); err != nil {
@@ -70,15 +70,15 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 	return nil
 }
 
-// store imports the role with its current password and the time of its next rotation. An overdue rotation runs when the mount
-// starts serving.
+// store imports the role, including its current password and next rotation time. An overdue rotation runs as soon as the
+// imported mount is active.
 func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeover.Target) error {
 	a := old.account
 	s := &static{name: old.name, Connection: old.Text("db_name"), Username: a.Username, Password: a.Password}
 	s.Schedule = schedule{Period: int64(a.Period / time.Second), Cron: a.Cron, Window: int64(a.Window / time.Second)}
 	if _, err := parseCron(a.Cron); err != nil && (a.Cron != "" || a.Period < rotation.MinPeriod) {
 		s.Schedule = schedule{Period: int64(max(a.Next.Sub(a.Last), 24*time.Hour) / time.Second)}
-		into.ReportLoss("static-roles/"+old.name, "imported with a rotation_period, because its rotation_schedule is not supported: write the schedule again")
+		into.ReportLoss("static-roles/"+old.name, "imported with a rotation_period, because its rotation_schedule is not supported: write a new rotation_schedule to the role")
 	}
 	var statements struct {
 		Rotation []string `json:"rotation"`
@@ -107,28 +107,28 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	if !a.Last.IsZero() {
 		s.Rotated = a.Last.UnixMilli()
 	}
-	if s.Planned = a.Next.Unix(); s.Planned <= 0 { // older servers do not store it
+	if s.Planned = a.Next.Unix(); s.Planned <= 0 { // older servers do not store the next rotation time
 		s.Planned = s.Schedule.next(time.UnixMilli(cmp.Or(s.Rotated, time.Now().UnixMilli())))
 	}
 	return s.save(req, s.Planned)
 }
 
-// duplicateReason explains why a second static role for the same username is not imported. In MySQL, that role may manage a
-// different account.
+// duplicateReason explains why a second static role for the same username is not imported. In MySQL, two accounts
+// can share a username, so the second role may manage a different account.
 func duplicateReason(plugin string) string {
 	if paramsOf(plugin) == (mysqlParams{}) {
-		return "not imported, because another static role on its connection has the same username. If this role rotates an account for a different host, " +
-			"read its credentials on the old server before the switch, and recreate the role on a separate connection"
+		return "not imported, because another static role has the same connection and username. If this role manages a different MySQL account (same user, different host), " +
+			"read the role's credentials on the old server before you switch to this server. Then recreate the role on a separate connection"
 	}
 	return "not imported: another static role rotated the same user's password more recently. Read that role's credentials instead"
 }
 
-// oldRotation is an entry of the old server's write-ahead log: a password that the database may already have.
+// oldRotation is an entry in the old server's write-ahead log. It records a new password, which may already be set in the database.
 type oldRotation struct {
 	created int64
 
 	Role     string    `json:"role_name"`
-	Username string    `json:"username"` // also matches the spelling UserName, which the log entries of connections use
+	Username string    `json:"username"` // also matches UserName, the spelling in a connection's write-ahead log entries
 	Password string    `json:"new_password"`
 	Last     time.Time `json:"last_vault_rotation"`
 
@@ -137,7 +137,7 @@ type oldRotation struct {
 	OldPassword string `json:"OldPassword"`
 }
 
-// importRotations resumes the latest in-flight rotation of each role or connection. It skips rotations that have finished.
+// importRotations resumes the latest unfinished password rotation of each static role or connection. It skips finished rotations.
 func importRotations(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	var all []*oldRotation
 	if err := takeover.EachRecord(ctx, from, "wal/", func(id string, r takeover.Record) error {

@@ -57,15 +57,15 @@ func commonFields() []engine.Field {
 	return []engine.Field{
 		{Name: "plugin_name", Help: "Database plugin: " + pluginNames(kinds()) + ", or a registered plugin."},
 		{Name: "plugin_version", Help: "Version of a registered plugin."},
-		{Name: "username", Help: "Database user that creates the other users."},
+		{Name: "username", Help: "Database user that this server logs in as to manage other users."},
 		{Name: "password", Help: "Password of the connection's database user. It is never returned."},
 		{Name: "verify_connection", Type: engine.Bool, Default: true, Help: "Verify the connection before storing it."},
 		{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that may use the connection; * is a wildcard."},
 		{Name: "root_rotation_statements", Type: engine.Any, Help: "Statements that change the password of the connection's user. They can use {{username}} and {{password}}."},
 		{Name: "password_policy", Help: "Password policy for generated passwords."},
 		{Name: "username_template", Help: "Template for generated user names."},
-		{Name: "auth_type", Help: "Only for registered plugins, not for built-in ones."},
-		{Name: "service_account_json", Help: "Only for registered plugins, not for built-in ones."},
+		{Name: "auth_type", Help: "Only registered plugins accept this parameter. Built-in plugins reject it."},
+		{Name: "service_account_json", Help: "Only registered plugins accept this parameter. Built-in plugins reject it."},
 	}
 }
 
@@ -92,7 +92,7 @@ func (c *connection) takeKind(kinds map[string]kind, d engine.Data) (kind, error
 
 // otherKind is the error for a write that would change the type of database of c.
 func (c *connection) otherKind(before string) error {
-	return engine.Invalidf("the connection %q uses %s: delete the connection first, or choose another name", c.name, before)
+	return engine.Invalidf("the connection %q uses %s and cannot switch to this plugin: delete the connection first, or choose another connection name", c.name, before)
 }
 
 // takeCommon copies the parameters that the server itself uses, whatever the kind is.

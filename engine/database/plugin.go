@@ -47,7 +47,7 @@ func openPlugin(plugins engine.DatabasePlugins, s dbms.Settings, verify bool) *p
 	p.instance = plugins.Open(s.Plugin.Name, s.Plugin.Version, func(ctx context.Context, conn engine.PluginConn) error {
 		config, err := structpb.NewStruct(pluginConfigOf(s))
 		if err != nil {
-			return errors.New("its configuration cannot be encoded") // err may quote a value
+			return errors.New("the plugin's configuration cannot be encoded") // err may quote a value
 		}
 		var out pluginwire.DatabaseConfig
 		if err := conn.Call(ctx, pluginwire.DatabaseInitialize, &pluginwire.DatabaseConfig{Config: config, Verify: verify}, &out); err != nil {

@@ -77,6 +77,6 @@ func (u *pluginUser) undo(ctx context.Context) {
 // logUnknown reports that a plugin may have created the user of l, whose name the server never stored.
 func (l lent) logUnknown(b *backend, details ...any) {
 	requested := time.Unix(l.Until, 0).Add(-newUserTimeout).UTC().Format(time.RFC3339)
-	b.logger.Error("a plugin may have created a database user that has no lease: find and delete the user that was created for this role at about the time that this log entry gives as 'requested'",
+	b.logger.Error("a plugin may have created a database user that has no lease: find that user in the database and delete it. It would have been created for this role at about the time in the 'requested' field",
 		append([]any{"connection", l.Connection, "role", l.Role, "requested", requested}, details...)...)
 }

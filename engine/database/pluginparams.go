@@ -23,7 +23,7 @@ type externalConfig struct {
 // PluginConnection is what a read of config/<name> returns for a connection that uses a plugin.
 type PluginConnection struct {
 	CommonSettings
-	Details map[string]any `json:"connection_details" help:"The plugin's parameters, without password, private_key and service_account_json."`
+	Details map[string]any `json:"connection_details" help:"The plugin's parameters. The parameters password, private_key and service_account_json are omitted."`
 }
 
 // serverParameters are the parameters of config/<name> that a plugin does not get.

@@ -56,7 +56,7 @@ func redisFields() []engine.Field {
 		{Name: "insecure_tls", Type: engine.Bool, Help: "Redis and Valkey: do not verify the server's certificate."},
 		{Name: "ca_cert", Help: "Redis and Valkey: CA of the server's certificate, in PEM."},
 		{Name: "persistence_mode", Enum: []string{"auto", "aclfile", "rewrite", "none"},
-			Help: "Redis and Valkey: how users are saved to disk. With auto, ACL SAVE runs if the database has an ACL file. With aclfile, ACL SAVE always runs. With rewrite, ACL SAVE runs if there is an ACL file, and CONFIG REWRITE runs otherwise. With none, users are not saved."},
+			Help: "Redis and Valkey: how users are saved to disk. With \"auto\", ACL SAVE runs if the database has an ACL file. With \"aclfile\", ACL SAVE always runs. With \"rewrite\", ACL SAVE runs if there is an ACL file, and CONFIG REWRITE runs otherwise. With \"none\", users are not saved."},
 		{Name: "single_node", Type: engine.Bool, Help: "Redis and Valkey: allow a server that has replicas or is in a cluster. Users are created only on the node that this connection points to."},
 	}
 }
@@ -144,7 +144,7 @@ func takeRedisRole(r *role, d engine.Data) (warnings []string, err error) {
 		return nil, engine.Invalidf("%v", err)
 	}
 	if len(r.Revocation)+len(r.Rollback)+len(r.Renewal) > 0 {
-		warnings = append(warnings, "Redis and Valkey use only creation_statements: a revocation always deletes the user")
+		warnings = append(warnings, "Redis and Valkey use only creation_statements and ignore the other statements. A revocation always deletes the user")
 	}
 	return warnings, nil
 }

@@ -29,7 +29,7 @@ type role struct {
 func roleRoutes(b *backend) []engine.Route {
 	named := name("Name of the role.")
 	fields := append([]engine.Field{named,
-		{Name: "db_name", Help: "Connection that creates the users."},
+		{Name: "db_name", Help: "Name of the connection that is used to create this role's users."},
 		{Name: "creation_statements", Type: engine.Any, Help: "Statements that create a user. They can use {{name}}, {{password}} and {{expiration}}."},
 		{Name: "revocation_statements", Type: engine.Any, Help: "Statements that delete a user. They can use {{name}}. By default, the user's privileges are revoked and the user is dropped."},
 		{Name: "rollback_statements", Type: engine.Any, Help: "Statements that clean up after a failed creation. They can use {{name}}."},
@@ -50,7 +50,7 @@ func (*backend) Recoveries() map[string]engine.Recovery {
 }
 
 func credentialFields() []engine.Field {
-	return []engine.Field{{Name: "credential_type", Help: "Only password is supported."}, {Name: "credential_config", Type: engine.StringMap, Help: "Credential settings. The only key is password_policy, which overrides the connection's policy."}}
+	return []engine.Field{{Name: "credential_type", Help: "Type of credential. The only supported type is \"password\"."}, {Name: "credential_config", Type: engine.StringMap, Help: "Credential settings. The only key is password_policy, which overrides the connection's policy."}}
 }
 
 // credentialConfig is the credential_config of a role or a static role.

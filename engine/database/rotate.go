@@ -51,7 +51,7 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 	})
 	if engine.KindOf(err) == engine.Invalid { // no connection, no password policy, or not allowed: an operator must correct it
 		if !retry {
-			b.logger.Warn("a password cannot be rotated until this error is fixed", "role", name, "error", err)
+			b.logger.Warn("a static role's password cannot be rotated until this error is fixed", "role", name, "error", err)
 		}
 		return failed(ctx, committer, name, "", false)
 	}

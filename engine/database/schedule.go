@@ -69,7 +69,7 @@ func (s *schedule) take(d engine.Data) error {
 	case s.Window != 0:
 		return engine.Invalidf("rotation_window needs a rotation_schedule: set a schedule, or omit the window")
 	case s.Period == 0:
-		return engine.Invalidf("set rotation_period, such as 24h, or rotation_schedule")
+		return engine.Invalidf("set either rotation_period (such as 24h) or rotation_schedule")
 	case s.Period < int64(rotation.MinPeriod.Seconds()):
 		return engine.Invalidf("rotation_period must be 5 seconds or more")
 	}

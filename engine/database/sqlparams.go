@@ -20,7 +20,7 @@ func sqlFields() []engine.Field {
 	return []engine.Field{
 		{Name: "connection_url", Help: "Connection string, with {{username}} and {{password}} as placeholders."},
 		{Name: "max_open_connections", Type: engine.Int, Help: "Maximum number of open connections. 0 means 4, and -1 is unlimited."},
-		{Name: "max_idle_connections", Type: engine.Int, Help: "Maximum number of idle connections. 0 uses max_open_connections, and -1 keeps none."},
+		{Name: "max_idle_connections", Type: engine.Int, Help: "Maximum number of idle connections. 0 uses the value of max_open_connections, and -1 allows no idle connections."},
 		{Name: "max_connection_lifetime", Type: engine.Duration, Help: "Maximum lifetime of a connection. 0 is unlimited."},
 		{Name: "disable_escaping", Type: engine.Bool, Help: "Do not URL-escape the username and password."},
 		{Name: "password_authentication", Enum: []string{"password", "scram-sha-256"}, Help: "How passwords are sent to the database: password (unhashed) or scram-sha-256 (hashed)."},

@@ -46,12 +46,12 @@ func (b *backend) staticRoutes() []engine.Route {
 		{Name: "username", Help: "Existing database user whose password is rotated."},
 		{Name: "rotation_period", Type: engine.Duration, Help: "Time between password rotations. The minimum is 5 seconds."},
 		{Name: "rotation_schedule", Help: "A cron schedule to use instead of a rotation period, such as 0 3 * * SAT. It is in UTC, unless it starts with CRON_TZ=ZONE."},
-		{Name: "rotation_window", Type: engine.Duration, Help: "How late a scheduled rotation may still run. The minimum is an hour, and 0 is unlimited."},
+		{Name: "rotation_window", Type: engine.Duration, Help: "How long after its scheduled time a rotation may still run. The minimum is an hour, and 0 is unlimited."},
 		{Name: "rotation_statements", Type: engine.Any, Help: "Statements that change the password. They can use {{name}} and {{password}}."},
 	}, credentialFields()...)
 	return []engine.Route{
 		{Path: "static-roles", Help: "List the static roles.", Fields: listFields(), Answers: lists(), List: list(staticPrefix)},
-		{Path: "static-roles/{name}", Help: "An existing database user whose password is stored and rotated.", Fields: fields, Answers: one(StaticRole{}), Exists: exists(staticPrefix), External: true,
+		{Path: "static-roles/{name}", Help: "A static role, which stores and rotates the password of an existing database user.", Fields: fields, Answers: one(StaticRole{}), Exists: exists(staticPrefix), External: true,
 			Read: readStatic, Write: b.writeStatic, Delete: deleteStatic},
 		{Path: "static-creds/{name}", Help: "Read a static role's username and current password.", Fields: []engine.Field{named}, Answers: engine.Answers{engine.Read: StaticCredentials{}}, Read: staticCreds},
 		{Path: "rotate-role/{name}", Help: "Rotate the password of a static role now.", Fields: []engine.Field{named}, Answers: done(), External: true, Write: b.rotateRole},
@@ -226,7 +226,7 @@ func (s *static) take(ctx context.Context, req *engine.Request, d engine.Data) e
 		return c.notAllowed(s.name)
 	}
 	if s.Username == c.Username {
-		return engine.Invalidf("%q is the connection's own user: use rotate-root/%s to change its password", s.Username, c.name)
+		return engine.Invalidf("%q is the user that the connection logs in as: use rotate-root/%s to change that user's password", s.Username, c.name)
 	}
 	if s.Rotation, err = c.statements(d, "rotation_statements", s.Rotation); err != nil {
 		return err

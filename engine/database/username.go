@@ -41,7 +41,7 @@ func (c *connection) username(k kind, displayName, role string) (string, error) 
 	case err != nil:
 		return "", errors.New("username_template cannot be executed")
 	case name == "" || len(name) > limit:
-		return "", fmt.Errorf("username_template generates a name of %d bytes, but the length must be 1 to %d: shorten the name with | truncate %[2]d", len(name), limit)
+		return "", fmt.Errorf("username_template generates a name of %d bytes, but the length must be 1 to %d: add \"| truncate %[2]d\" to the template to shorten the name", len(name), limit)
 	case unquotable(name):
 		return "", errors.New("username_template: " + quotable)
 	}

@@ -68,7 +68,7 @@ func (b *backend) resolve(c *config) (endpoint, error) {
 	e := endpoint{url: host, ca: c.CACert, jwt: c.JWT}
 	if c.DisableLocal || !b.isOwnCluster(host) {
 		if c.JWT == "" {
-			return e, engine.Invalidf("service_account_jwt is missing: write the config with a token for %s. The pod's token is used only for the pod's own cluster, and only if disable_local_ca_jwt is false", host)
+			return e, engine.Invalidf("service_account_jwt is missing: write the config with a token for %s. This server uses its pod's token only for the cluster that it runs in, and only if disable_local_ca_jwt is false", host)
 		}
 		return e, nil
 	}

@@ -16,10 +16,10 @@ const configKey = "config"
 
 // config is the stored configuration.
 type config struct {
-	Host         string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. In a pod, the default is the pod's own cluster."`
-	CACert       string      `json:"kubernetes_ca_cert" help:"CA certificate of the API server, in PEM format. The default is the pod's ca.crt for the pod's own cluster, and the system CAs otherwise."`
-	JWT          auth.Secret `json:"service_account_jwt" param:",trim,writeonly" help:"Token that the engine uses to manage service accounts. For the pod's own cluster, the default is the pod's token."`
-	DisableLocal bool        `json:"disable_local_ca_jwt" help:"Do not use the pod's own ca.crt and token."`
+	Host         string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. If this server runs in a pod, the default is the API server of that pod's cluster."`
+	CACert       string      `json:"kubernetes_ca_cert" help:"CA certificate of the API server, in PEM format. For the cluster that this server runs in, the default is the pod's ca.crt. For other clusters, the system CAs are used."`
+	JWT          auth.Secret `json:"service_account_jwt" param:",trim,writeonly" help:"Token that the engine uses to manage service accounts. For the cluster that this server runs in, the default is the token of this server's pod."`
+	DisableLocal bool        `json:"disable_local_ca_jwt" help:"Do not use the ca.crt and service account token of this server's pod."`
 }
 
 // engineConfig names the configuration's response in the OpenAPI document.
@@ -52,7 +52,7 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 	}
 	// Otherwise whoever may write the config could have the stored token sent to a host of their own.
 	if c.JWT != "" && strings.TrimRight(c.Host, "/") != oldHost && !req.Data.Has("service_account_jwt") {
-		return nil, engine.Invalidf(`the stored service_account_jwt is not sent to a new kubernetes_host: provide the token again, or set service_account_jwt="" to remove it`)
+		return nil, engine.Invalidf(`the stored service_account_jwt cannot be reused when kubernetes_host changes: provide the token again, or set service_account_jwt="" to remove it`)
 	}
 	var warnings []string
 	if strings.HasPrefix(host, "http://") {

@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// importedKey is the storage key for the clusterID of the imported config. The ID is stored because Vault's leases do not identify
-	// their cluster.
+	// importedKey is the storage key for the clusterID of the imported config. Revocation needs this ID, because a lease from Vault
+	// does not record which Kubernetes cluster it belongs to.
 	importedKey = "imported-cluster"
 	// Vault puts this label on all objects that it creates.
 	vaultLabel      = "app.kubernetes.io/created-by"
@@ -32,11 +32,11 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	generates := false
 	if err := takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
 		old := role{ServiceAccount: r.Text("service_account_name"), RoleType: r.Text("kubernetes_role_type")}
-		_ = json.Unmarshal(r[namespacesParam], &old.Namespaces) // ignore the error: the route rejects a malformed list later
+		_ = json.Unmarshal(r[namespacesParam], &old.Namespaces) // ignore the error: a malformed list is rejected later, when the role is written
 		generates = generates || old.ServiceAccount == ""
 		if old.restrictsClusterBinding() {
 			r.Set("allow_cluster_role_binding", true)
-			into.Note("roles/"+name, "as in Vault, callers can use cluster_role_binding to get permissions in every namespace: set allow_cluster_role_binding=false unless callers need those permissions")
+			into.Note("roles/"+name, "as in Vault, callers of this role can set cluster_role_binding to get permissions in every namespace: set allow_cluster_role_binding=false unless callers need those permissions")
 		}
 		return into.Write(ctx, "roles/"+name, r.Drop("name"))
 	}); err != nil {
@@ -52,7 +52,8 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	})
 }
 
-// recordImportedCluster stores which cluster the imported leases belong to. It adds an alert if this server cannot use the config.
+// recordImportedCluster records which Kubernetes cluster the imported leases belong to. If this server cannot use the imported
+// config, an alert is added to the import report.
 func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Target) error {
 	var unusable error
 	var inPod bool
@@ -75,8 +76,8 @@ func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Targe
 		into.Alert("config", "tokens cannot be issued or revoked yet: "+unusable.Error())
 	}
 	if inPod {
-		into.Note("config", "the config now refers to the cluster that this server runs in. If Vault ran in another cluster, write that cluster's host, CA and token immediately. "+
-			"Until then, revoking an imported lease may succeed without deleting its objects")
+		into.Note("config", "the imported config refers to the Kubernetes cluster that this server runs in. If Vault ran in another cluster, immediately write that cluster's host, CA and token to the config. "+
+			"Until then, revoking an imported lease may succeed without deleting the lease's Kubernetes objects")
 	}
 	return err
 }

@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// The import runs with the clock set to when Vault's data was recorded. No lease has expired by then, so nothing connects to the
-// recorded host.
+// The test sets the clock to the time when Vault's data was recorded. No lease has expired at that time, so no revocation tries
+// to connect to the recorded Kubernetes host.
 func TestImportFromVault(t *testing.T) {
 	recorded := vaultdata.Load(t, "kubernetes")
 	var roles []map[string]any

@@ -81,7 +81,7 @@ func (is *issuance) checkNamesFree(ctx context.Context) error {
 			return is.cluster.explain(err)
 		}
 		if existing != nil {
-			return engine.Invalidf("the %s already exists: use a name_template that generates unique names, such as with (random 8 | lowercase)", ref)
+			return engine.Invalidf("the %s already exists: use a name_template that generates unique names, for example one that includes {{random 8 | lowercase}}", ref)
 		}
 	}
 	return nil

@@ -57,7 +57,7 @@ func (b *backend) Routes() []engine.Route {
 		{Path: "check", Help: "Check that this server's environment variables specify a Kubernetes API server, as they do in a pod.", Answers: engine.Answers{engine.Read: engine.Nothing{}}, Read: b.check},
 		{Path: "roles", Help: "List the roles.", Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, List: b.roles.List},
 		{
-			Path: "roles/{name}", Help: "A role, which defines the service account and the namespaces that tokens are generated for.", Fields: b.roles.Fields(nameHelp),
+			Path: "roles/{name}", Help: "A role. It defines which service account the generated tokens belong to, and in which namespaces callers may request tokens.", Fields: b.roles.Fields(nameHelp),
 			Answers: engine.Answers{engine.Read: param.Answer[engineRole]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Exists:  b.roles.Exists, Read: b.readRole, Write: b.writeRole, Delete: b.roles.Delete,
 		},

@@ -31,12 +31,12 @@ type role struct {
 	Rules          string            `json:"generated_role_rules" help:"Rules in JSON or YAML. For each service account, the engine generates a Role or ClusterRole with these rules."`
 	RoleType       string            `json:"kubernetes_role_type" default:"Role" enum:"Role,ClusterRole" help:"Kind of the existing or generated Kubernetes role."`
 	AllowCluster   bool              `json:"allow_cluster_role_binding,omitempty" param:",omitempty" help:"Let callers request a ClusterRoleBinding even if the role allows only some namespaces. A ClusterRoleBinding applies in every namespace."`
-	NameTemplate   string            `json:"name_template" help:"Template for the name of the generated objects."`
+	NameTemplate   string            `json:"name_template" help:"Template for the name of the generated service account, role and binding."`
 	DefaultTTL     int64             `json:"token_default_ttl" param:",seconds" help:"Lifetime of a token. 0 uses the mount's default."`
 	MaxTTL         int64             `json:"token_max_ttl" param:",seconds" help:"Longest lifetime that a caller may request. 0 uses the mount's maximum."`
 	Audiences      []string          `json:"token_default_audiences" help:"Default audiences of a token. If empty, the API server's audiences are used."`
-	Labels         map[string]string `json:"extra_labels" help:"Labels to add to the generated objects."`
-	Annotations    map[string]string `json:"extra_annotations" help:"Annotations to add to the generated objects."`
+	Labels         map[string]string `json:"extra_labels" help:"Labels to add to the Kubernetes objects that the engine generates."`
+	Annotations    map[string]string `json:"extra_annotations" help:"Annotations to add to the Kubernetes objects that the engine generates."`
 }
 
 // engineRole names a role's response in the OpenAPI document.

@@ -46,8 +46,8 @@ type Metadata struct {
 	DeleteAfter string                       `json:"delete_version_after"`
 	Custom      map[string]string            `json:"custom_metadata" api:"null"`
 	UpdatedBy   *Author                      `json:"last_updated_by" help:"Who last wrote, deleted or undeleted a version."`
-	Versions    map[string]AttributedVersion `json:"versions" help:"Keyed by version number."`
-	LastRead    string                       `json:"last_read,omitempty" help:"The day in UTC on which the data was last read. Missing if no read is recorded."`
+	Versions    map[string]AttributedVersion `json:"versions" help:"The metadata of each version, keyed by version number."`
+	LastRead    string                       `json:"last_read,omitempty" help:"The day in UTC on which the data was last read. Omitted if no read has been recorded."`
 	RotateAfter string                       `json:"rotate_after,omitempty" help:"Such as 2160h0m0s."`
 	ExpiresAt   string                       `json:"expires_at,omitempty" help:"RFC 3339."`
 }
@@ -62,7 +62,7 @@ type AttributedVersion struct {
 // Author is the client that made a change.
 type Author struct {
 	Actor     string `json:"actor" help:"Display name of the client's token."`
-	ClientID  string `json:"client_id,omitempty" help:"The entity's ID, or a hash of the token's policies."`
+	ClientID  string `json:"client_id,omitempty" help:"The client's entity ID. If the token has no entity, this is a hash of the token's policies."`
 	EntityID  string `json:"entity_id,omitempty"`
 	Operation string `json:"operation"`
 }

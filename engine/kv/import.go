@@ -103,11 +103,11 @@ func (versioned) Import(ctx context.Context, from takeover.Source, into takeover
 			return err
 		}
 	}
-	return from.Skip(prefix + "versions/") // data without metadata was unreadable in Vault too
+	return from.Skip(prefix + "versions/") // any remaining version data has no metadata, so Vault could not read it either
 }
 
-// importUnconverted imports the secrets that an unfinished upgrade to version 2 has not converted. If a secret also has a
-// converted copy, that copy is imported later and overwrites the unconverted one.
+// importUnconverted imports the secrets that are still in version 1 format because an upgrade to version 2 did not finish. If a
+// secret also has a version 2 copy, that copy is imported later and overwrites the version 1 copy.
 func importUnconverted(ctx context.Context, from takeover.Source, into takeover.Target, prefix string) error {
 	value, err := from.Get(prefix + "upgrading")
 	if err != nil {
@@ -218,7 +218,8 @@ func readAuthor(b []byte) ([]byte, error) {
 	return a.encode(), nil
 }
 
-// readVersion reads one entry of the versions map, which is keyed by version number, and collects that version's authors.
+// readVersion parses one entry of the map from version number to version metadata. It also records who created and deleted
+// that version.
 func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	var creator, deleter []byte
 	err = takeover.EachField(b, func(f takeover.Field) error {
@@ -300,7 +301,7 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 	})
 }
 
-// allAuthors returns the author entries to store. The history must be complete before allAuthors is called.
+// allAuthors returns the entries that record who changed the secret. Call it only after s.history is complete.
 func (s *oldSecret) allAuthors() authors {
 	slices.SortFunc(s.authors, func(a, b authorEntry) int { return cmp.Compare(a.at, b.at) })
 	if s.upgraded {
@@ -319,7 +320,7 @@ func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) 
 		return nil, err
 	}
 	if value == nil {
-		return nil, engine.Invalidf("its data is not in the snapshot")
+		return nil, engine.Invalidf("this version's data is not in the snapshot")
 	}
 	if err := takeover.EachField(value, func(f takeover.Field) error {
 		if f.ID == 1 {
@@ -335,7 +336,7 @@ func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) 
 	return compactData(data)
 }
 
-// skipVersions marks the secret's version records as handled, so that they are not also reported as lost.
+// skipVersions marks the secret's version records as handled, so that the import report does not list each one as lost.
 func (s *oldSecret) skipVersions(from takeover.Source) error {
 	for n := range s.versions {
 		if err := from.Skip(s.versionKey(n)); err != nil {

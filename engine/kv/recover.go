@@ -64,7 +64,7 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	same, kept := s.version(n)
 	inPlace := pinned && !from.Copy && kept && same.created == oldVersion.created
 	if inPlace && n != s.current && same.readable(time.Now().UnixNano()) { // a repeated refill must not roll the secret back
-		warning := fmt.Sprintf(`Version %d is still readable in the live secret. To make it the current version, use "vault kv rollback".`, n)
+		warning := fmt.Sprintf(`Version %d is still readable in the live secret, so it was not recovered. To make it the current version, use "vault kv rollback".`, n)
 		return engine.Recovered{Outcome: engine.Unchanged, Version: n, Warnings: []string{warning}}, nil
 	}
 	refill := inPlace && same.destroyed
@@ -99,7 +99,7 @@ func (s *secret) recoverable(ctx context.Context, req *engine.Request) (uint64, 
 	case !s.found:
 		return 0, v, nil, engine.ErrNothingToRecover
 	case err != nil:
-		return 0, v, nil, engine.Invalidf("nothing to recover: the snapshot does not have that version. Read the secret's metadata in the snapshot")
+		return 0, v, nil, engine.Invalidf("nothing to recover: the snapshot does not have that version. To see which versions it has, read the secret's metadata from the snapshot")
 	case !v.readable(time.Now().UnixNano()):
 		return 0, v, nil, engine.Invalidf("nothing to recover: version %d is also deleted or destroyed in the snapshot. Specify another version, or load an earlier snapshot", n)
 	}
@@ -149,7 +149,7 @@ func (s *secret) restoreHistory(ctx context.Context, req *engine.Request, old *s
 		const mountPrefix = 64 // bytes, at most
 		if size += mountPrefix + len(s.versionKey(n)) + len(data) + storage.BatchOverhead; size > historyBudget {
 			s.history = s.history[(n+1-old.first())*entrySize:]
-			result.Warnings = []string{fmt.Sprintf("Versions up to %d were left out, because the history is too large for one write. You can still read them in the snapshot.", n)}
+			result.Warnings = []string{fmt.Sprintf("Versions up to %d were not recovered, because the secret's history is too large for one write. You can still read those versions in the snapshot.", n)}
 			break
 		}
 		s.view.Put(s.versionKey(n), data)

@@ -25,7 +25,7 @@ const (
 func (versioned) Routes() []engine.Route {
 	path := engine.Field{Name: "path", Type: engine.String, Required: true, Help: "Path of the secret."}
 	version := engine.Field{Name: "version", Type: engine.Int, Help: "Version to read. 0 reads the current version."}
-	maxVersions := engine.Field{Name: "max_versions", Type: engine.Int, Help: "Number of versions to keep. 0 uses the default."}
+	maxVersions := engine.Field{Name: "max_versions", Type: engine.Int, Help: "Number of versions to keep. With 0, a secret uses the mount's setting, and the mount uses 10."}
 	casRequired := engine.Field{Name: "cas_required", Type: engine.Bool, Help: "Require options.cas on every write."}
 	versions := []engine.Field{path, {Name: "versions", Type: engine.StringList, Help: "Version numbers."}}
 	nothing, never := engine.Answers{engine.Update: engine.Nothing{}}, engine.Answers{}
@@ -43,8 +43,8 @@ func (versioned) Routes() []engine.Route {
 		{
 			Path: "data/{path...}", Help: "The versioned data of a secret.",
 			Fields: []engine.Field{path, version,
-				{Name: "data", Type: engine.Object, Help: "The secret, as a JSON object. PATCH merges it into the current version (RFC 7396)."},
-				{Name: "options", Type: engine.Object, Help: `Set "cas" to write only if its value is the number of the current version. With 0, the write succeeds only if the secret has no versions.`}},
+				{Name: "data", Type: engine.Object, Help: "The secret, as a JSON object. PATCH merges this object into the current version (RFC 7396)."},
+				{Name: "options", Type: engine.Object, Help: `If "cas" is set, the write succeeds only if "cas" equals the current version number. If "cas" is 0, the write succeeds only if the secret has no versions.`}},
 			Answers: engine.Answers{engine.Read: Secret{}, engine.Update: Written{}, engine.Patch: Written{}, engine.Delete: engine.Nothing{}, engine.List: engine.Never{}},
 			Exists:  exists,
 			Read:    readData, Write: writeData, Patch: patchData, Delete: deleteLatest, List: misplaced,
@@ -53,12 +53,12 @@ func (versioned) Routes() []engine.Route {
 		{Path: "undelete/{path...}", Help: "Restore deleted versions.", Fields: versions, Answers: nothing, Write: undeleteVersions},
 		{Path: "destroy/{path...}", Help: "Permanently remove the data of versions.", Fields: versions, Answers: nothing, Write: destroyVersions},
 		{
-			Path: "metadata/{path...}", Help: "A secret's settings and versions. LIST returns the secrets in a folder, and SCAN includes its subfolders.",
+			Path: "metadata/{path...}", Help: "A secret's settings and versions. LIST returns the secrets in a folder. SCAN also returns the secrets in subfolders.",
 			Fields: []engine.Field{{Name: "path", Type: engine.String, Help: "Path of the secret, or of the folder to list."},
 				maxVersions, casRequired,
-				{Name: "delete_version_after", Type: engine.Duration, Help: "Delete versions this long after they are written, unless the mount's setting is shorter."},
+				{Name: "delete_version_after", Type: engine.Duration, Help: "Delete versions this long after they are written, or sooner if the mount's delete_version_after is shorter."},
 				{Name: "rotate_after", Type: engine.Duration, Help: "Report the secret as due for rotation when its current version reaches this age. 0 clears the setting."},
-				{Name: "expires_at", Type: engine.String, Help: "Report the secret as expired from this date or RFC 3339 time. Reads still work. An empty value clears the setting."},
+				{Name: "expires_at", Type: engine.String, Help: "Date or RFC 3339 time from which the secret is reported as expired. An expired secret can still be read. An empty value clears the setting."},
 				{Name: "custom_metadata", Type: engine.StringMap, Help: "Up to 64 key-value pairs of your choice. The values are strings."},
 				{Name: "exclude_deleted", Type: engine.Bool, Help: "For LIST and SCAN, omit secrets whose current version is deleted."},
 				{Name: "after", Type: engine.String, Help: "For LIST and SCAN, return only the names after this one."},
@@ -73,7 +73,7 @@ func (versioned) Routes() []engine.Route {
 			Answers: engine.Answers{engine.Read: Subkeys{}},
 			Read:    readSubkeys,
 		},
-		{Path: "{path...}", Help: "Any other path, which is invalid in KV version 2.", FreeForm: true, Answers: never, Read: misplaced, Write: misplaced, Patch: misplaced, Delete: misplaced, List: misplaced, Scan: misplaced},
+		{Path: "{path...}", Help: "A path that matches no KV version 2 endpoint. Requests to it fail.", FreeForm: true, Answers: never, Read: misplaced, Write: misplaced, Patch: misplaced, Delete: misplaced, List: misplaced, Scan: misplaced},
 	}
 }
 

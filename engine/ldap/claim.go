@@ -55,7 +55,7 @@ func (r *role) claim(ctx context.Context, req *engine.Request, aliases ...string
 			return err
 		}
 		if owner != "" && owner != r.name {
-			return engine.Invalidf("the entry of %q is already managed by the static role %q: use that role, or delete that role first", r.Username, owner)
+			return engine.Invalidf("the LDAP entry of the user %q is already managed by the static role %q: use that role, or delete that role first", r.Username, owner)
 		}
 	}
 	for _, key := range r.claims() {

@@ -36,10 +36,10 @@ type config struct {
 	BindDN         string      `json:"binddn" param:",trim" help:"DN of the account that changes passwords. If upndomain is set, give the account's login name instead."`
 	BindPass       auth.Secret `json:"bindpass" param:",writeonly" help:"Password of binddn. It is never returned."`
 	UPNDomain      string      `json:"upndomain,omitempty" param:",trim" help:"Active Directory domain: the engine binds as binddn@upndomain."`
-	UserDN         string      `json:"userdn,omitempty" param:",trim" help:"Base DN to search when a role has no dn."`
-	UserAttr       string      `json:"userattr" param:",trim" help:"Attribute that contains a role's username. The default is cn, or userPrincipalName if schema is ad."`
+	UserDN         string      `json:"userdn,omitempty" param:",trim" help:"Base DN under which to search for a role's user, if the role does not set dn."`
+	UserAttr       string      `json:"userattr" param:",trim" help:"LDAP attribute that is compared with a role's username to find the user's entry. The default is cn, or userPrincipalName if schema is ad."`
 	Schema         string      `json:"schema" default:"openldap" param:",trim" enum:"openldap,ad" help:"Type of directory: openldap (the default), or ad for Active Directory."`
-	CredentialType string      `json:"credential_type" default:"password" enum:"password" help:"Only password is supported."`
+	CredentialType string      `json:"credential_type" default:"password" enum:"password" help:"Type of credential. The only supported type is \"password\"."`
 	PasswordPolicy string      `json:"password_policy,omitempty" param:",trim,omitempty" help:"Password policy for new passwords. The default is 64 letters and digits."`
 	Length         int64       `json:"length,omitempty" param:",omitempty" help:"Deprecated: length of new passwords. Use password_policy."`
 	SkipImport     bool        `json:"skip_static_role_import_rotation,omitempty" help:"Default value of skip_import_rotation for new static roles."`

@@ -31,7 +31,7 @@ func NetworkCause(err error) string {
 		return errno.Error()
 	}
 	if _, ok := errors.AsType[*net.DNSError](err); ok {
-		return "its host name cannot be resolved"
+		return "the host name cannot be resolved"
 	}
 	if e, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		err = e.Err
@@ -42,17 +42,17 @@ func NetworkCause(err error) string {
 	timeout, _ := errors.AsType[net.Error](err)
 	switch {
 	case unknown:
-		return "its TLS certificate is not signed by a trusted CA: set tls_ca"
+		return "the database's TLS certificate is not signed by a trusted CA: set tls_ca"
 	case named:
-		return "its TLS certificate is for another host name"
+		return "the database's TLS certificate is for another host name"
 	case invalid:
-		return "its TLS certificate is invalid or has expired"
+		return "the database's TLS certificate is invalid or has expired"
 	case errors.Is(err, context.DeadlineExceeded) || timeout != nil && timeout.Timeout():
-		return "it did not respond in time"
+		return "the request timed out"
 	case errors.Is(err, context.Canceled):
 		return "the request was cancelled"
 	case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
-		return "it closed the connection"
+		return "the database closed the connection"
 	}
 	return ""
 }

@@ -88,7 +88,7 @@ func parseDSN(c *mysql.Config, s dbms.Settings) (err error) {
 	c.DBName = strings.ReplaceAll(c.DBName, "{{username}}", s.Username)
 	switch {
 	case c.User == "":
-		return errors.New("it contains {{username}}, but username is not set")
+		return errors.New("{{username}} is used, but the username parameter is not set")
 	case strings.ContainsRune(c.User+c.DBName, 0):
 		return errMalformed
 	}
@@ -150,7 +150,7 @@ func setOption(c *mysql.Config, name, value string) error {
 		c.ConnectionAttributes = value
 	case slices.Contains(unusedOptions, name):
 	case !variableName.MatchString(name) || name == "password" || strings.HasPrefix(name, "ssl") || strings.HasPrefix(name, "tls"):
-		return errors.New("is not supported: remove it. For TLS, use tls=true or the parameter tls_ca")
+		return errors.New("is not supported: remove it. For TLS, add tls=true to connection_url, or set tls_ca")
 	default: // a session variable
 		return c.Apply(mysql.AddParam(name, value))
 	}

@@ -77,7 +77,7 @@ func (c *session) failure(err error) error {
 func cause(err error) string {
 	switch {
 	case errors.Is(err, mysql.ErrNoTLS):
-		return "it does not support TLS, which the connection requires"
+		return "the connection requires TLS, but the database does not support TLS"
 	case errors.Is(err, mysql.ErrCleartextPassword):
 		return "the user's authentication plugin needs allowCleartextPasswords=true and TLS"
 	case errors.Is(err, mysql.ErrUnknownPlugin), errors.Is(err, mysql.ErrOldPassword), errors.Is(err, mysql.ErrNativePassword):
@@ -85,7 +85,7 @@ func cause(err error) string {
 	case err.Error() == "sql: database is closed": // database/sql does not export this error
 		return "the connection's password or settings have just changed: try again"
 	case strings.HasSuffix(err.Error(), "is not registered"):
-		return "it requested a file from this server, but LOAD DATA LOCAL is not allowed"
+		return "the database requested a file from this server, but LOAD DATA LOCAL is not allowed"
 	}
 	if text := dbms.NetworkCause(err); text != "" {
 		return text

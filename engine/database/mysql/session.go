@@ -86,7 +86,7 @@ func checkDeadline(ctx context.Context) error {
 func (c *session) hosts(ctx context.Context) ([]string, error) {
 	rows, err := c.conn.QueryContext(ctx, fmt.Sprintf("SELECT Host FROM mysql.user WHERE User = CONVERT(X'%x' USING utf8) COLLATE utf8_bin", c.values.Name))
 	if n := errorNumber(err); n == errTableAccess || n == errColumnAccess {
-		return nil, refusal("the connection's user cannot look up accounts: give that user GRANT SELECT (User, Host) ON mysql.user")
+		return nil, refusal("the connection's user cannot look up accounts: grant that user SELECT (User, Host) ON mysql.user")
 	}
 	if err != nil {
 		return nil, err

@@ -41,7 +41,7 @@ func running(err error, secrets []string) error {
 	// A syntax error shows the word that it stands at: a password that no quotes
 	// surround, or a part of one.
 	if pg.Code == syntaxError || slices.ContainsFunc(secrets, func(secret string) bool { return dbms.Reveals(pg.Message, secret) }) {
-		text = "the database rejected an invalid statement (SQLSTATE " + pg.Code + "); check its quotes, as in '{{password}}' and \"{{name}}\""
+		text = "the database rejected an invalid statement (SQLSTATE " + pg.Code + "); check that the placeholders are quoted, as in '{{password}}' and \"{{name}}\""
 	}
 	return &dbms.Failure{Text: text}
 }
@@ -49,7 +49,7 @@ func running(err error, secrets []string) error {
 // cause describes err without the settings of the connection.
 func cause(err error) string {
 	if strings.Contains(err.Error(), "server refused TLS connection") {
-		return "it does not support TLS, which sslmode requires"
+		return "sslmode requires TLS, but the database does not support TLS"
 	}
 	return cmp.Or(dbms.NetworkCause(err), "the connection broke, or the peer is not PostgreSQL")
 }

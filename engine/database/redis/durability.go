@@ -18,7 +18,7 @@ const (
 const (
 	unsavedWarning = "the database does not save its users to disk: after a restart, dynamic users are lost and rotated passwords revert. " +
 		"Configure an aclfile on the database, or set persistence_mode=rewrite"
-	saveAdvice = "; let the database write its users to disk, or set persistence_mode=none to accept that a restart undoes every change to users"
+	saveAdvice = "; let the database write its users to disk, or set persistence_mode=none if you accept losing all changes to users on a restart"
 )
 
 // Check saves the server's users, and reports what a restart or a failover would lose.
@@ -30,7 +30,7 @@ func (s *Server) Check(ctx context.Context) (d dbms.Durability, err error) {
 			return err
 		}
 		if topology != "" {
-			d.Warnings = append(d.Warnings, "the database "+topology+": users are created, changed and deleted on this node only")
+			d.Warnings = append(d.Warnings, "the database "+topology+": users are created, changed and deleted on this database node only")
 		}
 		if err := c.fence(""); err != nil { // a revocation needs this permission only now and then
 			return err
@@ -40,7 +40,7 @@ func (s *Server) Check(ctx context.Context) (d dbms.Durability, err error) {
 			d.Warnings = append(d.Warnings, unsavedWarning)
 		}
 		if !saved && c.settings.Persistence != PersistNone {
-			d.RootRisk = "the database has no ACL file, so a restart would restore the old password and lock this connection out. " +
+			d.RootRisk = "the database has no ACL file, so a restart would restore the old password, and this connection could no longer log in. " +
 				"Configure an aclfile, set persistence_mode=rewrite, or accept the risk with persistence_mode=none"
 		}
 		return err
@@ -95,7 +95,7 @@ func (c *session) checkTopology() (string, error) {
 		}
 	}
 	if topology != "" && !c.settings.SingleNode {
-		return "", &dbms.Failure{Text: "the database " + topology + ", and users are not replicated: set single_node=true to manage the users of this node only"}
+		return "", &dbms.Failure{Text: "the database " + topology + ", but ACL users are not replicated between nodes: set single_node=true to manage users on this database node only"}
 	}
 	return topology, nil
 }

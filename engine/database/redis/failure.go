@@ -29,7 +29,7 @@ func connectFailure(err error) error {
 		return &dbms.Failure{Text: "cannot connect to the database: " + cause(err)}
 	case strings.HasPrefix(string(refusal), "WRONGPASS"):
 		return &dbms.Failure{Login: true, Text: "the database rejected the connection's username and password. If rotate-root has just run, try again. " +
-			"If a restart or failover has reverted the password, write the earlier password to the connection"}
+			"If a database restart or failover has restored an earlier password, update the connection with that password"}
 	case strings.HasPrefix(string(refusal), "DENIED"):
 		return &dbms.Failure{Text: "the database runs in protected mode: set a password for the database user named default"}
 	case strings.HasPrefix(string(refusal), "ERR max number of clients"):
@@ -55,21 +55,21 @@ func commandFailure(command string, err error) error {
 // cause describes a network error without the address.
 func cause(err error) string {
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return "its TLS certificate is expired, for another host, or from an unknown CA: check host and ca_cert"
+		return "the database's TLS certificate has expired, is for another host, or is from an unknown CA: check host and ca_cert"
 	}
 	if _, ok := errors.AsType[*net.DNSError](err); ok {
-		return "its host name cannot be resolved"
+		return "the host name cannot be resolved"
 	}
 	timeout, _ := errors.AsType[net.Error](err)
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "connection refused"
 	case errors.Is(err, syscall.EHOSTUNREACH) || errors.Is(err, syscall.ENETUNREACH):
-		return "its host is unreachable"
+		return "the host is unreachable"
 	case errors.Is(err, net.ErrClosed) || errors.Is(err, context.Canceled) || timeout != nil && timeout.Timeout():
 		return "timed out"
 	case errors.Is(err, errReplyTooLarge):
 		return err.Error()
 	}
-	return "the connection broke: check port and tls, and whether the database requires a client certificate"
+	return "the connection broke: check the port and tls parameters, and whether the database requires a client certificate"
 }

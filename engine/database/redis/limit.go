@@ -14,7 +14,7 @@ const (
 	maxReplyItems = 10_000
 )
 
-var errReplyTooLarge = errors.New("its response is too large")
+var errReplyTooLarge = errors.New("the database's response is too large")
 
 // limitedConn checks the lengths in replies before the client library sees them, because the library allocates
 // whatever length a peer announces.
