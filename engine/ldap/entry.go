@@ -38,7 +38,7 @@ func (s *session) search(base string, scope int, filter string) (*ldap.Entry, er
 	result, err := s.Search(ldap.NewSearchRequest(base, scope, ldap.NeverDerefAliases, 2, 0, false, filter, attributes, nil))
 	switch {
 	case hasCode(err, ldap.LDAPResultSizeLimitExceeded) || err == nil && len(result.Entries) > 1:
-		return nil, engine.Invalidf("several entries below %q match %s: set dn on the role, or narrow userdn", base, filter)
+		return nil, engine.Invalidf("several entries below %q match %s: set dn on the role, or set a more specific userdn in the config", base, filter)
 	case hasCode(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInvalidDNSyntax):
 		return nil, nil
 	case err != nil:
@@ -69,12 +69,12 @@ func (s *session) roleEntry(r *role) (entry *ldap.Entry, err error) {
 	}
 	if r.DN != "" {
 		if entry, err = s.entryAt(r.DN); entry == nil && err == nil {
-			err = engine.Invalidf("the entry %q does not exist in the directory, or binddn may not read it", r.DN)
+			err = engine.Invalidf("the entry %q does not exist in the directory, or binddn lacks permission to read it", r.DN)
 		}
 		return entry, err
 	}
 	if entry, err = s.entryNamed(s.config.UserAttr, r.Username); entry == nil && err == nil {
-		err = engine.Invalidf("no entry below %q has the %s %q: check the role's username, and the config's userdn and userattr", s.config.UserDN, s.config.UserAttr, r.Username)
+		err = engine.Invalidf("no entry below %q has its %s attribute set to %q: check the role's username, and the config's userdn and userattr", s.config.UserDN, s.config.UserAttr, r.Username)
 	}
 	return entry, err
 }

@@ -17,7 +17,8 @@ import (
 )
 
 // Import implements takeover.Importer. It does not connect to the directory.
-// The engine is not a takeover.RevocationImporter, so the report has an alert for each lease of a dynamic role or a library check-out.
+// Leases of dynamic roles and library check-outs are not imported, because the engine is not a takeover.RevocationImporter.
+// The import report has an alert for each of those leases.
 func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := importConfig(ctx, from, into); err != nil {
 		return err
@@ -29,13 +30,13 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		return err
 	}
 	if err := takeover.EachRecord(ctx, from, "role/", func(name string, _ takeover.Record) error {
-		into.ReportLoss("role/"+name, "not imported: dynamic roles are not supported. Revoke the role's leases on the old server before the switch")
+		into.ReportLoss("role/"+name, "not imported: dynamic roles are not supported. Revoke the role's leases on the old server before you switch to this server")
 		return nil
 	}); err != nil {
 		return err
 	}
 	if err := takeover.EachRecord(ctx, from, "library/", func(name string, _ takeover.Record) error {
-		into.ReportLoss("library/"+name, "not imported: service account libraries are not supported. Check in the library's accounts before the switch, then create a static role for each account")
+		into.ReportLoss("library/"+name, "not imported: service account libraries are not supported. Before you switch to this server, check the library's accounts back in on the old server. Then create a static role for each account")
 		return nil
 	}); err != nil {
 		return err
@@ -54,28 +55,28 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	}
 	r = ldapconn.ImportServer(r.Flatten("LDAP"))
 	if r.IsBlank("disable_automated_rotation") && !(r.IsBlank("rotation_period") && r.IsBlank("rotation_schedule") && r.IsBlank("rotation_policy")) {
-		into.Alert(configKey, "imported without the scheduled rotation of bindpass: write to rotate-root on your own schedule")
+		into.Alert(configKey, "imported, but this server does not rotate bindpass on a schedule: call the rotate-root endpoint regularly instead")
 	}
 	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "last_bind_password", "last_bind_password_rotation")
-	// Vault's record also has parameters of the LDAP auth method, which Vault's LDAP secrets engine does not use. Only the schema racf
-	// uses credential_type.
+	// Vault's record also has parameters of the LDAP auth method, which Vault's LDAP secrets engine does not use. The field
+	// credential_type matters only with schema=racf.
 	r.Drop("anonymous_group_search", "groupdn", "groupfilter", "groupattr", "username_as_alias", "userfilter", "deny_null_bind", "discoverdn", "use_token_groups",
 		"use_pre111_group_cn_behavior", "dereference_aliases", "max_page_size", "CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
 	r.Set("url", serverURLs(r.Text("url")))
 	old := config{Server: ldapconn.Server{URL: r.Text("url"), StartTLS: !r.IsBlank("starttls"), Certificate: r.Text("certificate"), ClientCert: r.Text("client_tls_cert")}}
-	if old.ignoresCertificates() { // rejecting the config would lose the only copy of bindpass
+	if old.ignoresCertificates() { // fix the config instead of rejecting it, because it may hold the only copy of bindpass
 		r.Set("starttls", true)
 		into.Alert(configKey, "imported with starttls=true, because the config has a certificate and an ldap:// URL: check that the directory supports StartTLS")
 	}
 	stored, err := into.TryWrite(ctx, configKey, r)
 	if err == nil && !stored {
-		into.Alert(configKey, "no passwords are rotated in this mount until you write its config. If the old server has rotated bindpass, reset that password in the directory")
+		into.Alert(configKey, "this mount rotates no passwords until you write its config. If the old server has rotated bindpass, you cannot read that password, so reset it in the LDAP directory")
 	}
 	return err
 }
 
-// serverURLs removes the DN and the query from each URL in a comma-separated list. Vault accepts and ignores both. A list item
-// without a host is not a URL: it is the rest of a DN that contains commas.
+// serverURLs removes the DN and the query from each URL in a comma-separated list. Vault accepts a URL with these parts,
+// but ignores them. A DN can contain commas too, so a list item without a host is part of the previous URL's DN.
 func serverURLs(list string) string {
 	var servers []string
 	for part := range strings.SplitSeq(list, ",") {
@@ -108,7 +109,7 @@ func importRoles(ctx context.Context, from takeover.Source, into takeover.Target
 			return from.MarkUnread("static-role/" + name)
 		}
 		if len(unknown) > 0 || old.Period < rotation.MinPeriod {
-			into.ReportLoss("static-role/"+name, "not imported: a static role must have a rotation_period, and the role's password must be changed by binddn. Read the role's credentials on the old server before the switch")
+			into.ReportLoss("static-role/"+name, "not imported: this server supports a static role only if the role has a rotation_period and the binddn account changes its password. Read the role's credentials on the old server before you switch to this server")
 			return nil
 		}
 		all = append(all, old)
@@ -126,7 +127,7 @@ func importRoles(ctx context.Context, from takeover.Source, into takeover.Target
 	return nil
 }
 
-// store imports the role with its passwords and the time of its next rotation.
+// store imports the role, including its current password, previous password and next rotation time.
 func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeover.Target) error {
 	r := &role{name: old.name, Username: old.Username, DN: old.DN, Period: int64(old.Period / time.Second),
 		Password: old.Password, LastPassword: old.LastPassword, Skipped: old.Password == "", Planned: old.Next.Unix()}
@@ -142,7 +143,7 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 		return err
 	}
 	if c != nil && normalizeDN(r.DN) == normalizeDN(c.BindDN) {
-		into.Alert("static-role/"+old.name, "not imported: the role's entry is the bind account. Read that account's password on the old server, and write it to the config as bindpass")
+		into.Alert("static-role/"+old.name, "not imported: this role manages the engine's own bind account. Read that account's password on the old server, and write it to the config as bindpass")
 		return nil
 	}
 	if err := r.claim(ctx, req); engine.KindOf(err) == engine.Invalid {
@@ -154,7 +155,8 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 	return r.save(req, r.Planned)
 }
 
-// vaultPending is an entry of Vault's write-ahead log: a password that the directory may already have.
+// vaultPending is an entry of Vault's write-ahead log. It holds the new password of an unfinished rotation.
+// The directory may already have accepted that password.
 type vaultPending struct {
 	created int64
 

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// In the recorded data, Vault 2.0.1 has rotated bindpass, and has not finished the rotation of the role "pending".
+// The test data comes from Vault 2.0.1. That server had rotated bindpass, and was still rotating the role named "pending".
 func TestImportFromVault(t *testing.T) {
 	old, dir := vaultdata.Load(t, "ldap"), ldaptest.New(t)
 	dir.AddManager(t)
@@ -103,7 +103,8 @@ func TestImportOfOddRecords(t *testing.T) {
 	}
 }
 
-// Vault ignores the DN in a URL, and lets two roles manage the same entry if one sets username and the other sets dn.
+// The import must handle two things that Vault allows. An LDAP URL may contain a DN, which Vault ignores. Two roles may manage
+// the same entry, if one role finds the entry by username and the other by dn.
 func TestImportedMountKeepsRotating(t *testing.T) {
 	dir := ldaptest.New(t)
 	dir.AddManager(t)

@@ -43,19 +43,19 @@ func (b *backend) Routes() []engine.Route {
 	done := engine.Answers{engine.Update: engine.Nothing{}}
 	return append([]engine.Route{
 		{
-			Path: "config", Help: "Configure the directory, and the account that changes passwords in it.", Fields: param.Fields[config](), External: true,
+			Path: "config", Help: "Configure the LDAP connection, and the bind account that the engine uses to change passwords.", Fields: param.Fields[config](), External: true,
 			Answers: engine.Answers{engine.Read: param.Answer[engineConfig]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Exists:  configExists, Read: readConfig, Write: b.writeConfig, Delete: b.deleteConfig,
 		},
 		{Path: "rotate-root", Help: "Rotate the password of binddn. The new password cannot be read.", Answers: done, External: true, Write: b.rotateRoot},
 		{Path: "static-role", Help: "List the static roles.", Answers: engine.Answers{engine.List: engine.Keys{}}, List: listRoles},
 		{
-			Path: "static-role/{name...}", Help: "An entry whose password is stored and rotated.", External: true,
+			Path: "static-role/{name...}", Help: "A static role, which stores and rotates the password of one LDAP entry.", External: true,
 			Fields: []engine.Field{name,
-				{Name: "username", Help: "Login name of the entry. If dn is not set, this name is used to find the entry. The name cannot be changed."},
+				{Name: "username", Help: "Login name of the LDAP entry. If dn is not set, the engine finds the entry by this name. The name cannot be changed."},
 				{Name: "dn", Help: "DN of the entry. It takes precedence over username, and cannot be changed."},
 				{Name: "rotation_period", Type: engine.Duration, Help: "Time between rotations. The minimum is 5 seconds."},
-				{Name: "skip_import_rotation", Type: engine.Bool, Help: "Leave the entry's password unchanged until the first rotation. Until then, the password cannot be read. This applies only when the role is created."},
+				{Name: "skip_import_rotation", Type: engine.Bool, Help: "Leave the entry's password unchanged until the first rotation. Until then, the password cannot be read. This parameter applies only when the role is created."},
 			},
 			Answers: engine.Answers{engine.Read: StaticRole{}, engine.List: engine.Keys{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Exists:  roleExists, Read: readRole, List: listRoles, Write: b.writeRole, Delete: b.deleteRole,
@@ -100,5 +100,5 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 
 // errNotStored reports a changed password whose confirmation could not be committed.
 func errNotStored(cause error) error {
-	return &engine.Error{Kind: engine.Unavailable, Text: "the password was changed, but is still stored as pending: the active node will finish the rotation automatically", Err: cause}
+	return &engine.Error{Kind: engine.Unavailable, Text: "the password was changed in the directory, but the server could not record that the rotation is complete: the active node will finish the rotation automatically", Err: cause}
 }

@@ -52,7 +52,7 @@ type StaticCredentials struct {
 	Username     string    `json:"username"`
 	DN           string    `json:"dn"`
 	Password     string    `json:"password" help:"Empty before the first rotation of a role with skip_import_rotation."`
-	LastPassword string    `json:"last_password" help:"The password before the last rotation."`
+	LastPassword string    `json:"last_password" help:"The previous password, which the last rotation replaced."`
 	Period       int64     `json:"rotation_period" help:"Seconds."`
 	Rotated      time.Time `json:"last_vault_rotation"`
 	TTL          int64     `json:"ttl" help:"Seconds until the next rotation."`
@@ -199,7 +199,7 @@ func newRole(d engine.Data) (*role, error) {
 	r := &role{name: d.String("name"), Username: d.String("username"), DN: d.String("dn")}
 	switch {
 	case !roleName.MatchString(r.name):
-		return nil, engine.Invalidf("a role's name may contain letters, digits, '_', '-' and '.', with single slashes between them")
+		return nil, engine.Invalidf("a role's name may contain letters, digits, '_', '-', '.' and '/', but a slash must not come first, come last or follow another slash")
 	case r.Username == "":
 		return nil, engine.Invalidf("username is required: specify the login name of an existing entry")
 	case r.DN != "" && !isDN(r.DN):

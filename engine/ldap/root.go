@@ -105,7 +105,7 @@ func (s *session) setRoot(ctx context.Context, committer engine.Committer) (disc
 		return false, err
 	}
 	if entry == nil {
-		return false, engine.Invalidf("binddn cannot read its own entry, so its password cannot be rotated: bind as an ordinary entry, not as the directory's rootdn")
+		return false, engine.Invalidf("the bind account cannot read its own entry, so its password cannot be rotated: set binddn to an ordinary entry, not to the directory's rootdn")
 	}
 	resumed := c.Root.Pending != ""
 	if !resumed {
@@ -115,14 +115,14 @@ func (s *session) setRoot(ctx context.Context, committer engine.Committer) (disc
 	}
 	if err := s.setPassword(entry.DN, c.BindPass, c.Root.Pending); refused(err) {
 		return !resumed || c.Root.Tries >= rootRefusals, engine.Errorf(engine.Upstream,
-			"the directory refused to change the password of binddn: %s. Check that the account may change its own password, and that password_policy meets the directory's rules",
+			"the directory refused to change the password of binddn: %s. Check that the account may change its own password, and that password_policy generates passwords that the directory accepts",
 			describe(err, c.BindPass, c.Root.Pending))
 	} else if err == nil {
 		if valid, _ := s.tryBind(c.bindName(), c.Root.Pending); valid { // after an error the next attempt finds out
 			return false, nil
 		}
 	}
-	return false, engine.Errorf(engine.Upstream, "the directory has not confirmed the new password of binddn. The engine uses whichever password works, and finishes the rotation in the background")
+	return false, engine.Errorf(engine.Upstream, "the directory has not confirmed that the password of binddn was changed. The engine binds with the old or the new password, whichever works, and finishes the rotation in the background")
 }
 
 func (s *session) storePendingRoot(ctx context.Context, committer engine.Committer) error {

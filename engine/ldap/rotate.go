@@ -145,7 +145,7 @@ func (a *attempt) set(s *session) error {
 		a.probed = true
 	}
 	a.discard = !a.resumed || byPolicy
-	return engine.Errorf(engine.Upstream, "the directory refused to change the password of %q: %s. Check the permissions of binddn, and that password_policy meets the directory's rules",
+	return engine.Errorf(engine.Upstream, "the directory refused to change the password of %q: %s. Check that binddn may change this password, and that password_policy generates passwords that the directory accepts",
 		a.dn, describe(err, a.pending))
 }
 

@@ -59,12 +59,12 @@ func (b *backend) openLocked(ctx context.Context, committer engine.Committer, by
 	server.ConnectTimeout = min(server.ConnectTimeout, int64(max(dialSeconds/(strings.Count(c.URL, ",")+1), 1)))
 	conn, err := server.Dial(ctx)
 	if err != nil {
-		return nil, nil, engine.Errorf(engine.Upstream, "cannot connect to the directory: %v. Check url, starttls and certificate in the config", err)
+		return nil, nil, engine.Errorf(engine.Upstream, "cannot connect to the directory: %v. Check the config's url, starttls and certificate parameters", err)
 	}
 	s := &session{Conn: conn, config: c}
 	if unlock, err = b.locks.Take(ctx, bindLock); err != nil {
 		s.Close()
-		return nil, nil, engine.Errorf(engine.Upstream, "timed out because another request or rotation is still waiting for the directory: try again")
+		return nil, nil, engine.Errorf(engine.Upstream, "timed out because another request or rotation is still waiting for the LDAP server to respond: try again")
 	}
 	if err := s.authenticate(ctx, committer, by); err != nil {
 		unlock()

@@ -24,11 +24,11 @@ type acme struct {
 type directory struct {
 	path   string // relative to the mount, such as "acme" or "roles/web/acme"
 	issuer string // if empty, the role's issuer is used
-	role   string // if empty, config/acme selects the role
+	role   string // if empty, the order's profile or default_directory_policy selects the role
 }
 
 // directoryOf returns the directory of a request. It uses the route's parameters instead of searching the path for "acme", because
-// a role or an issuer may have that name too.
+// a role or an issuer may itself be named "acme".
 func directoryOf(req *engine.Request) directory {
 	d := directory{path: "acme", issuer: req.Data.String("issuer_ref"), role: req.Data.String("role")}
 	if d.role != "" {
@@ -40,7 +40,7 @@ func directoryOf(req *engine.Request) directory {
 	return d
 }
 
-// acmeRequest is a request from an ACME client. authenticate sets key, account and payload when it verifies the signature.
+// acmeRequest is a request from an ACME client. The authenticate method fills in the fields key, account and payload.
 type acmeRequest struct {
 	*engine.Request
 	config    *config
@@ -55,7 +55,7 @@ func (v *acmeRequest) url(path string) string {
 	return v.config.Path + "/" + v.directory.path + "/" + path
 }
 
-// decodePayload decodes the JSON payload into out. An empty payload leaves out unchanged.
+// decodePayload decodes the JSON payload into out. If the payload is empty, nothing is decoded.
 func (v *acmeRequest) decodePayload(out any) error {
 	if len(v.payload) == 0 {
 		return nil
@@ -66,7 +66,7 @@ func (v *acmeRequest) decodePayload(out any) error {
 	return nil
 }
 
-// routes returns the ACME routes. Every type of directory has the same set of routes.
+// routes returns the ACME routes. The default, role and issuer directories all have the same set of routes.
 func (h *acme) routes() []engine.Route {
 	all := append(h.configRoutes(), accountRoutes()...)
 	issuer, role := ref("issuer_ref"), engine.Field{Name: "role", Required: true, Help: "Name of the role."}
@@ -83,10 +83,10 @@ func (h *acme) directoryRoutes(prefix string, fields []engine.Field) (all []engi
 	}
 	addPublicRoute("directory", "The ACME directory (RFC 8555), which lists the URLs of the other ACME endpoints.", false, engine.Bare{Data: directoryShown{}}, h.showDirectory)
 	addPublicRoute("new-nonce", "Get a nonce for an ACME client's next request.", true, engine.Stream("*/*"), h.newNonce)
-	all = append(all, engine.Route{Path: prefix + "renewal-info/{cert_id}", Help: "When to renew a certificate (RFC 9773).", Public: true, Answers: engine.Answers{engine.Read: engine.Bare{Data: renewalShown{}}}, Read: h.renewalInfo,
+	all = append(all, engine.Route{Path: prefix + "renewal-info/{cert_id}", Help: "Get the suggested time window for renewing a certificate (RFC 9773).", Public: true, Answers: engine.Answers{engine.Read: engine.Bare{Data: renewalShown{}}}, Read: h.renewalInfo,
 		Fields: append(slices.Clip(fields), engine.Field{Name: "cert_id", Required: true, Help: "The issuer's key identifier and the certificate's serial number, each base64url-encoded, joined by a dot."})})
 	addSignedRoute := func(path, help string, handle signedHandler, ids ...engine.Field) {
-		routeFields := slices.Concat(fields, ids, []engine.Field{{Name: "protected", Help: "Protected header of the JWS, base64url-encoded."}, {Name: "payload", Help: "Payload of the JWS, base64url-encoded. Empty for a read."}, {Name: "signature", Help: "Signature of the JWS, base64url-encoded."}})
+		routeFields := slices.Concat(fields, ids, []engine.Field{{Name: "protected", Help: "Protected header of the JWS, base64url-encoded."}, {Name: "payload", Help: "Payload of the JWS, base64url-encoded. Empty for a POST-as-GET request."}, {Name: "signature", Help: "Signature of the JWS, base64url-encoded."}})
 		all = append(all, engine.Route{Path: prefix + path, Help: help, Public: true, Fields: routeFields, Answers: engine.Answers{engine.Update: engine.Stream("*/*")}, Write: h.requireSignature(path, handle)})
 	}
 	idField := func(name string) engine.Field { return engine.Field{Name: name, Required: true, Help: "ID."} }

@@ -38,13 +38,13 @@ type clientSite struct {
 	files  map[string]string
 	cert   *tls.Certificate
 	dns    string            // address
-	ports  map[string]string // the ports that replace 80 and 443
+	ports  map[string]string // maps ports 80 and 443 to the test servers' ports
 	dialed []netip.Addr      // the addresses that the validator tried to connect to
 }
 
 func (s *clientSite) set(do func()) { s.mu.Lock(); defer s.mu.Unlock(); do() }
 
-// newSite starts the servers. All names resolve to them.
+// newSite starts the site's DNS, HTTP and TLS servers. The DNS server resolves host names to 127.0.0.1.
 func newSite(t testing.TB) *clientSite {
 	t.Helper()
 	s := &clientSite{txt: map[string]string{}, files: map[string]string{}, ports: map[string]string{}}
@@ -68,7 +68,7 @@ func newSite(t testing.TB) *clientSite {
 	t.Cleanup(web.Close)
 	_, s.ports["80"], _ = net.SplitHostPort(web.Listener.Addr().String())
 	secure := httptest.NewTLSServer(nil)
-	secure.Close() // only this server's certificate is needed
+	secure.Close() // the server was started only to obtain its certificate
 	ln := must1(tls.Listen("tcp", "127.0.0.1:0", &tls.Config{NextProtos: []string{client.ALPNProto}, GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 		s.mu.Lock()
 		defer s.mu.Unlock()
@@ -94,7 +94,8 @@ func newSite(t testing.TB) *clientSite {
 	return s
 }
 
-// serveTLSConn serves the files below /tls. For a tls-alpn-01 client, it closes the connection right after the handshake.
+// serveTLSConn passes one HTTPS request to h, with /tls added to the front of the path. For a tls-alpn-01 client, it closes the
+// connection right after the handshake.
 func serveTLSConn(c *tls.Conn, h http.Handler) {
 	defer c.Close()
 	if c.Handshake() != nil || c.ConnectionState().NegotiatedProtocol == client.ALPNProto {
@@ -141,7 +142,7 @@ func (s *clientSite) serveDNS(pc net.PacketConn) {
 	}
 }
 
-// mountHandler serves m over HTTP, and runs its scheduled work immediately.
+// mountHandler serves the mount m over HTTP, and runs the mount's scheduled work immediately.
 func mountHandler(t testing.TB, m *enginetest.Mounted) http.Handler {
 	var mu sync.Mutex
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -172,7 +173,7 @@ func mountHandler(t testing.TB, m *enginetest.Mounted) http.Handler {
 	})
 }
 
-// serveACME serves m over HTTP and enables ACME, with challenges directed to s. It returns the URL of the mount.
+// serveACME serves the mount m over HTTP, enables ACME and returns the mount's URL. Challenges are validated against the site s.
 func serveACME(t testing.TB, m *enginetest.Mounted, s *clientSite) string {
 	t.Helper()
 	server := httptest.NewServer(mountHandler(t, m))
@@ -196,7 +197,7 @@ func registerClient(t testing.TB, at string) *client.Client {
 	return c
 }
 
-// fulfill publishes the response to a challenge on s.
+// fulfill makes the site s serve the response to a challenge.
 func (s *clientSite) fulfill(t testing.TB, c *client.Client, name string, ch *client.Challenge) {
 	t.Helper()
 	switch ch.Type {
@@ -329,8 +330,8 @@ func TestACMEProfiles(t *testing.T) {
 	if life := time.Until(must1(x509.ParseCertificate(der[0])).NotAfter); life < 23*time.Hour || life > 25*time.Hour {
 		t.Errorf("the certificate lives for %v", life)
 	}
-	// Check three cases: a profile that is removed before the order is finalized, a role that is not a profile, and a directory
-	// with a fixed role.
+	// After a role is removed from profiles, both existing and new orders for that profile must fail. A directory whose URL
+	// names a role must offer no profiles.
 	o = s.validateOrder(t, c, "http-01", must1(c.AuthorizeOrder(t.Context(), client.DomainIDs("b.example.com"), client.WithOrderIssuanceProfile("shortlived"))))
 	must(t, m, "PUT config/acme", with("profiles", "other"))
 	if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(newKey(), "", "b.example.com"), false); !isProblem(err, invalidProfile) {
@@ -351,7 +352,7 @@ func isProblem(err error, kind string) bool {
 	return ok && e.ProblemType == "urn:ietf:params:acme:error:"+kind
 }
 
-// Lesson: a certificate contains only the validated names, whatever else its CSR requests.
+// Lesson: a certificate contains only the validated names, even if the CSR asks for more.
 func TestLessonACMECertificatesHoldWhatWasProved(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -393,7 +394,7 @@ func TestACMEFollowsToHTTPS(t *testing.T) {
 	}
 }
 
-// Lesson: a client can make the server fetch only its challenge responses, and never learns what the server received.
+// Lesson: a client cannot make the server fetch anything except challenge responses. The client never sees what the server fetched.
 func TestLessonACMELooksAtProofsAlone(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -429,7 +430,7 @@ func TestLessonACMELooksAtProofsAlone(t *testing.T) {
 	}
 }
 
-// An account can be looked up by its key, change its key, and be deactivated.
+// A client can look up its account by key, change the account's key, and deactivate the account.
 func TestACMEAccounts(t *testing.T) {
 	t.Parallel()
 	ctx, s, m := context.Background(), newSite(t), withRoot(t)

@@ -18,15 +18,16 @@ import (
 const (
 	// accountPrefix is the storage prefix of accounts: acme/account/<id>.
 	accountPrefix = "acme/account/"
-	// accountKeyPrefix is the index of account keys: acme/key/<thumbprint>/<directory> stores the ID of the key's account.
+	// accountKeyPrefix is the storage prefix of the index of account keys. The entry acme/key/<thumbprint>/<directory> holds the
+	// ID of the account that uses the key.
 	accountKeyPrefix = "acme/key/"
 	// accountIdleTimeout is how long an account without orders is kept after its last request.
 	accountIdleTimeout = 90 * 24 * time.Hour
-	// recordUseInterval is the minimum time between updates of an account's last-use time. It keeps a polling client from causing a
-	// storage write on every request.
+	// recordUseInterval is the minimum time between updates of an account's last-use time. Without this interval, a polling client
+	// would cause a storage write on every request.
 	recordUseInterval = time.Hour
 	maxContacts       = 10
-	dueACME           = "acme/" // prefix of IDs in the index of scheduled expiries, followed by account/<id> or order/<account>/<id>
+	dueACME           = "acme/" // ID prefix for scheduled expiries; the IDs are acme/account/<id> and acme/order/<account>/<id>
 )
 
 // These are the states of accounts, orders and authorizations (RFC 8555, 7.1.6).
@@ -48,7 +49,7 @@ type account struct {
 	Directory string          `json:"directory"`
 	Binding   string          `json:"eab,omitempty"`     // ID of the EAB key that the account was registered with
 	Created   int64           `json:"created"`           // Unix time in seconds
-	Used      int64           `json:"used,omitempty"`    // time of a recent request; 0 if stored by a release that did not record it
+	Used      int64           `json:"used,omitempty"`    // time of a recent request; 0 if the account was stored before this field existed
 	Revoked   int64           `json:"revoked,omitempty"` // when an operator revoked the account
 
 	id string
@@ -69,12 +70,12 @@ func (a *account) key() (*accountKey, error) {
 	return newAccountKey(k)
 }
 
-// loadAccountByURL loads the account whose URL is kid. The account must belong to the request's directory.
+// loadAccountByURL loads an account by its URL, which the client sends as the JWS kid. The account must belong to the request's directory.
 func (v *acmeRequest) loadAccountByURL(ctx context.Context, kid string) (*account, error) {
 	id, ok := strings.CutPrefix(kid, v.url("account/"))
 	a := &account{id: id}
 	if !ok || uuid.Validate(id) != nil {
-		return nil, problemf(accountMissing, "kid is not the URL of an account in this directory")
+		return nil, problemf(accountMissing, "the kid in the JWS header is not the URL of an account in this ACME directory")
 	}
 	found, err := storage.GetJSON(ctx, v.Storage, accountPrefix+id, a)
 	if err == nil && (!found || a.Directory != v.directory.path) {
@@ -174,7 +175,7 @@ func newAccount(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 // updateAccount reads an account, changes its contacts, or deactivates it.
 func updateAccount(_ context.Context, v *acmeRequest) (*engine.Response, error) {
 	if v.Data.String("kid") != v.account.id {
-		return nil, problemf(unauthorized, "the request was signed by a different account")
+		return nil, problemf(unauthorized, "the account that signed the request is not the account in the URL")
 	}
 	var in struct {
 		Contact *[]string `json:"contact"`
@@ -188,7 +189,7 @@ func updateAccount(_ context.Context, v *acmeRequest) (*engine.Response, error) 
 	case deactivated:
 		v.account.Status = deactivated
 	default:
-		return nil, problemf(malformed, "an account's status can only be changed to deactivated")
+		return nil, problemf(malformed, "a client can change an account's status only to \"deactivated\"")
 	}
 	if in.Contact != nil {
 		if err := checkContacts(*in.Contact); err != nil {
@@ -202,7 +203,7 @@ func updateAccount(_ context.Context, v *acmeRequest) (*engine.Response, error) 
 	return v.account.response(v, http.StatusOK), storage.PutJSON(v.Storage, v.account.storageKey(), v.account)
 }
 
-// changeKey replaces the account's key with the key that signed the inner JWS in the payload (RFC 8555, 7.3.5).
+// changeKey replaces the account's key (RFC 8555, 7.3.5). The request's payload is an inner JWS, signed with the new key.
 func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	inner, err := parseJWS(string(v.payload), accountAlgorithms())
 	if err != nil {
@@ -214,14 +215,14 @@ func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	}
 	payload, err := inner.Verify(k.JSONWebKey)
 	if err != nil {
-		return nil, problemf(malformed, "the inner signature is invalid")
+		return nil, problemf(malformed, "the signature of the inner JWS is invalid")
 	}
 	var in struct {
 		Account string           `json:"account"`
 		OldKey  *jose.JSONWebKey `json:"oldKey"`
 	}
 	if json.Unmarshal(payload, &in) != nil || in.OldKey == nil || inner.url != v.url("key-change") || in.Account != v.url("account/"+v.account.id) || !samePublic(v.key.Key, in.OldKey.Key) {
-		return nil, problemf(malformed, "the inner JWS must have the same url as the outer JWS, and must specify the account and its old key")
+		return nil, problemf(malformed, "the inner JWS must have the same url as the outer JWS, and its payload must contain the account's URL and the account's old key")
 	}
 	index := accountKeyPrefix + k.thumbprint + "/" + v.directory.path
 	e, err := v.Storage.Get(ctx, index)
@@ -241,8 +242,8 @@ func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	return v.account.response(v, http.StatusOK), storage.PutJSON(v.Storage, v.account.storageKey(), v.account)
 }
 
-// expireAccount deletes an account that has no orders and has been idle for accountIdleTimeout. Otherwise it schedules the next
-// check.
+// expireAccount deletes the account if it has no orders and has been idle for accountIdleTimeout. If the account is kept,
+// expireAccount schedules the next check.
 func expireAccount(ctx context.Context, req *engine.Request, at int64, id string) error {
 	a := &account{id: id}
 	found, err := storage.GetJSON(ctx, req.Storage, a.storageKey(), a)
@@ -250,7 +251,7 @@ func expireAccount(ctx context.Context, req *engine.Request, at int64, id string
 		return err
 	}
 	now, idle := max(at, time.Now().Unix()), int64(accountIdleTimeout/time.Second)
-	if a.Used == 0 { // the last request was not recorded, and may be recent
+	if a.Used == 0 { // the time of the last request is unknown, so treat the account as just used
 		a.Used = now
 		if err := storage.PutJSON(req.Storage, a.storageKey(), a); err != nil {
 			return err

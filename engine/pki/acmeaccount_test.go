@@ -21,7 +21,7 @@ import (
 	client "golang.org/x/crypto/acme"
 )
 
-// inProcess sends requests straight to a handler, so that a test can run on the clock of synctest.
+// inProcess sends requests straight to a handler, so that a test can run on synctest's fake clock.
 type inProcess struct{ http.Handler }
 
 func (h inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -33,7 +33,7 @@ func (h inProcess) RoundTrip(r *http.Request) (*http.Response, error) {
 	return w.Result(), nil
 }
 
-// The sweep deletes an account only after 90 days without a request.
+// An ACME account is deleted only after 90 days without a request.
 func TestACMEKeepsAccountsInUse(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := withRoot(t)
@@ -60,7 +60,7 @@ func TestACMEKeepsAccountsInUse(t *testing.T) {
 					t.Fatalf("day %d: the account %q exists: %v", day, name, exists)
 				}
 			}
-			if day <= 200 && day%2 == 0 { // so that no order exists when the account is first checked for idleness
+			if day <= 200 && day%2 == 0 { // order only on even days, so that the first idle check finds no orders
 				must1(ordering.AuthorizeOrder(t.Context(), client.DomainIDs("a.test")))
 				must1(polling.GetReg(t.Context(), ""))
 			}
@@ -68,7 +68,7 @@ func TestACMEKeepsAccountsInUse(t *testing.T) {
 	})
 }
 
-// A renewal order blocks other renewals of the same certificate, unless the order becomes invalid (RFC 9773, 5).
+// Only one order at a time may renew a certificate. If that order becomes invalid, a new order is allowed (RFC 9773, 5).
 func TestACMERenewalCanBeRetried(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -117,7 +117,7 @@ func TestACMERenewalCanBeRetried(t *testing.T) {
 	renew("after a successful one", id, http.StatusConflict)
 }
 
-// A role or an issuer may have the name of any segment of an ACME path.
+// ACME works even if a role or an issuer is named like a segment of an ACME path, such as "acme" or "order".
 func TestACMEDirectoriesOfAnyName(t *testing.T) {
 	t.Parallel()
 	m := withRoot(t)

@@ -66,8 +66,8 @@ func listBindings(ctx context.Context, req *engine.Request) (*engine.Response, e
 	return &engine.Response{Data: engine.Named[bindingListed]{Keys: ids, Info: info}}, nil
 }
 
-// consumeBinding verifies the external account binding of a new account, and deletes the single-use EAB key. It returns the key's
-// ID.
+// consumeBinding verifies the external account binding of a new account, and deletes the single-use EAB key. It returns the EAB
+// key's ID.
 func (v *acmeRequest) consumeBinding(ctx context.Context, encoded json.RawMessage) (string, error) {
 	jws, err := parseJWS(string(encoded), []jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512})
 	if err != nil {
@@ -88,7 +88,7 @@ func (v *acmeRequest) consumeBinding(ctx context.Context, encoded json.RawMessag
 	}
 	signed, err := jws.Verify(b.Key)
 	if err != nil {
-		return "", problemf(unauthorized, "the external account binding is not signed by the key that its kid specifies")
+		return "", problemf(unauthorized, "the external account binding is not signed by the EAB key named in the binding's kid")
 	}
 	var bound jose.JSONWebKey
 	if json.Unmarshal(signed, &bound) != nil || !samePublic(v.key.Key, bound.Key) || jws.url != v.url("new-account") {

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// These are the challenge types, with which a client proves that it controls a name.
+// These are the challenge types. A client completes a challenge to prove that it controls a name.
 const (
 	challengeHTTP = "http-01"
 	challengeDNS  = "dns-01"
@@ -20,7 +20,7 @@ const (
 )
 
 const (
-	maxValidationAttempts  = 3 // per challenge, because DNS records and files can be slow to propagate
+	maxValidationAttempts  = 3 // a challenge is retried because DNS records and files can be slow to propagate
 	validationRetrySeconds = 3 // delay between attempts
 )
 
@@ -53,7 +53,7 @@ func (p *authorization) challengeTypes() []string {
 	return []string{challengeHTTP, challengeDNS, challengeTLS}
 }
 
-// describeChallenge returns one challenge of p as the client sees it. id is the ID of p.
+// describeChallenge returns one of the authorization's challenges as the client sees it. The argument id is the authorization's ID.
 func (p *authorization) describeChallenge(v *acmeRequest, id, challengeType string) challengeResponse {
 	c := challengeResponse{Type: challengeType, URL: v.url("challenge/" + id + "/" + challengeType), Token: p.Token, Status: pending}
 	if p.ChallengeType == challengeType {
@@ -65,8 +65,8 @@ func (p *authorization) describeChallenge(v *acmeRequest, id, challengeType stri
 	return c
 }
 
-// loadAuthorization loads the authorization in the request's path, and the order that it belongs to. The ID has the form <order
-// ID>.<index>.
+// loadAuthorization loads the authorization that the request's path names, and that authorization's order. An authorization ID
+// has the form <order ID>.<index>.
 func (v *acmeRequest) loadAuthorization(ctx context.Context) (*acmeOrder, *authorization, error) {
 	id, number, _ := strings.Cut(v.Data.String("auth_id"), ".")
 	o, err := v.loadOrder(ctx, id)
@@ -92,7 +92,7 @@ func showAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, e
 		return nil, err
 	}
 	if in.Status != "" && in.Status != deactivated {
-		return nil, problemf(malformed, "an authorization's status can only be changed to deactivated")
+		return nil, problemf(malformed, "the only status that a client can set on an authorization is \"deactivated\"")
 	}
 	changed := in.Status == deactivated && p.Status != deactivated
 	if changed {
@@ -195,7 +195,7 @@ func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer
 			req.Storage.Put(validatedKey(accountID, q.identifier()), []byte(orderID))
 		case q.FailedAttempts+1 < maxValidationAttempts: // retry at the back of the queue, so that unreachable hosts do not delay other challenges
 			q.FailedAttempts++
-			req.Work.Add(max(at, time.Now().Unix())+validationRetrySeconds, id) // the time must differ from the time of the work item that is running
+			req.Work.Add(max(at, time.Now().Unix())+validationRetrySeconds, id) // the retry must be due at a different time from the running work item
 		default:
 			q.Status, q.Problem, o.Status = invalid, failure, invalid
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// These are the values of eab_policy, which determines which accounts need an external account binding. The new-eab endpoint
-// generates the key for a binding.
+// These are the values of eab_policy. That setting determines which accounts need an external account binding (EAB). The new-eab
+// endpoint generates EAB keys.
 const (
 	eabNotRequired        = "not-required"
 	eabNewAccountRequired = "new-account-required"
@@ -69,17 +69,17 @@ func (h *acme) configRoutes() []engine.Route {
 	responses := engine.Answers{engine.Read: acmeInfo{}, engine.Update: acmeInfo{}}
 	return []engine.Route{
 		{Path: "config/acme", Help: "Configure certificate issuance through ACME (RFC 8555).", Answers: responses, Read: h.readConfig, Write: writeACMEConfig, Fields: []engine.Field{
-			{Name: "enabled", Type: engine.Bool, Help: "Enable ACME. You must also set path at config/cluster, and allow the ACME response headers on the mount."},
+			{Name: "enabled", Type: engine.Bool, Help: "Enable ACME. You must also set the \"path\" parameter at config/cluster, and tune the mount to allow the ACME response headers."},
 			{Name: "allowed_issuers", Type: engine.StringList, Help: "Names or IDs of the issuers that may sign ACME certificates. This applies to every ACME directory. * allows all issuers."},
 			{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that ACME may use. * allows all roles."},
 			{Name: "allow_role_ext_key_usage", Type: engine.Bool, Help: "Use the role's extended key usages in certificates, instead of only ServerAuth."},
-			{Name: "default_directory_policy", Help: "Policy for ACME directories without a role: sign-verbatim (allow any validated name), role:NAME or forbid."},
+			{Name: "default_directory_policy", Help: "Policy for ACME directories whose URL names no role: sign-verbatim (allow any validated name), role:NAME or forbid."},
 			{Name: "dns_resolver", Help: "DNS server used to validate challenges, as HOST or HOST:PORT. If empty, the system resolver is used."},
-			{Name: permittedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that http-01 and tls-alpn-01 challenges may connect to. If empty, all are permitted."},
-			{Name: excludedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that http-01 and tls-alpn-01 challenges never connect to, even if they are also in the permitted ranges."},
+			{Name: permittedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that the server may connect to for http-01 and tls-alpn-01 challenges. If empty, all addresses are permitted."},
+			{Name: excludedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that the server must not connect to for http-01 and tls-alpn-01 challenges. This list takes precedence over the permitted ranges."},
 			{Name: "eab_policy", Help: "External account binding: not-required, new-account-required or always-required."},
 			{Name: "max_ttl", Type: engine.Duration, Help: "Maximum lifetime of ACME certificates. 0 means 90 days."},
-			{Name: "profiles", Type: engine.StringList, Help: "Roles that clients may choose as an order's profile. This applies only to ACME directories without a role."}}},
+			{Name: "profiles", Type: engine.StringList, Help: "Roles that clients may choose as an order's profile. Profiles apply only to ACME directories whose URL names no role."}}},
 		{Path: "eab", Help: "List the unused external account binding (EAB) keys.", Answers: engine.Answers{engine.List: engine.Named[bindingListed]{}}, List: listBindings},
 		{Path: "eab/{key_id}", Help: "Delete an external account binding (EAB) key.", Fields: []engine.Field{{Name: "key_id", Required: true, Help: "ID of the EAB key."}}, Answers: engine.Answers{engine.Delete: engine.Nothing{}},
 			Delete: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
@@ -172,7 +172,8 @@ func (a *acmeConfig) applyRequest(ctx context.Context, req *engine.Request, c *c
 	return a.checkPolicy(ctx, req)
 }
 
-// checkPolicy validates default_directory_policy and profiles, which apply to directories without a role.
+// checkPolicy validates default_directory_policy and profiles. Both settings apply only to ACME directories whose URL names no
+// role.
 func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error {
 	for _, name := range a.Profiles {
 		if err := a.checkRole(ctx, req, "profiles", name); err != nil {
@@ -220,7 +221,8 @@ func resolverAddress(server string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// roleAndIssuer returns the role and the issuer that a directory issues with. profile is the role that the client chose, or "".
+// roleAndIssuer returns the role and the issuer that an ACME directory uses to issue certificates. The argument profile
+// is the role that the client chose, or "" if the client chose none.
 func (h *acme) roleAndIssuer(ctx context.Context, v *acmeRequest, profile string) (*role, string, error) {
 	pathIssuer := v.directory.issuer
 	if pathIssuer != "" && v.config.issuer(pathIssuer) == nil {
@@ -238,19 +240,19 @@ func (h *acme) roleAndIssuer(ctx context.Context, v *acmeRequest, profile string
 	return r, issuer, nil
 }
 
-// directoryRole returns the role that the directory, the profile or default_directory_policy names.
+// directoryRole returns the role for a request. The directory's URL, the profile or default_directory_policy selects that role.
 func (h *acme) directoryRole(ctx context.Context, v *acmeRequest, profile string) (*role, error) {
 	a, name := v.config.acme(), v.directory.role
 	if profile != "" {
 		if name != "" || !slices.Contains(a.Profiles, profile) {
-			return nil, problemf(invalidProfile, "this directory has no profile %q: see meta.profiles in the directory for the available profiles", profile)
+			return nil, problemf(invalidProfile, "this directory has no profile %q: the directory's meta.profiles field lists the available profiles", profile)
 		}
 		name = profile
 	}
 	if name == "" {
 		switch a.Policy {
 		case policyForbid:
-			return nil, problemf(unauthorized, "directories without a role are disabled by default_directory_policy: use roles/ROLE/acme/directory")
+			return nil, problemf(unauthorized, "default_directory_policy forbids ACME directories whose URL names no role: use roles/ROLE/acme/directory")
 		case policyVerbatim:
 			return &role{AnyName: true, Hostnames: true, Wildcards: true, IPs: true, KeyType: "any", Before: 30, Server: true, CNValidations: []string{"hostname"}, KeyUsage: []string{"DigitalSignature", "KeyAgreement", "KeyEncipherment"}}, nil
 		}

@@ -37,7 +37,7 @@ func parseRanges(parameter string, values []string) ([]netip.Prefix, error) {
 		if err != nil {
 			return nil, engine.Invalidf("%s: %q is not an IP address or a CIDR range, such as 192.0.2.0/24", parameter, s)
 		}
-		if p.Addr().Is4In6() && p.Bits() >= 96 { // the allows method compares unmapped IPv4 addresses
+		if p.Addr().Is4In6() && p.Bits() >= 96 { // convert an IPv4-mapped range to IPv4, because addressFilter.allows converts addresses the same way
 			p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-96)
 		}
 		ranges = append(ranges, p)
@@ -46,7 +46,7 @@ func parseRanges(parameter string, values []string) ([]netip.Prefix, error) {
 }
 
 // allows reports whether a challenge may connect to ip. It always rejects link-local addresses, where cloud metadata services
-// serve credentials. It also rejects addresses with an IPv6 zone, because no range would match them.
+// serve credentials. It also rejects addresses with an IPv6 zone, because those addresses never match an excluded range.
 func (f addressFilter) allows(ip netip.Addr) bool {
 	if ip.Zone() != "" {
 		return false
@@ -58,9 +58,8 @@ func (f addressFilter) allows(ip netip.Addr) bool {
 	return !slices.ContainsFunc(f.excluded, contains) && (len(f.permitted) == 0 || slices.ContainsFunc(f.permitted, contains))
 }
 
-// allowsLoopbackByDefault reports whether challenges can reach loopback without an explicit permitted range. Earlier releases allow
-// loopback, and ACME clients on the server's own host rely on that. config/acme therefore returns a warning instead of blocking
-// loopback.
+// allowsLoopbackByDefault reports whether the filter allows loopback addresses only because it has no permitted ranges.
+// Blocking loopback by default would break existing ACME clients on the server's own host, so config/acme only returns a warning.
 func (f addressFilter) allowsLoopbackByDefault() bool {
 	return len(f.permitted) == 0 && (f.allows(netip.AddrFrom4([4]byte{127, 0, 0, 1})) || f.allows(netip.IPv6Loopback()))
 }

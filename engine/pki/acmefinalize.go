@@ -14,18 +14,18 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// certOwnerPrefix is the storage prefix of certOwner records: acme/cert/<serial in hex> identifies the account that ordered a
-// certificate.
+// certOwnerPrefix is the storage prefix of certOwner records. The record at acme/cert/<serial in hex> names the account that
+// ordered the certificate.
 const certOwnerPrefix = "acme/cert/"
 
 type certOwner struct {
 	Account    string `json:"account"`
-	Replaced   bool   `json:"replaced,omitempty"`    // set for earlier releases, which do not read ReplacedBy
-	ReplacedBy string `json:"replaced_by,omitempty"` // ID of the account's latest order that replaces the certificate
+	Replaced   bool   `json:"replaced,omitempty"`    // written because earlier releases read this field instead of ReplacedBy
+	ReplacedBy string `json:"replaced_by,omitempty"` // ID of the latest renewal order for the certificate
 }
 
-// names returns the names for the order's certificate. They include only the order's identifiers, and no other information about
-// the owner.
+// names returns the names for the order's certificate. The result contains only the order's DNS names and IP addresses, and no
+// other information about the owner.
 func (o *acmeOrder) names(common string) *names {
 	n := &names{common: common}
 	for _, p := range o.Authorizations {
@@ -73,7 +73,7 @@ func (o *acmeOrder) checkCSRNames(csr *x509.CertificateRequest) (string, error) 
 		return "", problemf(badCSR, "the CSR must contain exactly the names in the order: %s", strings.Join(want, ", "))
 	}
 	if len(common) > 64 || net.ParseIP(common) != nil {
-		common = "" // the name is still in the SANs, which is what clients check
+		common = "" // the SANs still contain the name, and TLS clients check only the SANs
 	}
 	return common, nil
 }
@@ -135,7 +135,7 @@ func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names
 		return nil, nil, err
 	}
 	if n.common == "" {
-		r = r.withOptionalCommonName() // clients omit the common name, in line with RFC 9525
+		r = r.withOptionalCommonName() // ACME clients may omit the common name, in line with RFC 9525
 	}
 	if err := r.check(n); err != nil {
 		return nil, nil, err
@@ -166,7 +166,7 @@ func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names
 	}
 	behavior := s.Outlive
 	if behavior == outliveErr {
-		behavior = outliveTruncate // an error would not help: an ACME client cannot request a shorter lifetime
+		behavior = outliveTruncate // truncate instead of failing, because an ACME client cannot request a shorter lifetime
 	}
 	if _, err := l.within(t, s.cert, behavior); err != nil {
 		return nil, nil, err
@@ -183,7 +183,7 @@ func (r *role) withOptionalCommonName() *role {
 }
 
 // download returns the certificate and its chain. The chain omits the root, which clients must already have in their trust store.
-// The exception is a root that issued the certificate directly.
+// However, if the root issued the certificate directly, the chain includes the root.
 func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	o, err := v.loadOrder(ctx, v.Data.String("order_id"))
 	if err != nil {
@@ -210,7 +210,7 @@ func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, 
 			return nil, err
 		}
 		for n, link := range chain {
-			if n == 0 || !link.isRoot() { // certbot requires the issuer with every certificate
+			if n == 0 || !link.isRoot() { // include the issuer even if it is a root, because certbot requires it
 				bundle += link.pem + "\n"
 			}
 		}

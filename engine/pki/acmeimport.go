@@ -17,7 +17,7 @@ import (
 type oldBinding struct {
 	ID        string    `json:"key-id"`
 	Key       []byte    `json:"private-bytes"`
-	Directory string    `json:"acme-directory"` // with a final slash
+	Directory string    `json:"acme-directory"` // ends with a slash
 	Created   time.Time `json:"created-on"`
 }
 
@@ -43,11 +43,11 @@ type oldOrder struct {
 	} `json:"identifiers"`
 }
 
-// importACME imports the settings, EAB keys, accounts and completed orders. It must run after roles and issuers are imported,
-// because the settings refer to them. If the settings are rejected, ACME stays disabled.
+// importACME imports the ACME settings, EAB keys, accounts and completed orders. The settings refer to roles and issuers,
+// so those must be imported first. If the settings are rejected, ACME stays disabled.
 func importACME(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := takeover.Write(ctx, from, into, "config/acme", "config/acme", func(r takeover.Record) takeover.Record {
-		return r.Rename("allowed_issuers=", "allowed_issuers", "eab_policy_name", "eab_policy") // Vault's record really has this trailing =
+		return r.Rename("allowed_issuers=", "allowed_issuers", "eab_policy_name", "eab_policy") // not a typo: Vault stores the field name with a trailing "="
 	}); err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func (old *oldAccount) store(req *engine.Request, into takeover.Target, id strin
 	}
 	k, err := a.key()
 	if err != nil || uuid.Validate(id) != nil {
-		into.ReportLoss("acme/mgmt/account/keyid/"+id, "not imported: this server does not accept the ACME account's key. The client must register again")
+		into.ReportLoss("acme/mgmt/account/keyid/"+id, "not imported: this server does not accept the ACME account's key. The ACME client must register a new account")
 		return nil
 	}
 	req.Storage.Put(accountKeyPrefix+k.thumbprint+"/"+a.Directory, []byte(id))
@@ -112,8 +112,8 @@ func (old *oldAccount) store(req *engine.Request, into takeover.Target, id strin
 	return storage.PutJSON(req.Storage, a.storageKey(), a)
 }
 
-// store imports an order whose certificate is still valid, so that the account can download, replace and revoke the certificate.
-// An order in flight is dropped, and its client starts a new one.
+// store imports an order if its certificate is still valid. The account can then download, replace and revoke the certificate.
+// An order that has no certificate yet is dropped, and the ACME client starts a new order.
 func (old *oldOrder) store(req *engine.Request, account, id string) error {
 	o := &acmeOrder{Status: valid, Serial: serialDigits(old.Serial), Issuer: old.Issuer, Expires: old.Expires.Unix(), account: account, id: id}
 	if o.Serial == "" || old.Expires.Before(time.Now()) {

@@ -57,7 +57,7 @@ func listAccounts(ctx context.Context, req *engine.Request) (*engine.Response, e
 	return &engine.Response{Data: engine.Keys{Keys: ids}}, nil
 }
 
-// loadAccountFromPath loads the account in the request's path.
+// loadAccountFromPath loads the account whose ID is in the request's path.
 func loadAccountFromPath(ctx context.Context, req *engine.Request) (*account, error) {
 	a := &account{id: req.Data.String("keyid")}
 	found, err := storage.GetJSON(ctx, req.Storage, a.storageKey(), a)
@@ -108,7 +108,7 @@ func setAccountStatus(ctx context.Context, req *engine.Request) (*engine.Respons
 	switch status := req.Data.String("status"); {
 	case status != valid && status != revoked:
 		return nil, engine.Invalidf("status must be valid or revoked")
-	case a.Status == deactivated: // RFC 8555, 7.3.6: the account's key may be compromised
+	case a.Status == deactivated: // never reactivate the account, because its key may be compromised (RFC 8555, 7.3.6)
 		return nil, engine.Invalidf("the client has permanently deactivated this account, and must register a new one")
 	case status == a.Status:
 		return nil, nil

@@ -12,7 +12,7 @@ import (
 
 const (
 	nonceMACSize  = 16      // size of a nonce's MAC in bytes
-	maxUsedNonces = 1 << 16 // how many used nonces are remembered individually
+	maxUsedNonces = 1 << 16 // maximum size of the set of used nonces
 	nonceSize     = 8 + nonceMACSize
 )
 
@@ -49,7 +49,7 @@ func (n *nonceSource) next() string {
 	return base64.RawURLEncoding.EncodeToString(append(number, n.sign(number)...))
 }
 
-// redeem reports whether the nonce was issued by n and is still unused. If so, it marks the nonce as used.
+// redeem marks a nonce as used. It returns false if n did not issue the nonce, or if the nonce can no longer be used.
 func (n *nonceSource) redeem(nonce string) bool {
 	raw, err := base64.RawURLEncoding.DecodeString(nonce)
 	if err != nil || len(raw) != nonceSize || !hmac.Equal(raw[8:], n.sign(raw[:8])) {
@@ -68,7 +68,8 @@ func (n *nonceSource) redeem(nonce string) bool {
 	return true
 }
 
-// evictOlderHalf forgets the older half of the used nonces. From then on, redeem rejects every nonce in that range, used or not.
+// evictOlderHalf forgets the older half of the used nonces. From then on, redeem rejects every nonce that is older than
+// the remaining half, even an unused nonce.
 func (n *nonceSource) evictOlderHalf() {
 	all := make([]uint64, 0, len(n.used))
 	for number := range n.used {

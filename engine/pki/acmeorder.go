@@ -25,14 +25,14 @@ const (
 	maxListedOrders = 1000
 )
 
-// acmeOrder is a client's stored request for a certificate.
+// acmeOrder is the stored form of an order, which is a client's request for a certificate.
 type acmeOrder struct {
 	Status         string           `json:"status"` // pending, valid or invalid; the state method derives "ready" from the authorizations
 	Authorizations []*authorization `json:"authorizations"`
 	Expires        int64            `json:"expires"`            // Unix time in seconds
 	Serial         string           `json:"serial,omitempty"`   // the certificate's serial number in hex
 	Issuer         string           `json:"issuer,omitempty"`   // ID
-	Replaces       string           `json:"replaces,omitempty"` // the certificate ID that the client sent (RFC 9773, 5)
+	Replaces       string           `json:"replaces,omitempty"` // ID of the certificate that this order renews, as the client sent it (RFC 9773, 5)
 	Profile        string           `json:"profile,omitempty"`  // the role that the client chose
 
 	account, id string
@@ -41,11 +41,11 @@ type acmeOrder struct {
 // authorization tracks the validation of one name in an order.
 type authorization struct {
 	Type           string   `json:"type"`  // dns or ip
-	Value          string   `json:"value"` // for a wildcard, the name without "*."
+	Value          string   `json:"value"` // the DNS name or IP address; a wildcard name is stored without its leading "*."
 	Wildcard       bool     `json:"wildcard,omitempty"`
 	Status         string   `json:"status"`
 	Token          string   `json:"token"`
-	ChallengeType  string   `json:"tried,omitempty"` // the challenge that the client chose
+	ChallengeType  string   `json:"tried,omitempty"` // the challenge type that the client chose
 	FailedAttempts int      `json:"looks,omitempty"` // number of failed validation attempts
 	ValidatedAt    int64    `json:"validated,omitempty"`
 	Problem        *problem `json:"error,omitempty"`
@@ -118,7 +118,7 @@ func (o *acmeOrder) response(v *acmeRequest, status int) *engine.Response {
 	return withLocation(jsonResponse(status, out), v.url("order/"+o.id))
 }
 
-// parse validates the identifier, and returns a pending authorization for its canonical form.
+// parse validates and normalizes the identifier, and returns a pending authorization for the normalized value.
 func (i identifier) parse() (*authorization, error) {
 	p := &authorization{Type: i.Type, Value: strings.ToLower(i.Value), Status: pending}
 	switch i.Type {
@@ -185,7 +185,7 @@ func (h *acme) newOrder(ctx context.Context, v *acmeRequest) (*engine.Response, 
 	return o.response(v, http.StatusCreated), storage.PutJSON(v.Storage, o.storageKey(), o)
 }
 
-// loadOrder loads the order with the given ID from the request's account.
+// loadOrder loads an order by its ID. The order must belong to the account that signed the request.
 func (v *acmeRequest) loadOrder(ctx context.Context, id string) (*acmeOrder, error) {
 	o := &acmeOrder{account: v.account.id, id: id}
 	if uuid.Validate(id) != nil {
@@ -224,7 +224,7 @@ func listOrders(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	return jsonResponse(http.StatusOK, map[string][]string{"orders": urls}), nil
 }
 
-// expireACME removes an order that has expired, or an idle account.
+// expireACME removes an expired order or an idle account, depending on the prefix of id.
 func expireACME(ctx context.Context, req *engine.Request, at int64, id string) error {
 	kind, id, _ := strings.Cut(id, "/")
 	if kind == "account" {
@@ -233,7 +233,7 @@ func expireACME(ctx context.Context, req *engine.Request, at int64, id string) e
 	o := &acmeOrder{}
 	o.account, o.id, _ = strings.Cut(id, "/")
 	if _, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o); err != nil || o.Expires > at {
-		return err // if the order expires later, a separate check is already scheduled for that time
+		return err // if the order has not expired yet, another check is already scheduled for its expiry time
 	}
 	req.Storage.Delete(o.storageKey())
 	if o.Serial != "" {

@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// These are the problem types from RFC 8555 (6.7), RFC 9773 and draft-ietf-acme-profiles. problemf selects the HTTP status for
-// each.
+// These are the problem types from RFC 8555 (6.7), RFC 9773 and draft-ietf-acme-profiles. The function problemf selects the
+// HTTP status for each type.
 const (
 	accountMissing     = "accountDoesNotExist"
 	alreadyReplaced    = "alreadyReplaced"
@@ -67,7 +67,7 @@ func asProblem(problemType string, err error) error {
 	return err
 }
 
-// problemResponse converts a problem to a response. It returns any other error unchanged.
+// problemResponse converts an ACME problem to a response. If err is not an ACME problem, err is returned unchanged.
 func problemResponse(err error) (*engine.Response, error) {
 	t, ok := errors.AsType[*problem](err)
 	if !ok {

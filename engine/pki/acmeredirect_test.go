@@ -7,8 +7,8 @@ import (
 	client "golang.org/x/crypto/acme"
 )
 
-// An http-01 check follows a redirect only to the challenge's own path, on the default port. Each target here serves the correct
-// content, so the challenge is valid if and only if the server follows the redirect.
+// An http-01 check follows a redirect only if the target URL keeps the challenge's path and uses the default port.
+// Each target here serves the correct content, so the challenge is valid if and only if the server follows the redirect.
 func TestACMEFollowsRedirectsOnlyToTheChallenge(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)

@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// maxCertID limits the length of a certificate ID, because orders store it. Base64 decoding skips line breaks, so a valid ID
-// could otherwise have any length.
+// maxCertID limits the length of a certificate ID, because orders store the ID. Base64 decoding skips line breaks, so
+// without this limit a client could pad a valid ID to any length.
 const maxCertID = 512
 
 // renewalShown tells a client when to renew a certificate (RFC 9773).
@@ -26,8 +26,8 @@ type renewalShown struct {
 	} `json:"suggestedWindow"`
 }
 
-// loadCertificateByID returns a certificate and the identifier of its CA. id consists of the issuer's key identifier and the
-// serial number.
+// loadCertificateByID returns a certificate and the identifier of its CA. The argument id has the form
+// <issuer's key identifier>.<certificate's serial number>, with both parts in base64url.
 func loadCertificateByID(ctx context.Context, v storage.View, id string) (*x509.Certificate, string, error) {
 	issuer, number, _ := strings.Cut(id, ".")
 	key, err1 := base64.RawURLEncoding.DecodeString(issuer)
@@ -93,8 +93,8 @@ func (h *acme) inGoodStanding(ctx context.Context, v *acmeRequest, cert *x509.Ce
 	return false, nil
 }
 
-// recordReplacement records that o replaces a certificate. No other order may replace that certificate unless o becomes invalid
-// (RFC 9773, 5).
+// recordReplacement records that the order o renews a certificate. No other order may renew that certificate unless o becomes
+// invalid (RFC 9773, 5).
 func (v *acmeRequest) recordReplacement(ctx context.Context, o *acmeOrder) error {
 	cert, _, err := loadCertificateByID(ctx, v.Storage, o.Replaces)
 	if err != nil {
@@ -106,7 +106,7 @@ func (v *acmeRequest) recordReplacement(ctx context.Context, o *acmeOrder) error
 		return err
 	}
 	if owner.Account != v.account.id {
-		return problemf(unauthorized, "the certificate to replace was ordered by another account")
+		return problemf(unauthorized, "this order cannot replace the certificate, because another account ordered that certificate")
 	}
 	if owner.ReplacedBy != "" {
 		previous := &acmeOrder{account: owner.Account, id: owner.ReplacedBy}
@@ -119,7 +119,7 @@ func (v *acmeRequest) recordReplacement(ctx context.Context, o *acmeOrder) error
 		}
 	}
 	if ids, _ := identifiersOf(cert); !slices.ContainsFunc(o.Authorizations, func(p *authorization) bool { return slices.Contains(ids, p.identifier()) }) {
-		return problemf(malformed, "the certificate to replace shares no names with the order")
+		return problemf(malformed, "this order cannot replace the certificate, because the two have no name in common")
 	}
 	owner.Replaced, owner.ReplacedBy = true, o.id
 	return storage.PutJSON(v.Storage, key, owner)

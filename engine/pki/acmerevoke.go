@@ -15,9 +15,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// validatedPrefix is the index of validated names: acme/proved/<account>/<type>:<name> stores the ID of the order in which the
-// account last validated the name. With this index, a revocation reads one order for each name, however many orders the account
-// has.
+// validatedPrefix is the storage prefix of the index of validated names. The entry acme/proved/<account>/<type>:<name> holds
+// the ID of the last order that validated the name. The index lets a revocation request read one order for each name, instead of
+// all the account's orders.
 const validatedPrefix = "acme/proved/"
 
 func validatedKey(account string, id identifier) string {
@@ -42,8 +42,8 @@ func (o *acmeOrder) unindexAuthorizations(ctx context.Context, v storage.View) e
 	return nil
 }
 
-// identifiersOf returns the DNS names and IP addresses of a certificate, including its common name. complete is false if the
-// certificate also identifies its holder in a way that ACME cannot validate.
+// identifiersOf returns the DNS names and IP addresses of a certificate, including its common name. The result complete is false
+// if the certificate contains an identity that ACME cannot validate, such as an e-mail address or a URI.
 func identifiersOf(cert *x509.Certificate) (ids []identifier, complete bool) {
 	others, unknown := othersOf(cert.Extensions)
 	complete = !cert.IsCA && !unknown && len(others)+len(cert.EmailAddresses)+len(cert.URIs) == 0
@@ -69,8 +69,8 @@ func identifiersOf(cert *x509.Certificate) (ids []identifier, complete bool) {
 			} else {
 				add(identifier{"dns", name})
 			}
-		case "2.5.4.6", "2.5.4.7", "2.5.4.8", "2.5.4.9", "2.5.4.10", "2.5.4.11", "2.5.4.17": // organization and address, which come from the role
-		default: // such as a serial number or a user ID
+		case "2.5.4.6", "2.5.4.7", "2.5.4.8", "2.5.4.9", "2.5.4.10", "2.5.4.11", "2.5.4.17": // ignore the organization and address attributes, because the role sets them
+		default: // ACME cannot validate other attributes, such as a serial number or a user ID
 			complete = false
 		}
 	}
@@ -78,7 +78,7 @@ func identifiersOf(cert *x509.Certificate) (ids []identifier, complete bool) {
 }
 
 // isAuthorizedFor reports whether the account has a valid authorization for every identifier in a certificate. A validation older
-// than orderTTL is not accepted, because a name can change owners while the order's certificate is still valid.
+// than orderTTL is not accepted, because the name may have changed owners since then.
 func (v *acmeRequest) isAuthorizedFor(ctx context.Context, cert *x509.Certificate) (bool, error) {
 	ids, complete := identifiersOf(cert)
 	if v.account == nil || !complete {
@@ -107,8 +107,8 @@ func (v *acmeRequest) isAuthorizedFor(ctx context.Context, cert *x509.Certificat
 	return true, nil
 }
 
-// revokeCert revokes a certificate (RFC 8555, 7.6). The request must be signed with the certificate's key, by the account that
-// ordered the certificate, or by an account that has validated all the certificate's names.
+// revokeCert revokes a certificate (RFC 8555, 7.6). One of three keys must sign the request: the certificate's key, the key of
+// the account that ordered the certificate, or the key of an account that has validated all the certificate's names.
 func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	var in struct {
 		Certificate string `json:"certificate"`
@@ -150,7 +150,7 @@ func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response
 		}
 		if !authorized {
 			return nil, problemf(unauthorized, "revocation requires the certificate's private key, the account that ordered the certificate, or an account that validated all the certificate's names in the last 24 hours; "+
-				"ACME cannot validate e-mail addresses, URIs or the identity of a CA")
+				"validating names is not enough for a CA certificate, or for a certificate with e-mail addresses or URIs")
 		}
 	}
 	version, err := v.Storage.Version(ctx, revokedPrefix+serial)

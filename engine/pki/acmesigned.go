@@ -17,8 +17,8 @@ import (
 // maxJWSSize limits the size of a signed request in bytes. A CSR with a hundred names needs about a tenth of this limit.
 const maxJWSSize = 64 << 10
 
-// signedHandler handles a request whose signature has been verified. If the handler returns a problem, the client receives that
-// problem as the response. A handler must not write to storage before it returns a problem.
+// signedHandler handles a request whose signature has been verified. If the handler returns a *problem error, the client
+// receives that problem as the response. A handler must return any *problem before its first write to storage.
 type signedHandler func(ctx context.Context, v *acmeRequest) (*engine.Response, error)
 
 // accountKey is the public key of an account, with its thumbprint.
@@ -54,7 +54,7 @@ type parsedJWS struct {
 	url    string
 }
 
-// parseJWS parses a JWS in flattened JSON serialization. The whole header must be protected (RFC 8555, 6.2).
+// parseJWS parses a JWS in flattened JSON serialization. The JWS must not have an unprotected header (RFC 8555, 6.2).
 func parseJWS(text string, algorithms []jose.SignatureAlgorithm) (*parsedJWS, error) {
 	if len(text) > maxJWSSize {
 		return nil, requestTooLarge()
@@ -82,8 +82,8 @@ func requestTooLarge() error {
 	return problemf(malformed, "the request exceeds the limit of %d bytes", maxJWSSize)
 }
 
-// requireSignature wraps handle so that handle runs only for an authenticated request. The request must be signed for this URL
-// and must not be a replay. route is the route's path relative to the directory.
+// requireSignature returns a handler that authenticates the request and then calls handle. The request must be signed for its
+// URL and must not be a replay. The argument route is the route's path relative to the directory.
 func (h *acme) requireSignature(route string, handle signedHandler) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		v, err := h.resolveDirectory(ctx, req)
@@ -111,7 +111,7 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 		return t
 	}
 	protected, payload, signature := v.Data.String("protected"), v.Data.String("payload"), v.Data.String("signature")
-	if len(protected)+len(payload)+len(signature) > maxJWSSize { // check the size before JSON encoding, which can multiply it by six
+	if len(protected)+len(payload)+len(signature) > maxJWSSize { // check the size first, because JSON escaping can make the data six times as large
 		return requestTooLarge()
 	}
 	text, _ := json.Marshal(map[string]string{"protected": protected, "payload": payload, "signature": signature}) // strings always encode
@@ -126,9 +126,9 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 	case (jws.header.KeyID == "") == (jws.header.JSONWebKey == nil):
 		return problemf(malformed, "the header must have exactly one of kid and jwk")
 	case jws.header.JSONWebKey != nil && !isNewAccount && !isRevocation:
-		return problemf(malformed, "the header needs the kid of an account")
+		return problemf(malformed, "the JWS header needs a kid with the account's URL, instead of a jwk")
 	case jws.header.KeyID != "" && isNewAccount:
-		return problemf(malformed, "the header needs the jwk of the new account")
+		return problemf(malformed, "the JWS header needs a jwk with the new account's key, instead of a kid")
 	case jws.header.KeyID != "":
 		if v.account, err = v.loadAccountByURL(ctx, jws.header.KeyID); err == nil {
 			v.key, err = v.account.key()
@@ -142,7 +142,7 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 	if v.payload, err = jws.Verify(v.key.JSONWebKey); err != nil {
 		return problemf(malformed, "the request's signature is invalid")
 	}
-	// Redeem the nonce only once, because the handler may run again after a storage conflict.
+	// The handler may run again after a storage conflict. engine.Once keeps that second run from rejecting the nonce as used.
 	if _, err := engine.Once(v.Request, "nonce", func() (bool, error) {
 		if !h.nonces.redeem(jws.header.Nonce) {
 			return false, problemf(badNonce, "the nonce is unknown or has already been used: retry with the nonce from this response")

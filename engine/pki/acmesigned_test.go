@@ -54,7 +54,7 @@ func TestACMERefusesForgedRequests(t *testing.T) {
 		if resp.StatusCode >= 400 && resp.Header.Get("Content-Type") != "application/problem+json" {
 			t.Errorf("%s: %s, %s", path, resp.Status, text)
 		}
-		_ = json.Unmarshal(text, &got) // the body of a successful response is irrelevant
+		_ = json.Unmarshal(text, &got) // ignore the error: only problem responses need to be decoded
 		return got, resp.Header.Get("Replay-Nonce"), resp.Header.Get("Location")
 	}
 	const josejson, here = "application/jose+json", "/acme/new-account"
@@ -137,8 +137,8 @@ func TestACMESaysWhatItLacks(t *testing.T) {
 	refused(t, m, "PUT config/acme", with("default_directory_policy", "sign-verbatim-unsafe"), "unvalidated names")
 }
 
-// The renewal window is in the last third of a certificate's lifetime, or in the past if the certificate's issuer can no longer
-// sign certificates.
+// The renewal window is in the last third of a certificate's lifetime. If the issuer can no longer sign certificates, the
+// window is in the past.
 func TestACMERenewalInfo(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -217,7 +217,7 @@ func TestACMEExpires(t *testing.T) {
 	}
 }
 
-// Used nonces are always rejected, however many there are.
+// A used nonce is always rejected, no matter how many other nonces have been used since.
 func TestNonces(t *testing.T) {
 	t.Parallel()
 	n := newNonceSource()
@@ -249,7 +249,7 @@ func FuzzSigned(f *testing.F) {
 			return
 		}
 		if k, err := newAccountKey(jws.header.JSONWebKey); err == nil {
-			_, _ = jws.Verify(k.JSONWebKey) // it must not panic
+			_, _ = jws.Verify(k.JSONWebKey) // Verify must not panic
 		}
 	})
 }

@@ -22,16 +22,16 @@ import (
 
 const (
 	validationTimeout = 5 * time.Second // for one validation attempt
-	maxChallengeBody  = 1 << 10         // how many bytes of an http-01 response are read
+	maxChallengeBody  = 1 << 10         // maximum number of bytes to read from an http-01 response
 	maxRedirects      = 5
-	maxAddresses      = 4 // how many addresses of one name are tried
+	maxAddresses      = 4 // maximum number of IP addresses to try for one host name
 	challengePath     = "/.well-known/acme-challenge/"
 	alpnProtocol      = "acme-tls/1" // RFC 8737
 )
 
-// validator checks whether a client controls a name. Anyone can trigger a check, so the validator connects only where ACME
-// requires: ports 80 and 443, a single path, and addresses that addressFilter allows. The validator reveals only whether the
-// check succeeded.
+// validator checks whether a client controls a name. Anyone can trigger a check, so the validator's connections are
+// restricted. It uses only ports 80 and 443, the challenge's URL path, and the addresses that addressFilter allows. The client
+// learns only whether the check succeeded.
 type validator struct {
 	connect  func(ctx context.Context, to netip.AddrPort) (net.Conn, error)
 	resolver func(server string) resolver
@@ -49,7 +49,7 @@ func newValidator() validator {
 	}}
 }
 
-// validate checks the chosen challenge of p against the expected key authorization. It returns nil if the challenge is fulfilled.
+// validate checks the challenge that the client chose for authorization p against the expected key authorization. It returns nil if the challenge is fulfilled.
 func (v validator) validate(ctx context.Context, settings *acmeConfig, p *authorization, keyAuth string) *problem {
 	ctx, cancel := context.WithTimeout(ctx, validationTimeout)
 	defer cancel()
@@ -81,7 +81,7 @@ func newResolver(server string) resolver {
 	}}
 }
 
-// challengeHost is the name that a challenge validates, together with the means to resolve it and connect to it.
+// challengeHost holds the name that a challenge validates, and the resolver, address filter and dialer for that name.
 type challengeHost struct {
 	name     string
 	resolver resolver
@@ -96,16 +96,16 @@ func (s *challengeHost) lookup(ctx context.Context, host string) ([]netip.Addr, 
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{ip}, nil
 	}
-	if host == "localhost" { // RFC 6761, 6.3; with a final dot, Go would not find localhost in /etc/hosts
+	if host == "localhost" { // always loopback (RFC 6761, 6.3); the lookup below would not find "localhost." in /etc/hosts
 		return []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}, nil
 	}
-	// Without the final dot, the resolver would try its search domains, and the owner of bank.com.corp.test could validate
-	// bank.com.
+	// Without the final dot, the resolver would try its search domains. With the search domain corp.test, the owner of
+	// bank.com.corp.test could then pass a challenge for bank.com.
 	return s.resolver.LookupNetIP(ctx, "ip", strings.TrimSuffix(host, ".")+".")
 }
 
-// dial opens every connection of a challenge, including those after a redirect. It connects to the exact address that it checked,
-// so a second DNS response cannot bypass the filter.
+// dial opens every connection of a challenge, including those after a redirect. It connects to the same IP address that the filter
+// approved, so a second DNS response cannot bypass the filter.
 func (s *challengeHost) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	host, portString, err := net.SplitHostPort(address)
 	if err != nil {
@@ -130,8 +130,8 @@ func (s *challengeHost) dial(ctx context.Context, _, address string) (net.Conn, 
 	return nil, err
 }
 
-// connectionProblem explains why the host could not be reached. The client sees this explanation, so it contains no details about
-// the host.
+// connectionProblem explains why the host could not be reached. Any ACME client can see the explanation, so the text must not
+// reveal details about the host.
 func (s *challengeHost) connectionProblem(err error, port string) *problem {
 	if e, ok := errors.AsType[*net.DNSError](err); ok && !e.IsTimeout {
 		return problemf(dnsProblem, "the DNS lookup of %s failed", s.name)
@@ -145,8 +145,8 @@ func (s *challengeHost) connectionProblem(err error, port string) *problem {
 // validateHTTP validates an http-01 challenge (RFC 8555, 8.3).
 func (s *challengeHost) validateHTTP(ctx context.Context, token, keyAuth string) *problem {
 	client := &http.Client{
-		// Certificates are not verified: a site that redirects to HTTPS often serves the very certificate that needs renewal,
-		// which may have expired. The key authorization in the body is sufficient proof.
+		// TLS certificates are not verified. A site that redirects to HTTPS often serves the certificate that is being renewed,
+		// and that certificate may have expired. The key authorization in the response body proves control of the host.
 		Transport: &http.Transport{DialContext: s.dial, DisableKeepAlives: true, MaxResponseHeaderBytes: 16 << 10, TLSClientConfig: &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12}},
 		CheckRedirect: func(req *http.Request, via []*http.Request) error {
 			if len(via) > maxRedirects || !redirectAllowed(req.URL, token) {
@@ -180,7 +180,7 @@ func (s *challengeHost) validateHTTP(ctx context.Context, token, keyAuth string)
 	return nil
 }
 
-// redirectAllowed reports whether a redirect points to the challenge's own path, on the default port of its scheme.
+// redirectAllowed reports whether a redirect keeps the challenge's path and uses port 80 for HTTP or port 443 for HTTPS.
 func redirectAllowed(u *url.URL, token string) bool {
 	port, known := map[string]string{"http": "80", "https": "443"}[u.Scheme]
 	return known && (u.Port() == "" || u.Port() == port) && u.Path == challengePath+token && u.RawQuery == "" && u.User == nil
@@ -209,7 +209,7 @@ func (s *challengeHost) validateTLS(ctx context.Context, keyAuth string) *proble
 		return s.connectionProblem(err, "443")
 	}
 	defer raw.Close()
-	// The certificate is self-signed, so its chain is not verified. Only the key authorization in it matters.
+	// The certificate is self-signed, so its chain is not verified. Only the key authorization in the certificate matters.
 	c := tls.Client(raw, &tls.Config{ServerName: s.name, NextProtos: []string{alpnProtocol}, InsecureSkipVerify: true, MinVersion: tls.VersionTLS12})
 	if err := c.HandshakeContext(ctx); err != nil {
 		return problemf(tlsProblem, "%s did not complete a %s handshake on port 443", s.name, alpnProtocol)
@@ -221,7 +221,7 @@ func (s *challengeHost) validateTLS(ctx context.Context, keyAuth string) *proble
 	return nil
 }
 
-// isChallengeCertificate reports whether cert is only for name, and contains the hash of the key authorization.
+// isChallengeCertificate reports whether cert has the given name as its only SAN and contains the hash of the key authorization.
 func isChallengeCertificate(cert *x509.Certificate, name, keyAuth string) bool {
 	if len(cert.DNSNames) != 1 || !strings.EqualFold(cert.DNSNames[0], name) || len(cert.IPAddresses)+len(cert.EmailAddresses)+len(cert.URIs) > 0 {
 		return false

@@ -14,7 +14,7 @@ import (
 	client "golang.org/x/crypto/acme"
 )
 
-// connect records the address that the validator dials, and connects to the site's own listeners instead.
+// connect records the address that the validator dials, but connects to one of the test site's listeners instead of that address.
 func (s *clientSite) connect(ctx context.Context, to netip.AddrPort) (net.Conn, error) {
 	s.set(func() { s.dialed = append(s.dialed, to.Addr()) })
 	port, ok := s.ports[strconv.Itoa(int(to.Port()))]
@@ -24,7 +24,8 @@ func (s *clientSite) connect(ctx context.Context, to netip.AddrPort) (net.Conn, 
 	return newValidator().connect(ctx, netip.MustParseAddrPort("127.0.0.1:"+port))
 }
 
-// attempt orders id and fulfills its challenge of the given type. If redirect is a host name, http-01 redirects to that host.
+// attempt creates an order for id and fulfills the challenge of the given type. If redirect is a host name, the site redirects
+// the http-01 request to that host.
 func (s *clientSite) attempt(t *testing.T, c *client.Client, id client.AuthzID, challengeType, redirect string) error {
 	t.Helper()
 	o := must1(c.AuthorizeOrder(t.Context(), []client.AuthzID{id}))
@@ -39,7 +40,7 @@ func (s *clientSite) attempt(t *testing.T, c *client.Client, id client.AuthzID, 
 	return err
 }
 
-// The IP ranges of config/acme apply to every connection of a challenge. All names resolve to 127.0.0.1.
+// The IP ranges in config/acme apply to every connection that the validator opens. In this test, all names resolve to 127.0.0.1.
 func TestACMEChallengesStayInPermittedRanges(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -118,7 +119,7 @@ func TestAddressFilter(t *testing.T) {
 	}
 }
 
-// watchedResolver reports the names that the validator looks up, and repeats each address.
+// watchedResolver calls onLookup for each name that the validator looks up. It returns each resolved address several times.
 type watchedResolver struct {
 	resolver
 	onLookup func(name string)
@@ -136,7 +137,8 @@ func (r watchedResolver) LookupTXT(ctx context.Context, name string) ([]string, 
 	return r.resolver.LookupTXT(ctx, name)
 }
 
-// Without the final dot, the resolver would try its search domains, and the owner of a.test.corp.example could validate a.test.
+// Names are looked up with a final dot. Otherwise the resolver would try a search domain such as corp.example, and the owner of
+// a.test.corp.example could pass a challenge for a.test.
 func TestACMELooksUpAbsoluteNames(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)
@@ -157,7 +159,7 @@ func TestACMELooksUpAbsoluteNames(t *testing.T) {
 	})
 }
 
-// A name with many addresses does not turn one request into many connections.
+// If a name resolves to many addresses, the validator tries only a few of them.
 func TestACMETriesFewAddresses(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -110,7 +110,7 @@ type keyInfo struct {
 	ID           string `json:"key_id"`
 	Name         string `json:"key_name"`
 	Type         string `json:"key_type"`
-	SubjectKeyID string `json:"subject_key_id,omitempty" help:"Colon-separated hexadecimal bytes. Returned only by a read."`
+	SubjectKeyID string `json:"subject_key_id,omitempty" help:"Colon-separated hexadecimal bytes. Returned only when you read the key."`
 	privateKey
 }
 
@@ -154,7 +154,7 @@ type storedInfo struct {
 	RevokedRFC  string `json:"revocation_time_rfc3339,omitempty"`
 	IssuerID    string `json:"issuer_id,omitempty"`
 	AuthorityID string `json:"authority_key_id,omitempty" help:"Identifier of the issuer's key, as colon-separated hexadecimal bytes."`
-	Subject     string `json:"subject,omitempty" help:"Subject in RFC 2253 format. A response for a CRL omits subject, serial_number, not_before and not_after."`
+	Subject     string `json:"subject,omitempty" help:"Subject in RFC 2253 format. If you read a CRL instead of a certificate, the response omits subject, serial_number, not_before and not_after."`
 	Serial      string `json:"serial_number,omitempty"`
 	NotBefore   string `json:"not_before,omitempty"`
 	NotAfter    string `json:"not_after,omitempty"`

@@ -64,7 +64,7 @@ func (m *signers) signer(ctx context.Context, v storage.View, ref, usage string)
 	case i.Revoked != 0:
 		return nil, engine.Invalidf("unable to use issuer %s: it has been revoked", i.ID)
 	case !i.may(usage):
-		return nil, engine.Invalidf("unable to use issuer %s: it lacks the usage %s", i.ID, usage)
+		return nil, engine.Invalidf("unable to use issuer %s: its usage setting does not include %s", i.ID, usage)
 	}
 	s := &signer{issuer: i}
 	if s.key, err = m.keys.key(ctx, v, i.Key); err != nil {

@@ -200,7 +200,7 @@ func configure(ctx context.Context, v storage.View, edit func(c *config) error) 
 // urlFields are the parameters of AIA URLs.
 func urlFields(templated string) []engine.Field {
 	return []engine.Field{
-		{Name: "issuing_certificates", Type: engine.StringList, Help: "URLs of the issuer's certificate, to include in issued certificates."},
+		{Name: "issuing_certificates", Type: engine.StringList, Help: "URLs where clients can download the issuer's certificate. Issued certificates include these URLs."},
 		{Name: "crl_distribution_points", Type: engine.StringList, Help: "URLs of the CRL, to include in issued certificates."},
 		{Name: "delta_crl_distribution_points", Type: engine.StringList, Help: "URLs of the delta CRL."},
 		{Name: "ocsp_servers", Type: engine.StringList, Help: "URLs of OCSP responders, such as {{cluster_aia_path}}/ocsp."},
@@ -218,15 +218,15 @@ func (h *configHandlers) routes() []engine.Route {
 	return []engine.Route{
 		{Path: "config/issuers", Help: "The default issuer.", Fields: []engine.Field{defaultRef, follow},
 			Answers: engine.Answers{engine.Read: issuersConfig{}, engine.Update: issuersConfig{}}, Read: h.readIssuersConfig, Write: writeIssuersConfig},
-		{Path: "root/replace", Help: `Make an issuer the default. If none is specified, the issuer named "next" is used.`,
+		{Path: "root/replace", Help: `Make an issuer the default. If the request names no issuer, the issuer named "next" becomes the default.`,
 			Fields: []engine.Field{{Name: "default", Default: "next", Help: "Name or ID of the new default issuer."}}, Answers: engine.Answers{engine.Update: issuersConfig{}}, Write: writeIssuersConfig},
 		{Path: "config/keys", Help: "The default key.", Fields: []engine.Field{defaultRef},
 			Answers: engine.Answers{engine.Read: keysConfig{}, engine.Update: keysConfig{}}, Read: h.readKeysConfig, Write: writeKeysConfig},
-		{Path: "config/urls", Help: "URLs to include in issued certificates, unless the issuer sets its own.", Fields: urlFields("enable_templating"),
+		{Path: "config/urls", Help: "URLs to include in issued certificates. An issuer that has URLs of its own ignores these.", Fields: urlFields("enable_templating"),
 			Answers: engine.Answers{engine.Read: urlsConfig{}, engine.Update: urlsConfig{}}, Read: h.readURLs, Write: writeURLs},
-		{Path: "config/cluster", Help: "The addresses of this mount, for use in URL templates.", Fields: []engine.Field{
+		{Path: "config/cluster", Help: "The base URLs of this mount, for use in URL templates.", Fields: []engine.Field{
 			{Name: "path", Help: "URL of the mount's API, such as https://vault.example.com/v1/pki."},
-			{Name: "aia_path", Help: "URL where certificates and CRLs are published. It may use plain HTTP."}}, Answers: engine.Answers{engine.Read: clusterConfig{}, engine.Update: clusterConfig{}}, Read: h.readCluster, Write: writeCluster},
+			{Name: "aia_path", Help: "URL where certificates and CRLs are published. This URL may start with http://."}}, Answers: engine.Answers{engine.Read: clusterConfig{}, engine.Update: clusterConfig{}}, Read: h.readCluster, Write: writeCluster},
 	}
 }
 
@@ -262,7 +262,7 @@ func writeIssuersConfig(ctx context.Context, req *engine.Request) (*engine.Respo
 	}
 	resp := &engine.Response{Data: map[string]any{"default": c.DefaultIssuer, "default_follows_latest_issuer": c.FollowLatest}}
 	if keyless {
-		resp.Warnings = append(resp.Warnings, "This mount lacks the private key of the new default issuer, so that issuer cannot sign certificates or CRLs. Import the key at keys/import, or choose another issuer.")
+		resp.Warnings = append(resp.Warnings, "The new default issuer cannot sign certificates or CRLs, because this mount lacks its private key. Import the key at keys/import, or choose another issuer.")
 	}
 	return resp, nil
 }
@@ -330,7 +330,7 @@ func (u *urls) edit(d engine.Data, templated string) error {
 		}
 		for _, s := range *list {
 			if !u.Templated && !isURL(s) || u.Templated && !isURL(sample.Replace(s)) {
-				return engine.Invalidf("invalid URL found in %s: %q: it must start with http://, https://, ldap://, ldaps:// or ftp://. With %s, it may use {{issuer_id}}, {{cluster_path}} and {{cluster_aia_path}}", name, s, templated)
+				return engine.Invalidf("invalid URL found in %s: %q: it must start with http://, https://, ldap://, ldaps:// or ftp://. If %s is true, the URL may contain {{issuer_id}}, {{cluster_path}} and {{cluster_aia_path}}", name, s, templated)
 			}
 		}
 	}

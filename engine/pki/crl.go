@@ -107,7 +107,7 @@ func (m *revocationLists) routes() []engine.Route {
 		{Path: "config/crl", Help: "Settings for CRLs and OCSP.", Fields: []engine.Field{
 			{Name: "expiry", Help: "How long a CRL is valid. The default is 72h."},
 			{Name: "disable", Type: engine.Bool, Help: "Publish empty CRLs."},
-			{Name: "ocsp_disable", Type: engine.Bool, Help: "Disable the OCSP responder. It then returns \"unauthorized\" for every request."},
+			{Name: "ocsp_disable", Type: engine.Bool, Help: "Disable the OCSP responder. Every OCSP request then gets the status \"unauthorized\"."},
 			{Name: "ocsp_expiry", Help: "How long an OCSP response is valid. The default is 12h, and 0 omits the expiry."},
 			{Name: "auto_rebuild", Type: engine.Bool, Help: "Rebuild the CRL on a schedule, instead of after every revocation."},
 			{Name: "auto_rebuild_grace_period", Help: "How long before its expiry a CRL is rebuilt. The default is 12h."},

@@ -18,7 +18,7 @@ const maxBundle = 1 << 20
 const maxRSABits = 8192
 
 func badRSASize(bits int) error {
-	return engine.Invalidf("RSA keys < 2048 bits or > 8192 bits are unsafe and not supported: the CSR's key has %d bits", bits)
+	return engine.Invalidf("RSA keys < 2048 bits or > 8192 bits are not supported: the CSR's key has %d bits", bits)
 }
 
 // parseCSR reads a request for a certificate, and makes sure that who made it has the key.
@@ -58,7 +58,7 @@ func namesOf(csr *x509.CertificateRequest) (*names, error) {
 	n := &names{common: csr.Subject.CommonName, dns: csr.DNSNames, emails: csr.EmailAddresses, ips: csr.IPAddresses, uris: csr.URIs, serial: csr.Subject.SerialNumber}
 	var strange bool
 	if n.other, strange = othersOf(csr.Extensions); strange {
-		return nil, engine.Invalidf("the CSR has an unsupported type of alternative name: use DNS, e-mail, IP, URI, or otherName with a UTF8String value")
+		return nil, engine.Invalidf("the CSR has an unsupported type of alternative name: use DNS, e-mail, IP, URI or otherName (an otherName must have a UTF8String value)")
 	}
 	for _, a := range csr.Subject.Names {
 		if text, ok := a.Value.(string); ok && a.Type.Equal(oidUserID()) {

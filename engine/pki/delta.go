@@ -18,7 +18,7 @@ import (
 func (c *crlConfig) checkDelta() error {
 	switch {
 	case c.Delta && !c.AutoRebuild:
-		return engine.Invalidf("enable_delta needs auto_rebuild=true: without auto_rebuild, every revocation rebuilds the complete CRL immediately")
+		return engine.Invalidf("enable_delta needs auto_rebuild=true: without auto_rebuild, every revocation rebuilds the complete CRL immediately, so a delta CRL would always be empty")
 	case c.Delta && orDefault(c.DeltaEvery, deltaEvery) >= c.lives():
 		return engine.Invalidf("delta_rebuild_interval (%s) must be shorter than expiry (%s)", orDefault(c.DeltaEvery, deltaEvery), c.lives())
 	}

@@ -46,7 +46,7 @@ func (h *issuerHandlers) importBundle(field string, keys bool) engine.Handler {
 		got := &imports{mapping: map[string]string{}}
 		var warnings []string
 		if bundle.hasCRL {
-			warnings = append(warnings, "The CRL in the bundle was not imported. To keep its revocations, revoke each listed certificate in this mount.")
+			warnings = append(warnings, "The CRL in the bundle was not imported. To keep the CRL's revocations, send each serial number on that CRL to this mount's revoke endpoint.")
 		}
 		_, err = configure(ctx, req.Storage, func(c *config) error {
 			if err := got.add(ctx, h.issuers, req, c, bundle); err != nil {
@@ -59,7 +59,7 @@ func (h *issuerHandlers) importBundle(field string, keys bool) engine.Handler {
 					c.DefaultIssuer = got.withKey[0].ID
 				}
 				if c.FollowLatest {
-					warnings = append(warnings, "The default issuer was not changed, because more than one new issuer has a key.")
+					warnings = append(warnings, "The default issuer was not changed, because the import added more than one issuer that has a private key.")
 				}
 			}
 			return h.lists.listAll(ctx, req, c)

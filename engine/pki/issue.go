@@ -40,7 +40,7 @@ func (h *issuing) routes() []engine.Route {
 		{Name: "ext_key_usage_oids", Type: engine.StringList, Help: "OIDs of the extended key usages to set if the CSR specifies none."},
 		{Name: "enforce_leaf_not_after_behavior", Type: engine.Bool, Help: "Apply the issuer's leaf_not_after_behavior, instead of truncating a certificate that would outlive the issuer."}})
 	verbatim = slices.DeleteFunc(verbatim, func(f engine.Field) bool { return f.Name == "role" })
-	const made, signed, taken = "Generate a private key and issue a certificate for it.", "Sign a CSR within the limits of the role.", "Sign a CSR with the values that it contains. This cannot issue a CA certificate."
+	const made, signed, taken = "Generate a private key and issue a certificate for it.", "Sign a CSR within the limits of the role.", "Sign a CSR, and copy the CSR's values into the certificate. This endpoint cannot issue a CA certificate."
 	with := func(fields []engine.Field, more ...engine.Field) []engine.Field {
 		return append(slices.Clip(fields), more...)
 	}
@@ -85,7 +85,7 @@ func (h *issuing) order(ctx context.Context, req *engine.Request, r *role) (*ord
 }
 
 // bodyIssuer is the issuer that a request names beside a path without one.
-var bodyIssuer = engine.Field{Name: "issuer_ref", Help: "Must match the issuer that this path uses. To sign with another issuer, use the path issuer/REF/…, so that policies can restrict the choice of issuer."}
+var bodyIssuer = engine.Field{Name: "issuer_ref", Help: "If set, must name the issuer that this endpoint already signs with. To sign with another issuer, use the path issuer/REF/…. Policies can then restrict the choice of issuer by path."}
 
 // requested returns the signer that req names, or the usual one. A policy for a path allows only the usual one,
 // so the body cannot choose another. It may name the usual one by its ID or name, as Terraform does.
@@ -178,7 +178,7 @@ func (o *order) name(req *engine.Request, n *names) error {
 	}
 	o.warnings, err = l.within(o.template, o.signer.cert, o.signer.Outlive)
 	if len([]rune(n.common)) > standardCommonName {
-		o.warnings = append(o.warnings, "Some clients reject a common name of more than 64 characters. Use alt_names, and set require_cn=false in the role.")
+		o.warnings = append(o.warnings, "Some clients reject a common name of more than 64 characters. Put the name in alt_names instead, and set require_cn=false in the role.")
 	}
 	return err
 }
@@ -269,7 +269,7 @@ func (h *issuing) signVerbatim(ctx context.Context, req *engine.Request) (*engin
 		return nil, err
 	}
 	if isCA(csr) {
-		return nil, engine.Invalidf("the CSR requests a CA certificate: use root/sign-intermediate")
+		return nil, engine.Invalidf("the CSR requests a CA certificate: send the CSR to the root/sign-intermediate endpoint")
 	}
 	o, err := h.order(ctx, req, r)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 func issuerFields() []engine.Field {
 	return append([]engine.Field{ref("issuer_ref"),
 		{Name: "issuer_name", Help: "Name of the issuer."},
-		{Name: "leaf_not_after_behavior", Default: outliveErr, Help: "What to do if a certificate would outlive the issuer: err rejects it, truncate shortens it, and permit issues it. always_enforce_err is like err, but also rejects CA certificates that would outlive the issuer."},
-		{Name: "manual_chain", Type: engine.StringList, Help: "Issuers to return as the chain, starting with this issuer (self). If empty, the chain is built automatically."},
+		{Name: "leaf_not_after_behavior", Default: outliveErr, Help: "What to do if a certificate would outlive the issuer: \"err\" rejects the request, \"truncate\" shortens the lifetime, and \"permit\" issues the certificate anyway. \"always_enforce_err\" is like \"err\", but also rejects CA certificates that would outlive the issuer."},
+		{Name: "manual_chain", Type: engine.StringList, Help: "Issuers to return as the CA chain. The first entry must be this issuer, which you can write as \"self\". If empty, the chain is built automatically."},
 		{Name: "usage", Type: engine.StringList, Default: strings.Split(usagesKnown, ","), Help: "read-only, issuing-certificates, crl-signing, ocsp-signing."},
 		{Name: "revocation_signature_algorithm", Help: "Signature algorithm for CRLs, such as SHA256WithRSA. If empty, it is chosen to match the key."},
 	}, urlFields("enable_aia_url_templating")...)
@@ -105,7 +105,7 @@ func editIssuer(d engine.Data, all bool, c *config, e *issuerEntry, r *issuerRec
 	if all || d.Has("leaf_not_after_behavior") {
 		r.Outlive = d.String("leaf_not_after_behavior")
 		if !slices.Contains([]string{outliveErr, outliveAlways, outliveTruncate, outlivePermit}, r.Outlive) {
-			return engine.Invalidf("unknown leaf_not_after_behavior %q: for certificates that would outlive the issuer, use truncate to shorten them, permit to issue them, or err or always_enforce_err to reject them", r.Outlive)
+			return engine.Invalidf("unknown leaf_not_after_behavior %q: a certificate that would outlive the issuer can be shortened (truncate), issued anyway (permit) or rejected (err or always_enforce_err)", r.Outlive)
 		}
 	}
 	if all || d.Has("usage") {
@@ -134,7 +134,7 @@ func editIssuer(d engine.Data, all bool, c *config, e *issuerEntry, r *issuerRec
 			case link == nil:
 				return noIssuer(name)
 			case n == 0 && link.ID != e.ID:
-				return engine.Invalidf("manual_chain must start with this issuer: put self or %s first", e.ID)
+				return engine.Invalidf("manual_chain must start with this issuer: make \"self\" or %s the first entry", e.ID)
 			case slices.Contains(r.ManualChain, link.ID):
 				return engine.Invalidf("manual_chain lists the issuer %s twice", link.ID)
 			}
@@ -153,7 +153,7 @@ func (r *issuerRecord) setUsage(list []string) error {
 		case !slices.Contains(strings.Split(usagesKnown, ","), u):
 			return engine.Invalidf("unknown usage %q; use %s", u, usagesKnown)
 		case u == useCRL && r.cert.KeyUsage != 0 && r.cert.KeyUsage&x509.KeyUsageCRLSign == 0:
-			return engine.Invalidf("this issuer cannot have the usage crl-signing, because its certificate lacks the CRLSign key usage")
+			return engine.Invalidf("usage cannot include crl-signing, because the issuer's certificate lacks the CRLSign key usage")
 		case !slices.Contains(usage, u):
 			usage = append(usage, u)
 		}

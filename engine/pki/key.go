@@ -36,7 +36,7 @@ func (k *key) Format(f fmt.State, _ rune) { io.WriteString(f, "[key "+k.ID+"]") 
 
 // noKey says that ref names no key.
 func noKey(ref string) error {
-	return engine.Invalidf("no key has the name or ID %s: list the mount's keys", ref)
+	return engine.Invalidf("no key has the name or ID %s: list the mount's keys to see their names and IDs", ref)
 }
 
 // keyStore finds keys, and keeps them decoded.

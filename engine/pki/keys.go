@@ -48,8 +48,8 @@ func (h *keyHandlers) routes() []engine.Route {
 	}
 	return append(generate, []engine.Route{
 		{Path: "keys", Help: "List the keys.", Answers: engine.Answers{engine.List: engine.Named[keyListed]{}}, List: h.listKeys},
-		{Path: "keys/generate/{type}", Help: "Generate a key. To use the key later, generate a root CA or a CSR with the type \"existing\".", Answers: engine.Answers{engine.Update: keyInfo{}}, Write: h.generateKey,
-			Fields: append([]engine.Field{typeField("With exported, the response contains the private key. With internal, the key is never returned.")}, fields...)},
+		{Path: "keys/generate/{type}", Help: "Generate a key. To use the key for a root CA or a CSR, pass the type \"existing\" and this key's key_ref to the generate endpoint.", Answers: engine.Answers{engine.Update: keyInfo{}}, Write: h.generateKey,
+			Fields: append([]engine.Field{typeField("With \"exported\", the response contains the private key. With \"internal\", the private key is never returned.")}, fields...)},
 		{Path: "keys/import", Help: "Import a private key.", Answers: engine.Answers{engine.Update: keyInfo{}}, Write: h.importKey,
 			Fields: []engine.Field{{Name: "pem_bundle", Required: true, Help: "The private key in PEM format."}, keyName}},
 		{Path: "key/{key_ref}", Help: "A key: its name and type.", Fields: []engine.Field{ref("key_ref"), keyName},
@@ -149,7 +149,7 @@ func (h *keyHandlers) importKey(ctx context.Context, req *engine.Request) (*engi
 				return nil
 			}
 			if e.Name != "" { // others may refer to it by that name
-				warnings = []string{"This key already exists as " + e.Name + ", and keeps that name. To rename it, write key_name to key/" + e.Name + "."}
+				warnings = []string{"This key already exists under the name " + e.Name + ", and was not renamed. To rename the key, set key_name at key/" + e.Name + "."}
 				return nil
 			}
 			return c.renameKey(e, name, data)

@@ -88,7 +88,7 @@ func (l lifetime) within(t *x509.Certificate, parent *x509.Certificate, behavior
 	case outliveTruncate:
 		t.NotAfter = parent.NotAfter
 	default:
-		return nil, engine.Invalidf("the certificate would expire at %s, after its issuer (%s): request a shorter ttl, renew the issuer, or set the issuer's leaf_not_after_behavior to truncate",
+		return nil, engine.Invalidf("the certificate would expire at %s, but its issuer expires earlier, at %s: request a shorter ttl, renew the issuer, or set the issuer's leaf_not_after_behavior to truncate",
 			t.NotAfter.UTC().Format(time.RFC3339Nano), parent.NotAfter.UTC().Format(time.RFC3339Nano))
 	}
 	return warnings, nil

@@ -38,8 +38,8 @@ type responder struct {
 	cache map[ocspCacheKey]cachedResponse
 }
 
-// ocspCacheKey contains the inputs of a response, except for the revocation record. If any input changes, a new response is
-// signed.
+// ocspCacheKey contains the values that an OCSP response depends on, except for the revocation record. If any of these values
+// changes, a new response is signed.
 type ocspCacheKey struct {
 	issuer, serial string
 	hash           crypto.Hash
@@ -53,8 +53,8 @@ type cachedResponse struct {
 }
 
 // cached returns the cached response for k. It returns nil if there is no fresh response, or if the certificate has been revoked
-// since the response was signed. To detect a revocation, it compares only the storage version of the revocation record. For a
-// recently read record, that is faster than reading the value.
+// since the response was signed. To detect a revocation, it compares only the storage version of the revocation record. If the
+// record was read recently, getting its version is faster than getting its value.
 func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) ([]byte, error) {
 	h.mu.Lock()
 	a := h.cache[k]
@@ -68,7 +68,7 @@ func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) 
 	return a.der, nil
 }
 
-// addToCache caches a response. If the cache is full, it evicts an arbitrary entry.
+// addToCache caches a response. If the cache is full, an arbitrary entry is evicted.
 func (h *responder) addToCache(k ocspCacheKey, a cachedResponse) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -84,7 +84,7 @@ func (h *responder) addToCache(k ocspCacheKey, a cachedResponse) {
 	h.cache[k] = a
 }
 
-// routes returns the OCSP routes, which need no token. The server passes the body of a POST in the "request" parameter.
+// routes returns the OCSP routes, which need no token. For a POST, the handler receives the body in the "request" parameter.
 func (h *responder) routes() (all []engine.Route) {
 	const help = "Check whether a certificate has been revoked, using OCSP (RFC 6960)."
 	request := engine.Field{Name: "request", Required: true, Help: "The OCSP request, as base64-encoded DER. A POST may instead send the DER as its body, with Content-Type application/ocsp-request."}
@@ -97,7 +97,7 @@ func (h *responder) routes() (all []engine.Route) {
 	return all
 }
 
-// respond handles an OCSP request. An invalid request gets an OCSP error response, not an HTTP error, as the RFC specifies.
+// respond handles an OCSP request. As RFC 6960 specifies, an invalid request gets an OCSP error response instead of an HTTP error.
 func (h *responder) respond(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	der, err := h.buildResponse(ctx, req.Storage, req.Data.String("request"))
 	if err != nil {
@@ -106,7 +106,7 @@ func (h *responder) respond(ctx context.Context, req *engine.Request) (*engine.R
 	return &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: typeOCSP, Body: der}}, nil
 }
 
-// parseOCSPRequest parses a base64-encoded OCSP request. It accepts both base64 alphabets, with or without padding.
+// parseOCSPRequest parses a base64-encoded OCSP request. It accepts standard and URL-safe base64, with or without padding.
 func parseOCSPRequest(text string) (*ocsp.Request, bool) {
 	if len(text) > maxOCSPRequest*4/3 {
 		return nil, false
@@ -155,7 +155,7 @@ func (h *responder) buildResponse(ctx context.Context, v storage.View, encoded s
 	return der, err
 }
 
-// sign returns a response, signed by i, with the status of the requested certificate. A validity of 0 omits NextUpdate.
+// sign returns the requested certificate's status as an OCSP response, signed by the issuer i. A validity of 0 omits NextUpdate.
 func (h *responder) sign(ctx context.Context, v storage.View, i *issuer, request *ocsp.Request, revoked storage.Entry, validity time.Duration) ([]byte, error) {
 	k, err := h.keys.key(ctx, v, i.Key)
 	if err != nil {
@@ -166,7 +166,7 @@ func (h *responder) sign(ctx context.Context, v storage.View, i *issuer, request
 	if validity > 0 {
 		t.NextUpdate = now.Add(validity)
 	}
-	if i.isRoot() { // include a root: web servers look for the signer in their own chain, which has only intermediates
+	if i.isRoot() { // attach the root's certificate: web servers look for the signer in their configured chain, which omits the root
 		t.Certificate = i.cert
 	}
 	var r revocation
@@ -181,8 +181,8 @@ func (h *responder) sign(ctx context.Context, v storage.View, i *issuer, request
 	return ocsp.CreateResponse(i.cert, i.cert, t, k.Signer)
 }
 
-// findIssuer returns an issuer that matches the name and key hashes in the request and can sign OCSP responses. It returns nil if
-// there is none.
+// findIssuer finds an issuer by the request's name hash and key hash. It skips issuers that cannot sign OCSP responses, and
+// returns nil if no issuer matches.
 func (h *responder) findIssuer(ctx context.Context, v storage.View, c *config, request *ocsp.Request) (*issuer, error) {
 	for n := range c.Issuers {
 		e := &c.Issuers[n]

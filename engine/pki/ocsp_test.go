@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/engine/enginetest"
 )
 
-// queryOCSP returns the responder's status for a certificate, verified with the issuer's key.
+// queryOCSP asks the responder for a certificate's status, and verifies the response's signature with the issuer's key.
 func queryOCSP(t *testing.T, m *enginetest.Mounted, cert, ca *x509.Certificate, hash crypto.Hash) (*ocsp.Response, error) {
 	t.Helper()
 	request := must1(ocsp.CreateRequest(cert, ca, &ocsp.RequestOptions{Hash: hash}))
@@ -81,7 +81,7 @@ func FuzzOCSP(f *testing.F) {
 	})
 }
 
-// A delta CRL lists the revocations since the last complete CRL. A new revocation appears in it within 15 minutes.
+// A delta CRL lists the revocations since the last complete CRL. A new revocation appears in the delta CRL within 15 minutes.
 func TestDeltaList(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -133,7 +133,7 @@ func TestDeltaList(t *testing.T) {
 	})
 }
 
-// An issuer can sign a CRL that the caller specifies, and can combine several CRLs into one.
+// An issuer can sign a CRL whose entries the caller supplies, and can combine several CRLs into one.
 func TestSignRevocationList(t *testing.T) {
 	t.Parallel()
 	m := withRoot(t)

@@ -125,7 +125,7 @@ func (h *revoking) revokeTarget(ctx context.Context, req *engine.Request, cert *
 		return nil, err
 	}
 	if own != nil {
-		return nil, engine.Invalidf("the certificate belongs to issuer %s: revoke it at issuer/%s/revoke", own.ID, own.ID)
+		return nil, engine.Invalidf("this is the CA certificate of issuer %s: revoke it at issuer/%s/revoke", own.ID, own.ID)
 	}
 	if !cert.NotAfter.After(time.Now()) {
 		return &engine.Response{Warnings: []string{fmt.Sprintf("Certificate %s has already expired, so it was not added to the CRL.", serialText(cert.SerialNumber))}}, nil

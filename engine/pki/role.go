@@ -14,7 +14,7 @@ import (
 // role is what certificates may be issued, and as what. It is stored in the form of
 // the API. One that the cache gives is shared.
 type role struct {
-	Issuer          string   `json:"issuer_ref" default:"default" help:"Name or ID of the issuer, or default."`
+	Issuer          string   `json:"issuer_ref" default:"default" help:"Name or ID of the issuer, or \"default\" for the mount's default issuer."`
 	TTL             int64    `json:"ttl" param:",seconds" help:"Default lifetime of certificates. 0 uses the mount's default."`
 	MaxTTL          int64    `json:"max_ttl" param:",seconds" help:"Maximum lifetime of certificates. 0 uses the mount's maximum."`
 	NotAfter        string   `json:"not_after" help:"Expiry time of certificates, as YYYY-MM-ddTHH:MM:SSZ. A request can set an earlier expiry."`
@@ -35,19 +35,19 @@ type role struct {
 	Serials         []string `json:"allowed_serial_numbers" help:"Allowed serial numbers in the subject. * is a wildcard."`
 	UserIDs         []string `json:"allowed_user_ids" help:"Allowed user IDs in the subject. * is a wildcard."`
 	RequireCN       bool     `json:"require_cn" default:"true" help:"Require a common name."`
-	CNValidations   []string `json:"cn_validations" default:"email,hostname" help:"Allowed formats of the common name: email, hostname or both. To allow any string, use the single value disabled."`
+	CNValidations   []string `json:"cn_validations" default:"email,hostname" help:"Allowed formats of the common name: \"email\", \"hostname\", or a list of the two. To allow any string, use the single value \"disabled\"."`
 	Server          bool     `json:"server_flag" default:"true" help:"Mark certificates for server authentication."`
 	Client          bool     `json:"client_flag" default:"true" help:"Mark certificates for client authentication."`
 	CodeSigning     bool     `json:"code_signing_flag" help:"Mark certificates for code signing."`
 	Email           bool     `json:"email_protection_flag" help:"Mark certificates for e-mail protection."`
-	KeyType         string   `json:"key_type" default:"rsa" enum:"rsa,ec,ed25519,any" help:"Key type. With any, the role can sign CSRs but cannot generate keys."`
+	KeyType         string   `json:"key_type" default:"rsa" enum:"rsa,ec,ed25519,any" help:"Key type. With the value \"any\", the role can sign CSRs but cannot generate keys."`
 	KeyBits         int64    `json:"key_bits" help:"RSA: 2048 (default), 3072, 4096 or 8192; EC: 224, 256 (default), 384 or 521."`
 	KeyUsage        []string `json:"key_usage" default:"DigitalSignature,KeyAgreement,KeyEncipherment" help:"Key usages, named as in Go's x509.KeyUsage, such as DigitalSignature."`
 	ExtKeyUsage     []string `json:"ext_key_usage" help:"Extended key usages, named as in Go's x509.ExtKeyUsage, such as ServerAuth."`
 	ExtKeyUsageOIDs []string `json:"ext_key_usage_oids" help:"OIDs of extended key usages."`
 	CSRCommonName   bool     `json:"use_csr_common_name" default:"true" help:"When signing a CSR, use its common name."`
 	CSRSANs         bool     `json:"use_csr_sans" default:"true" help:"When signing a CSR, use its subject alternative names."`
-	SerialSource    string   `json:"serial_number_source" default:"json-csr" enum:"json-csr,json" help:"Source of the subject's serial number. json-csr uses the request parameter and falls back to the CSR. json uses only the parameter."`
+	SerialSource    string   `json:"serial_number_source" default:"json-csr" enum:"json-csr,json" help:"Source of the subject's serial number. \"json-csr\" uses the serial_number parameter and falls back to the CSR. \"json\" uses only the parameter."`
 	Policies        policies `json:"policy_identifiers" param:",any" help:"Certificate policies: a list of OIDs, or a JSON list of objects with oid, cps (a URL) and notice."`
 	Constraints     bool     `json:"basic_constraints_valid_for_non_ca" help:"Include the basic constraints extension, marking certificates as non-CA."`
 	NoStore         bool     `json:"no_store" help:"Do not store certificates. They then cannot be listed, and cannot be revoked by serial number."`
@@ -154,7 +154,7 @@ func (r *role) allowsCommon(name string) bool {
 // check refuses names that the role does not allow.
 func (r *role) check(n *names) error {
 	if n.common == "" && r.RequireCN {
-		return engine.Invalidf("this role needs a common name: set common_name, or set require_cn=false in the role. The name in a CSR is used only with use_csr_common_name=true")
+		return engine.Invalidf("this role needs a common name: set common_name, or set require_cn=false in the role. A CSR's common name is used only if the role has use_csr_common_name=true")
 	}
 	if n.common != "" && !r.allowsCommon(n.common) {
 		return engine.Invalidf("common name %s is outside the limits of the role: see its allowed_domains", n.common)

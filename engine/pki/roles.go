@@ -109,7 +109,7 @@ func saveRole(req *engine.Request, r *role) (*engine.Response, error) {
 	resp := &engine.Response{}
 	if r.NoStore && r.Lease {
 		r.Lease = false
-		resp.Warnings = append(resp.Warnings, "generate_lease was turned off, because a lease cannot revoke a certificate that is issued with no_store")
+		resp.Warnings = append(resp.Warnings, "generate_lease was turned off, because no_store is set: a lease can revoke only a stored certificate")
 	}
 	resp.Data = param.Show(r)
 	return resp, storage.PutJSON(req.Storage, rolePrefix+req.Data.String("name"), resp.Data)

@@ -26,7 +26,7 @@ func caFields() []engine.Field {
 	}
 	return slices.Concat(nameFields(), param.Fields[subject](), lifetimeFields(), param.Fields[signatureOptions](), []engine.Field{formatField(),
 		{Name: "not_before_duration", Type: engine.Duration, Help: "Backdate the certificate by this much. The default is 30s."},
-		{Name: "max_path_length", Type: engine.Int, Default: int64(-1), Help: "Maximum number of intermediate CAs below this CA. With -1, only the issuer's limit applies."},
+		{Name: "max_path_length", Type: engine.Int, Default: int64(-1), Help: "Maximum number of intermediate CAs below this CA. -1 sets no limit, but any limit of the signing CA still applies."},
 		list("key_usage", "Key usages in addition to CertSign and CRLSign. Only DigitalSignature can be added; other values are ignored."),
 		list("permitted_dns_domains", "DNS domains that this CA may issue certificates for."), list("excluded_dns_domains", "DNS domains that this CA must not issue certificates for."),
 		list("permitted_ip_ranges", "IP ranges, in CIDR notation, that this CA may issue certificates for."), list("excluded_ip_ranges", "IP ranges, in CIDR notation, that this CA must not issue certificates for."),
@@ -46,7 +46,7 @@ type authorityHandlers struct {
 // authorityRoutes make certificates of CAs.
 func (h *authorityHandlers) routes() []engine.Route {
 	source := append([]engine.Field{{Name: "key_name", Help: "Name for the generated key."}, {Name: "key_ref", Default: "default", Help: "Name or ID of the key to use when type is \"existing\"."}, privateFormatField()}, append(managedKeyFields(), kindFields()...)...)
-	kind := typeField("internal generates a key that is never returned. exported generates a key and returns it. existing uses the key in key_ref.")
+	kind := typeField("\"internal\" generates a private key that is never returned. \"exported\" generates a private key and returns it. \"existing\" uses the key that key_ref names.")
 	named := engine.Field{Name: "issuer_name", Help: "Name of the issuer."}
 	root := slices.Concat([]engine.Field{kind, named}, source, caFields())
 	request := slices.Concat(source, nameFields(), param.Fields[subject](), param.Fields[signatureOptions](), []engine.Field{formatField(),
@@ -57,14 +57,14 @@ func (h *authorityHandlers) routes() []engine.Route {
 		{Name: "not_before_duration", Type: engine.Duration, Help: "Without effect: the signing CA sets the start time."}})
 	sign := slices.Concat([]engine.Field{{Name: "csr", Required: true, Help: "The CSR to sign, in PEM format."}}, caFields(), []engine.Field{
 		{Name: "use_csr_values", Type: engine.Bool, Help: "Use the subject, names and extensions from the CSR."},
-		{Name: "issuer_name", Help: "Without effect: set the issuer's name in the mount that imports the signed certificate."},
+		{Name: "issuer_name", Help: "Without effect: this endpoint creates no issuer. Name the issuer after you import the signed certificate."},
 		{Name: "private_key_format", Help: "Without effect: the response contains no private key."},
 		{Name: "skid", Help: "Subject key identifier, in hex. By default, it is computed from the key."},
 		{Name: "enforce_leaf_not_after_behavior", Type: engine.Bool, Help: "Apply the issuer's leaf_not_after_behavior, instead of truncating a certificate that would outlive the issuer."},
 		{Name: "remove_roots_from_chain", Type: engine.Bool, Help: "Omit self-signed root certificates from the returned chain."}})
 	self := []engine.Field{{Name: "certificate", Required: true, Help: "A self-signed certificate in PEM format."},
 		{Name: "require_matching_certificate_algorithms", Type: engine.Bool, Help: "Require the certificate's key to have the same type as the issuer's key."}}
-	const makes, asks, signs, crosses = "Generate a self-signed root CA.", "Generate a CSR for an intermediate CA.", "Sign the CSR of an intermediate CA.", "Cross-sign a self-signed CA certificate. Clients that trust this issuer then also trust the cross-signed CA."
+	const makes, asks, signs, crosses = "Generate a self-signed root CA.", "Generate a CSR for an intermediate CA.", "Sign the CSR of an intermediate CA.", "Cross-sign a self-signed CA certificate. Clients that trust the signing issuer then also trust the cross-signed CA."
 	issuer := ref("issuer_ref")
 	return []engine.Route{
 		{Path: "root/generate/{type}", Help: makes, Fields: root, Answers: engine.Answers{engine.Update: rootInfo{}}, Write: h.generateRoot("")},
@@ -72,7 +72,7 @@ func (h *authorityHandlers) routes() []engine.Route {
 		{Path: "root/rotate/{type}", Help: makes + ` The issuer's name defaults to "next".`, Fields: root, Answers: engine.Answers{engine.Update: rootInfo{}}, Write: h.generateRoot("next")},
 		{Path: "intermediate/generate/{type}", Help: asks, Fields: append([]engine.Field{kind}, request...), Answers: engine.Answers{engine.Update: requestInfo{}}, Write: h.generateRequest},
 		{Path: "issuers/generate/intermediate/{type}", Help: asks, Fields: append([]engine.Field{kind}, request...), Answers: engine.Answers{engine.Update: requestInfo{}}, Write: h.generateRequest},
-		{Path: "intermediate/cross-sign", Help: asks, Fields: append([]engine.Field{{Name: "type", Default: "existing", Help: "With existing, the key in key_ref is used."}, {Name: "exported", Help: "The type parameter by its old name. If set, it must match type."}}, request...), Answers: engine.Answers{engine.Update: requestInfo{}}, Write: h.generateRequest},
+		{Path: "intermediate/cross-sign", Help: asks, Fields: append([]engine.Field{{Name: "type", Default: "existing", Help: "The value \"existing\" uses the key that key_ref names."}, {Name: "exported", Help: "The type parameter by its old name. If set, it must match type."}}, request...), Answers: engine.Answers{engine.Update: requestInfo{}}, Write: h.generateRequest},
 		{Path: "root/sign-intermediate", Help: signs, Fields: append(slices.Clip(sign), bodyIssuer), Answers: engine.Answers{engine.Update: certificateInfo{}}, Write: h.signIntermediate},
 		{Path: "issuer/{issuer_ref}/sign-intermediate", Help: signs, Fields: append(slices.Clip(sign), issuer), Answers: engine.Answers{engine.Update: certificateInfo{}}, Write: h.signIntermediate},
 		{Path: "root/sign-self-issued", Help: crosses, Fields: append(slices.Clip(self), bodyIssuer), Sudo: true, Answers: engine.Answers{engine.Update: crossInfo{}}, Write: h.signSelfIssued},
@@ -237,7 +237,7 @@ func selfSign(t *x509.Certificate, k *key, how signature) (*x509.Certificate, er
 
 func (h *authorityHandlers) generateRequest(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	if kind := req.Data.String("exported"); kind != "" && kind != req.Data.String("type") {
-		return nil, engine.Invalidf("the exported parameter is %q, which does not match the type parameter: set type instead", kind)
+		return nil, engine.Invalidf("the \"exported\" parameter is %q, but the \"type\" parameter has a different value: set only \"type\"", kind)
 	}
 	form, err := parseForm(req.Data)
 	if err != nil {
@@ -263,7 +263,7 @@ func (h *authorityHandlers) generateRequest(ctx context.Context, req *engine.Req
 	t.SignatureAlgorithm = how.algorithm(k.Public())
 	der, err := x509.CreateCertificateRequest(rand.Reader, t, k.Signer)
 	if err != nil {
-		return nil, engine.Invalidf("unable to create the request: %v", err)
+		return nil, engine.Invalidf("unable to create the CSR: %v", err)
 	}
 	data := map[string]any{"csr": form.text("CERTIFICATE REQUEST", der), "key_id": k.ID, "key_name": k.Name}
 	var shown crypto.Signer
@@ -434,9 +434,9 @@ func (h *authorityHandlers) signSelfIssued(ctx context.Context, req *engine.Requ
 	}
 	switch {
 	case !given.BasicConstraintsValid || !given.IsCA:
-		return nil, engine.Invalidf("certificate is not a CA certificate: only a root can be cross-signed here")
+		return nil, engine.Invalidf("certificate is not a CA certificate: this endpoint cross-signs only root CA certificates")
 	case !selfSigned(given):
-		return nil, engine.Invalidf("certificate is not self-signed: for an intermediate, send its CSR to sign-intermediate")
+		return nil, engine.Invalidf("certificate is not self-signed: to sign an intermediate CA, send its CSR to the sign-intermediate endpoint")
 	}
 	s, err := h.signerOf(ctx, req)
 	if err != nil {

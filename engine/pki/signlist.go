@@ -35,7 +35,7 @@ func (h *listSigning) routes() []engine.Route {
 	return []engine.Route{
 		{Path: "issuer/{issuer_ref}/sign-revocation-list", Help: "Sign a CRL that lists the given certificates.", Answers: answers, Write: h.signGiven, Fields: append(slices.Clip(common),
 			engine.Field{Name: "revoked_certs", Type: engine.Any, Help: "Revoked certificates, as a list of objects with serial_number, revocation_time (RFC 3339) and extensions."},
-			engine.Field{Name: "extensions", Type: engine.Any, Help: "CRL extensions, as a list of objects with id (an OID), critical and value (base64)."})},
+			engine.Field{Name: "extensions", Type: engine.Any, Help: "CRL extensions, as a list of objects. Each object has the fields \"id\" (an OID), \"critical\" and \"value\" (base64)."})},
 		{Path: "issuer/{issuer_ref}/resign-crls", Help: "Combine several CRLs from the same issuer into one signed CRL.", Answers: answers, Write: h.combine, Fields: append(slices.Clip(common),
 			engine.Field{Name: "crls", Type: engine.StringList, Required: true, Help: "The CRLs to combine, in PEM format."})},
 	}
@@ -217,7 +217,7 @@ func (h *listSigning) sign(ctx context.Context, req *engine.Request, t *x509.Rev
 	number, base, format := req.Data.Int("crl_number"), req.Data.Int("delta_crl_base_number"), strings.ToLower(req.Data.String("format"))
 	switch {
 	case i.Key == "" || !slices.Contains(i.Usage, useCRL):
-		return nil, engine.Invalidf("issuer %s cannot sign CRLs: its key is not in this mount, or it lacks the usage %s", i.ID, useCRL)
+		return nil, engine.Invalidf("issuer %s cannot sign CRLs: its key is not in this mount, or its usage setting does not include %s", i.ID, useCRL)
 	case number < 0 || base >= number:
 		return nil, engine.Invalidf("crl_number must be 0 or more, and greater than delta_crl_base_number")
 	case req.Data.Duration("next_update") < time.Second:

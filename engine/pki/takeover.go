@@ -37,7 +37,7 @@ type oldIssuer struct {
 
 // Import implements takeover.Importer.
 func (m importer) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
-	// Skip Vault's bookkeeping, and the data that this server rebuilds.
+	// Skip Vault's tidy and migration status, and the data that this server rebuilds.
 	for _, prefix := range []string{"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/", "tidy-status", "config/auto-tidy-last-run", "config/legacyMigrationBundleLog"} {
 		if err := from.Skip(prefix); err != nil {
 			return err
@@ -60,7 +60,7 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 	}
 	if err := takeover.EachRecord(ctx, from, "role/", func(name string, r takeover.Record) error {
 		if !r.IsBlank("allow_token_displayname") {
-			into.ReportLoss("roles/"+name, "allow_token_displayname is not supported, so the role rejects the names that this setting allowed: use allowed_domains_template")
+			into.ReportLoss("roles/"+name, "allow_token_displayname is not supported, so the role does not allow names based on the token's display name: use allowed_domains_template instead")
 		}
 		return into.Write(ctx, "roles/"+name, convertRole(r.Drop("allow_token_displayname")))
 	}); err != nil {
@@ -72,8 +72,8 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 	return cas.importCertificates(ctx, from, into)
 }
 
-// checkMigrated withholds the mount if its CA exists only in the format that Vault used before 1.11. Later Vault versions keep the
-// old record even after they migrate the CA to an issuer.
+// checkMigrated leaves the mount out of the import if its CA exists only in the format that Vault used before 1.11. Newer Vault
+// versions convert such a CA to an issuer, but do not delete the old config/ca_bundle record.
 func checkMigrated(from takeover.Source) error {
 	bundle, err := from.Get("config/ca_bundle")
 	if err != nil {
@@ -96,7 +96,7 @@ func convertAutoTidy(r takeover.Record) takeover.Record {
 		r.Set("enabled", false) // the other tidy options have no effect on this server
 	}
 	for _, name := range []string{"safety_buffer", "issuer_safety_buffer", "interval_duration"} {
-		if r.IsBlank(name) { // the record predates this setting
+		if r.IsBlank(name) { // the Vault version that wrote the record did not have this setting
 			r.Drop(name)
 		}
 	}
@@ -125,17 +125,18 @@ func convertRole(r takeover.Record) takeover.Record {
 		"ou_list", "ou", "organization_list", "organization", "ttl_duration", "ttl", "max_ttl_duration", "max_ttl")
 }
 
-// importedCA is an imported issuer. name is the CA's identifier, under which its certificates and revocations are stored.
+// importedCA is an imported issuer. The name field is the CA's identifier. The CA's certificates and revocations are stored
+// under that identifier.
 type importedCA struct {
 	name   string
 	cert   *x509.Certificate
 	issuer string   // ID
-	chain  []string // the PEM chain that the old server returned; nil if the chain is manual
+	chain  []string // the PEM chain that the old server returned; nil if the issuer has a manual_chain
 }
 
 type importedCAs []importedCA
 
-// issuersOf returns the IDs of the issuers that have these certificates.
+// issuersOf converts a chain of PEM certificates to a list of issuer IDs. It skips any certificate that was not imported as an issuer.
 func (all importedCAs) issuersOf(chain []string) (ids []string) {
 	for _, text := range chain {
 		block, _ := pem.Decode([]byte(text))
@@ -323,8 +324,8 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 }
 
 // importRevocation adds a revoked certificate to the CRL, even if this server cannot parse or verify the certificate (for example,
-// one with a SHA-1 signature). If the record is unreadable, importRevocation withholds the mount. Importing the mount would leave
-// the certificate off the next CRL, and clients would accept it again.
+// because of a SHA-1 signature). If the revocation record is unreadable, the whole mount is left out of the import. Otherwise the
+// next CRL would omit the certificate, and clients would accept the certificate again.
 func (all importedCAs) importRevocation(ctx context.Context, from takeover.Source, into takeover.Target, key string, crlNumber int64) error {
 	value, err := from.Get(key)
 	if err != nil {
@@ -352,8 +353,8 @@ func (all importedCAs) importRevocation(ctx context.Context, from takeover.Sourc
 	})
 }
 
-// importCRLNumbers sets the CRL number of every CA above the highest number that the old server used, because clients reject
-// a lower number. It returns the new number.
+// importCRLNumbers gives every CA a CRL number that is higher than any that the old server used, because clients reject
+// a lower number. The function returns the new CRL number.
 func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Source, into takeover.Target) (last int64, err error) {
 	value, err := from.Get("crls/config")
 	if err != nil {
@@ -398,7 +399,7 @@ func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Sourc
 func (importer) ImportRevocation(internal takeover.Record) ([]byte, error) {
 	digits := serialDigits(internal.Text("serial_number"))
 	if digits == "" {
-		return nil, engine.Invalidf("the lease does not identify its certificate")
+		return nil, engine.Invalidf("the lease does not contain its certificate's serial number")
 	}
 	return []byte(digits), nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover/takeovertest"
 )
 
-// If a restriction on a mount or role cannot be imported, the mount or role is not imported either.
+// The import leaves out a whole mount or role if one of its restrictions cannot be imported.
 func TestImportFailsClosed(t *testing.T) {
 	for key, c := range map[string]struct{ value, at string }{
 		"revoked/0a-0b":    {"damaged", ""},

@@ -68,7 +68,7 @@ const running = "Running"
 // tidyFields are the parameters of a clean-up.
 func tidyFields() []engine.Field {
 	no := func(name string) engine.Field {
-		return engine.Field{Name: name, Type: engine.Bool, Help: "Without effect: this server stores no such data."}
+		return engine.Field{Name: name, Type: engine.Bool, Help: "Without effect: this server does not store the data that this option would remove."}
 	}
 	return []engine.Field{
 		{Name: "tidy_cert_store", Type: engine.Bool, Help: "Remove certificates that have expired."},
@@ -98,8 +98,8 @@ func (h *tidying) routes() []engine.Route {
 	auto := append([]engine.Field{
 		{Name: "enabled", Type: engine.Bool, Help: "Run tidy automatically."},
 		{Name: "interval_duration", Type: engine.Duration, Help: "Time between automatic tidy runs. The default is 12h."},
-		{Name: "min_startup_backoff_duration", Type: engine.Duration, Help: "Without effect: the schedule survives a restart."},
-		{Name: "max_startup_backoff_duration", Type: engine.Duration, Help: "Without effect: the schedule survives a restart."},
+		{Name: "min_startup_backoff_duration", Type: engine.Duration, Help: "Without effect: auto-tidy keeps its schedule across restarts, so it needs no startup delay."},
+		{Name: "max_startup_backoff_duration", Type: engine.Duration, Help: "Without effect: auto-tidy keeps its schedule across restarts, so it needs no startup delay."},
 		{Name: "maintain_stored_certificate_counts", Type: engine.Bool, Help: "Not supported: this server does not count certificates."},
 		{Name: "publish_stored_certificate_count_metrics", Type: engine.Bool, Help: "Not supported: this server does not count certificates."}}, tidyFields()...)
 	return []engine.Route{
@@ -256,7 +256,7 @@ func (a *autoTidy) describe() map[string]any {
 func writeAutoTidy(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	for _, name := range []string{"maintain_stored_certificate_counts", "publish_stored_certificate_count_metrics"} {
 		if req.Data.Bool(name) {
-			return nil, engine.Invalidf("%s: this server does not count certificates: omit the field", name)
+			return nil, engine.Invalidf("%s: this server keeps no count of stored certificates, so omit this field", name)
 		}
 	}
 	c, err := configure(ctx, req.Storage, func(c *config) error {
