@@ -39,7 +39,7 @@ type caRequest struct {
 
 // authorityInfo is the public part of the CA.
 type authorityInfo struct {
-	Public string `json:"public_key" help:"Public key of the CA, for TrustedUserCAKeys on hosts or @cert-authority in known_hosts."`
+	Public string `json:"public_key" help:"Public key of the CA. Add it to the TrustedUserCAKeys file on hosts, or to known_hosts as a @cert-authority line."`
 }
 
 // caRecord is the stored form of the CA.
@@ -51,7 +51,7 @@ type caRecord struct {
 // certAuthority is the CA key that signs certificates.
 type certAuthority struct {
 	ssh.AlgorithmSigner
-	public string // the public key; if the caller supplied one, exactly as the caller wrote it
+	public string // the public key; an imported one keeps the exact text that the caller sent
 }
 
 // Format implements fmt.Formatter, so that the key material is never printed.
@@ -86,9 +86,10 @@ func (b *backend) loadCA(ctx context.Context, v storage.View) (*certAuthority, e
 	return a, nil
 }
 
-// publicLine returns the public key with its type and a trailing newline, so that hosts can append it to a file.
+// publicLine returns the public key with its type and a trailing newline, so that hosts can append the line to their file of
+// trusted CA keys.
 func (a *certAuthority) publicLine() []byte {
-	if len(strings.Fields(a.public)) < 2 { // only the base64 part was given
+	if len(strings.Fields(a.public)) < 2 { // the key was imported as bare base64, without its type
 		return ssh.MarshalAuthorizedKey(a.PublicKey())
 	}
 	return []byte(strings.TrimSpace(a.public) + "\n")
@@ -124,7 +125,8 @@ func (b *backend) caRoutes() []engine.Route {
 	}
 }
 
-// writeCA configures the CA. Hosts trust the existing key, so that key must be deleted explicitly before it can be replaced.
+// writeCA configures the CA. It refuses to overwrite an existing CA key, because hosts trust that key. The caller must delete the
+// key first.
 func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	in, err := param.Decode[caRequest](req.Data)
 	if err != nil {
@@ -195,7 +197,7 @@ func (r *caRecord) importKey(in *caRequest) error {
 	return r.setKey(signer, unescapeNewlines(in.Public))
 }
 
-// unescapeNewlines replaces each literal \n with a newline, because shell scripts send keys in that form. Multi-line input is
+// unescapeNewlines replaces each literal \n with a newline, because shell scripts send keys with escaped newlines. Multi-line input is
 // returned unchanged.
 func unescapeNewlines(text string) string {
 	if strings.Contains(strings.TrimSpace(text), "\n") {
@@ -204,7 +206,8 @@ func unescapeNewlines(text string) string {
 	return strings.ReplaceAll(text, `\n`, "\n")
 }
 
-// setKey sets r's key pair. public is the public key as the caller sent it, or "" to derive it from signer.
+// setKey sets r's key pair. The argument public is the public key that the caller sent. If it is empty, setKey derives the public
+// key from signer.
 func (r *caRecord) setKey(signer crypto.Signer, public string) error {
 	derived, err := ssh.NewPublicKey(signer.Public())
 	if err != nil {
@@ -219,7 +222,7 @@ func (r *caRecord) setKey(signer crypto.Signer, public string) error {
 		if string(supplied.Marshal()) != string(derived.Marshal()) {
 			return engine.Invalidf("public_key does not match private_key: omit public_key, or provide the matching public key")
 		}
-		r.Public = public // keep the caller's exact string; otherwise Terraform would see a change and replace the CA
+		r.Public = public // store the caller's exact string; otherwise Terraform would detect a change and replace the CA
 	}
 	r.Private, err = x509.MarshalPKCS8PrivateKey(signer)
 	if err != nil {

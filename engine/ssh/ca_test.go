@@ -35,7 +35,7 @@ func TestGivenAuthority(t *testing.T) {
 		m := mount(t)
 		private, public := keygen(t, append(strings.Fields(args), "-N", "")...)
 		if strings.HasSuffix(args, "PEM") {
-			public = strings.TrimSpace(public) // the public key reads back as it was written
+			public = strings.TrimSpace(public) // also test a key without a trailing newline, which must read back unchanged
 		}
 		m.wantInvalid("config/ca", body{"private_key": private, "public_key": other}, "public_key does not match private_key")
 		m.wantInvalid("config/ca", body{"private_key": private, "generate_signing_key": true}, "cannot be combined")

@@ -11,14 +11,14 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// foreignIssuer is a CA as another server stores it.
+// foreignIssuer is a CA that was read from the old server's storage.
 type foreignIssuer struct {
 	id, name        string
 	private, public string
 }
 
-// Import implements takeover.Importer. Newer source servers can have several named CAs in a mount. Only the default CA is
-// imported.
+// Import implements takeover.Importer. Depending on its version, the old server can have several named CAs in a mount. Only the
+// default CA is imported.
 func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	for _, known := range []string{"salt", "config/legacyMigrationInfo"} {
 		if err := from.Skip(known); err != nil {
@@ -32,7 +32,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	var passwordRoles []string
 	if err := takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
 		if issuerRef := r.Text("issuer_ref"); issuerRef != "" && issuerRef != "default" && issuerRef != defaultCA.id && issuerRef != defaultCA.name {
-			into.ReportLoss("roles/"+name, fmt.Sprintf("the role uses the issuer %q, but Strongroom supports only one CA per mount", issuerRef))
+			into.ReportLoss("roles/"+name, fmt.Sprintf("the role was not imported, because it uses the non-default issuer %q, and Strongroom supports only one CA per mount", issuerRef))
 			return nil
 		}
 		if r.Text("key_type") == typeOTP {
@@ -46,14 +46,14 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		return err
 	}
 	return takeover.EachRecord(ctx, from, "otp/", func(_ string, r takeover.Record) error {
-		into.ReportLoss("creds/"+r.Text("role_name"), "an unused one-time password is not imported: request a new one")
+		into.ReportLoss("creds/"+r.Text("role_name"), "unused one-time passwords are not imported: request a new one")
 		return nil
 	})
 }
 
 // importDefaultCA imports the default CA and returns it.
 func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Target) (defaultCA foreignIssuer, err error) {
-	if defaultCA, err = readLegacyCA(from); err != nil { // newer servers keep the legacy CA next to its migrated copy
+	if defaultCA, err = readLegacyCA(from); err != nil { // after the migration to issuers, the legacy CA remains in storage
 		return defaultCA, err
 	}
 	var defaultID string
@@ -79,7 +79,8 @@ func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Ta
 	return defaultCA, into.Write(ctx, "config/ca", takeover.Record{}.Set("private_key", defaultCA.private).Set("public_key", defaultCA.public))
 }
 
-// readLegacyCA reads the CA of a server that supports only one CA per mount. The oldest versions store the CA as plain text.
+// readLegacyCA reads the CA from the older storage layout, which has only one CA per mount. The oldest versions of that layout
+// store the keys as plain text instead of JSON.
 func readLegacyCA(from takeover.Source) (foreignIssuer, error) {
 	var found foreignIssuer
 	for _, half := range []struct {
@@ -106,10 +107,10 @@ func readLegacyCA(from takeover.Source) (foreignIssuer, error) {
 	return found, nil
 }
 
-// convertRole converts another server's stored role to API parameters.
+// convertRole converts a role from the old server's storage format to API parameters.
 func convertRole(r takeover.Record) takeover.Record {
 	var version int
-	_ = json.Unmarshal(r["role_version"], &version) // roles in the first format have no role_version
+	_ = json.Unmarshal(r["role_version"], &version) // the oldest role format has no role_version
 	if version < 3 {
 		r.Drop("not_before_duration") // this field was added in role_version 3
 	}
@@ -127,7 +128,7 @@ func convertRole(r takeover.Record) takeover.Record {
 	return r
 }
 
-// importZeroAddress imports config/zeroaddress, keeping only the OTP roles that were imported.
+// importZeroAddress imports the role list at config/zeroaddress. It leaves out any role that was not imported or is not an OTP role.
 func importZeroAddress(ctx context.Context, from takeover.Source, into takeover.Target, roles []string) error {
 	value, err := from.Get("config/zeroaddress")
 	if err != nil || value == nil {
@@ -140,7 +141,7 @@ func importZeroAddress(ctx context.Context, from takeover.Source, into takeover.
 	config.Roles = slices.DeleteFunc(config.Roles, func(name string) bool {
 		missing := !slices.Contains(roles, name)
 		if missing {
-			into.ReportLoss("config/zeroaddress", fmt.Sprintf("the role %q is left out of the list: it was not imported, or is not an OTP role", name))
+			into.ReportLoss("config/zeroaddress", fmt.Sprintf("the role %q was left out of config/zeroaddress, because the role was not imported or is not an OTP role", name))
 		}
 		return missing
 	})

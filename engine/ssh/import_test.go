@@ -33,7 +33,7 @@ func toJSON(v any) string {
 	return string(b)
 }
 
-// An imported mount keeps its CA and the meaning of its roles. Anything that cannot be imported is reported.
+// An imported mount keeps its CA, and its roles behave as they did on the old server. Anything that cannot be imported is reported.
 func TestImport(t *testing.T) {
 	t.Parallel()
 	private, public := newKeyPair(t)

@@ -27,8 +27,8 @@ type keySpec struct {
 	bits int64
 }
 
-// parseKeySpec validates a key type and size. name is a short name or an OpenSSH name. If bits is 0, the type's default size is
-// used.
+// parseKeySpec validates a key type and size. The type may be given by a short name, such as rsa, or by its OpenSSH name. If bits
+// is 0, the type's default size is used.
 func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	if curve, ok := strings.CutPrefix(name, "ecdsa-sha2-nistp"); ok {
 		size, err := strconv.ParseInt(curve, 10, 64)
@@ -53,7 +53,8 @@ func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	return k, nil
 }
 
-// generate generates the key. A request that is retried after a conflict reuses the key, because generation is slow.
+// generate generates the key. Generation is slow, so if a request is retried after a storage conflict, the retry reuses the key
+// from the first attempt.
 func (k keySpec) generate(req *engine.Request) (crypto.Signer, error) {
 	return engine.Once(req, "key", func() (s crypto.Signer, err error) {
 		switch k.name {
@@ -103,7 +104,7 @@ func parsePublicKey(text string) (ssh.PublicKey, error) {
 		return nil, engine.Invalidf("public_key could not be parsed: it must be a line from a .pub file, such as \"ssh-ed25519 AAAA…\"; RSA keys can have at most 8192 bits")
 	}
 	if _, signed := public.(*ssh.Certificate); signed {
-		return nil, engine.Invalidf("public_key is a certificate: provide the key itself, from the .pub file that has no \"-cert\" in its name")
+		return nil, engine.Invalidf("public_key is a certificate: provide the public key instead (the .pub file, not the -cert.pub file)")
 	}
 	if len(options) > 0 || strings.TrimSpace(string(rest)) != "" {
 		return nil, engine.Invalidf("public_key must be a single key, without authorized_keys options")
@@ -111,7 +112,8 @@ func parsePublicKey(text string) (ssh.PublicKey, error) {
 	return public, nil
 }
 
-// keyLengths maps the key types that a role allows to their allowed lengths. A type with a fixed size needs no lengths.
+// keyLengths maps each allowed key type to the key lengths that the role accepts. The list may be empty for a type that has only
+// one length, such as ed25519.
 type keyLengths map[string][]int64
 
 // shortNames maps each short key type name to the OpenSSH names that it covers.
@@ -120,7 +122,8 @@ func shortNames() map[string][]string {
 	return map[string][]string{"rsa": {ssh.KeyAlgoRSA}, "dsa": {"ssh-dss"}, "ec": ecdsa, "ecdsa": ecdsa, "ed25519": {ssh.KeyAlgoED25519, ssh.KeyAlgoSKED25519}}
 }
 
-// Take implements param.Value. A type's lengths are a number, a list of numbers, or a comma-separated string.
+// Take implements param.Value. For each key type, the input gives the lengths as a number, a list of numbers, or a
+// comma-separated string.
 func (l *keyLengths) Take(input any) error {
 	raw, _ := input.(json.RawMessage)
 	var lengths map[string]any
@@ -156,7 +159,7 @@ func (l *keyLengths) Take(input any) error {
 	return nil
 }
 
-// checkLengths rejects an unknown key type. It also requires at least one length for a type that comes in several sizes.
+// checkLengths rejects an unknown key type. If keys of the type can have different lengths, it also requires at least one length.
 func checkLengths(name string, sizes []int64) error {
 	known := false
 	for short, types := range shortNames() {
@@ -166,7 +169,7 @@ func checkLengths(name string, sizes []int64) error {
 		return fmt.Errorf("unknown key type %q: it must be rsa, ec, ed25519, dsa, or an OpenSSH name such as ecdsa-sha2-nistp256", name)
 	}
 	if !slices.ContainsFunc(sizes, func(n int64) bool { return n > 0 }) && slices.Contains([]string{"rsa", ssh.KeyAlgoRSA, "ec", "ecdsa"}, name) {
-		return fmt.Errorf("%s needs at least one length, because keys of this type come in several sizes", name)
+		return fmt.Errorf("%s needs at least one length, because keys of this type can have different lengths", name)
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// passwordPrefix is the storage prefix of otpRecords. The rest of the key is the SHA-256 hash of the one-time password.
+// passwordPrefix is the storage prefix of otpRecords. The rest of the storage key is the SHA-256 hash of the one-time password.
 const passwordPrefix = "password/"
 
 // A host sends echoRequest to test its connection, and the server returns echoResponse.
@@ -25,7 +25,7 @@ const (
 	echoResponse = "verify-echo-response"
 )
 
-// login is the user, host and role that a one-time password is valid for. It is also the response of verify.
+// login is the user, host and role that a one-time password is valid for. The verify endpoint also uses this type as its response.
 type login struct {
 	User string `json:"username"`
 	IP   string `json:"ip"`
@@ -61,7 +61,7 @@ func (b *backend) passwordRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "creds/{role}", Help: "Issue a one-time password for a user on a host.", Answers: engine.Answers{engine.Update: credential{}}, Write: b.issueOTP,
 			Fields: []engine.Field{roleField(), ip, {Name: "username", Help: "Username on the host. Defaults to the role's default_user."}}},
-		{Path: "verify", Help: "Verify and consume a one-time password. Hosts call this endpoint.", Public: true,
+		{Path: "verify", Help: "Verify and consume a one-time password. SSH hosts call this endpoint to check a login.", Public: true,
 			Answers: engine.Answers{engine.Update: engine.Either{login{}, echo{}}}, Write: verify,
 			Fields: []engine.Field{{Name: "otp", Required: true, Help: "One-time password to verify."}}},
 		{Path: "lookup", Help: "List the OTP roles that apply to a host.", Answers: engine.Answers{engine.Update: rolesOf{}}, Write: b.lookup, Fields: []engine.Field{ip}},
@@ -129,13 +129,13 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 	}, nil
 }
 
-// Revoke implements engine.Revoker. It deletes the password.
+// Revoke implements engine.Revoker. It deletes the one-time password.
 func (b *backend) Revoke(_ context.Context, req *engine.Request, storageKey []byte) error {
 	req.Storage.Delete(string(storageKey))
 	return nil
 }
 
-// verify consumes a password. If two requests race, one commits and the other does not find the password.
+// verify checks a one-time password and deletes it. If two requests send the same password concurrently, only one succeeds.
 func verify(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	password := req.Data.String("otp")
 	if password == echoRequest {
@@ -154,7 +154,7 @@ func verify(ctx context.Context, req *engine.Request) (*engine.Response, error) 
 	return &engine.Response{Data: record.login}, nil
 }
 
-// lookup lists the roles that issue passwords for a host.
+// lookup lists the roles that can issue one-time passwords for a host.
 func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	ip, err := parseIP(req.Data)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 
 const otpNotFound = "OTP not found"
 
-// A password is valid once, for the user, host and role that it was issued for. Revoking its lease invalidates the password.
+// A password is valid once, for the user, host and role that it was issued for. Revoking the password's lease invalidates the password.
 func TestPassword(t *testing.T) {
 	t.Parallel()
 	m := mount(t)
@@ -78,7 +78,7 @@ func TestPasswordOnce(t *testing.T) {
 	}
 }
 
-// Roles in config/zeroaddress apply to any host, until those roles are deleted.
+// A role in config/zeroaddress is valid for every IP address. Deleting the role removes it from that list.
 func TestZeroAddress(t *testing.T) {
 	t.Parallel()
 	m := mount(t)

@@ -12,7 +12,8 @@ func (*backend) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{"roles": {}, "roles/{role}": {Recover: recoverRole}}
 }
 
-// recoverRole recovers a role. If the recovered role is a CA role, recoverRole removes it from config/zeroaddress, as a write would.
+// recoverRole recovers a role. If the recovered role is a CA role, recoverRole removes it from config/zeroaddress, just as
+// writing a CA role does.
 func recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("role")
 	result, err := from.CopyEntry(ctx, rolePrefix+name, req, rolePrefix+name)

@@ -34,7 +34,7 @@ type commonParams struct {
 	Type                string `json:"key_type" enum:"ca,otp" help:"Type of the role: ca signs keys, and otp issues one-time passwords."`
 	DefaultUser         string `json:"default_user" help:"Username to use if a request specifies none. Required for OTP roles."`
 	DefaultUserTemplate bool   `json:"default_user_template" help:"Allow identity templates in default_user, such as {{identity.entity.name}}."`
-	Users               string `json:"allowed_users" help:"Comma-separated usernames that a request may specify. A single * allows any user. OTP roles always allow the default user."`
+	Users               string `json:"allowed_users" help:"Comma-separated usernames that a request may specify. A single * allows any user. An OTP role always allows its default_user."`
 	UsersTemplate       bool   `json:"allowed_users_template" help:"Allow identity templates in allowed_users."`
 	TTL                 int64  `json:"ttl" param:",seconds" help:"Default lifetime of a certificate or password. 0 uses the mount's default."`
 	MaxTTL              int64  `json:"max_ttl" param:",seconds" help:"Maximum lifetime of a certificate or password. 0 uses the mount's maximum."`
@@ -49,14 +49,14 @@ type caParams struct {
 	BareDomains        bool              `json:"allow_bare_domains" help:"Allow host names that exactly match an allowed domain."`
 	Subdomains         bool              `json:"allow_subdomains" help:"Allow host names that are subdomains of an allowed domain."`
 	EmptyPrincipals    bool              `json:"allow_empty_principals" help:"Allow certificates without principals. This is dangerous, because such certificates are valid for every user or host."`
-	CriticalOptions    string            `json:"allowed_critical_options" help:"Comma-separated critical options that a request may set. If empty, all are allowed."`
-	Extensions         string            `json:"allowed_extensions" help:"Comma-separated extensions that a request may set. A single * allows all. If empty, none are allowed."`
+	CriticalOptions    string            `json:"allowed_critical_options" help:"Comma-separated critical options that a request may set. If empty, a request may set any critical option."`
+	Extensions         string            `json:"allowed_extensions" help:"Comma-separated extensions that a request may set. A single * allows any extension. If empty, a request may not set extensions."`
 	DefaultOptions     map[string]string `json:"default_critical_options" help:"Critical options to use if a request sets none."`
 	DefaultExtensions  map[string]string `json:"default_extensions" help:"Extensions to use if a request sets none, such as permit-pty."`
 	ExtensionsTemplate bool              `json:"default_extensions_template" help:"Allow identity templates in the values of default_extensions."`
 	KeyIDs             bool              `json:"allow_user_key_ids" help:"Allow requests to choose the key ID, which appears in the host's log."`
 	KeyIDFormat        string            `json:"key_id_format" help:"Format of the key ID. It may contain {{token_display_name}}, {{role_name}} and {{public_key_hash}}."`
-	KeyLengths         keyLengths        `json:"allowed_user_key_lengths" param:",object" help:"Allowed key types and their lengths, such as {\"rsa\": [3072, 4096], \"ed25519\": 0}. If empty, all keys are allowed."`
+	KeyLengths         keyLengths        `json:"allowed_user_key_lengths" param:",object" help:"Allowed key types and their lengths, such as {\"rsa\": [3072, 4096], \"ed25519\": 0}. If empty, all key types and lengths are allowed."`
 	Algorithm          string            `json:"algorithm_signer" default:"default" enum:",default,ssh-rsa,rsa-sha2-256,rsa-sha2-512" help:"Signature algorithm for an RSA CA key. The default is rsa-sha2-256."`
 	Backdate           int64             `json:"not_before_duration" param:",seconds" default:"30s" help:"Backdate certificates by this much, to allow for clock skew."`
 }
@@ -68,7 +68,7 @@ type otpParams struct {
 	Port          int64  `json:"port" default:"22" help:"Port of the host's SSH server. The port is returned to clients along with the one-time password."`
 }
 
-// These are the responses to reading a role of each type.
+// These types are the responses to reading a role: one for CA roles and one for OTP roles.
 type (
 	signingRole struct {
 		commonParams
@@ -166,15 +166,14 @@ func (p *otpParams) allowsIP(ip netip.Addr) bool {
 	return within(p.CIDRs) && !within(p.ExcludedCIDRs)
 }
 
-// wildcard allows everything if it is the only entry in a list. If the list has other entries, wildcard is a literal name, as in
-// Vault.
+// wildcard matches any name, but only if it is the sole entry in a list. In a longer list, "*" is a literal name, as in Vault.
 const wildcard = "*"
 
 // wildcardWarnings returns a warning for each list in which * is a literal name instead of a wildcard.
 func (r *role) wildcardWarnings() (warnings []string) {
 	for _, list := range [][2]string{{"allowed_users", r.Users}, {"allowed_domains", r.Domains}, {"allowed_extensions", r.Extensions}} {
 		if list[1] != wildcard && slices.Contains(splitList(list[1]), wildcard) {
-			warnings = append(warnings, list[0]+": * is a wildcard only if it is the whole value; here it is a literal name")
+			warnings = append(warnings, list[0]+": * is a wildcard only if it is the sole entry in the list; here it is treated as a literal name")
 		}
 	}
 	return warnings
@@ -190,8 +189,8 @@ func splitList(list string) (out []string) {
 	return out
 }
 
-// expandList returns the entries of a list. If templates is true, it expands the identity templates in them for the caller and
-// drops entries without a value.
+// expandList returns the entries of a list. If templates is true, it expands identity templates with the caller's values. It
+// drops any entry that cannot be expanded.
 func expandList(list string, templates bool, caller engine.Caller) (out []string) {
 	if !templates {
 		return splitList(list)
@@ -204,13 +203,15 @@ func expandList(list string, templates bool, caller engine.Caller) (out []string
 	return out
 }
 
-// listTemplate matches an entry that consists of a single metadata template. It matches only the kinds of metadata that
-// administrators write, not metadata that a login supplies.
+// listTemplate matches a list entry that is exactly one metadata template, such as {{identity.entity.metadata.users}}. It matches
+// only metadata that administrators write. An alias's metadata comes from a login, so it does not match, but an alias's
+// custom_metadata does.
 var listTemplate = regexp.MustCompile(`^\{\{\s*identity\.(entity|groups\.(ids|names)\.[^.{}]+)\.metadata\.[^{}]+\}\}$|` +
 	`^\{\{\s*identity\.entity\.aliases\.[^.{}]+\.custom_metadata\.[^{}]+\}\}$`)
 
-// splitValue returns the names in an entry's expanded value. It splits at commas only if the entry matches listTemplate.
-// Otherwise a user who registers as "eve,root" with an identity provider would get a certificate for root.
+// splitValue returns the names in value, which is the result of expanding the templates in entry. It splits value at commas only
+// if the entry matches listTemplate. Otherwise a user who registers as "eve,root" with an identity provider would get a
+// certificate for root.
 func splitValue(entry, value string) []string {
 	if listTemplate.MatchString(entry) {
 		return splitList(value)
@@ -218,7 +219,7 @@ func splitValue(entry, value string) []string {
 	return []string{value}
 }
 
-// expandTemplates expands the identity templates in text. It reports false if a template has no value.
+// expandTemplates expands the identity templates in text. It reports false if a template cannot be expanded for the caller.
 func expandTemplates(text string, caller engine.Caller) (string, bool) {
 	if !strings.Contains(text, "{{") {
 		return text, true
@@ -229,14 +230,14 @@ func expandTemplates(text string, caller engine.Caller) (string, bool) {
 	return caller.Fill(text)
 }
 
-// expandDefaultUser expands the templates in entry, which is default_user or a part of it.
+// expandDefaultUser expands the templates in entry, which is the whole default_user value or one of its comma-separated parts.
 func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (string, error) {
 	if !u.DefaultUserTemplate {
 		return entry, nil
 	}
 	name, ok := expandTemplates(entry, caller)
 	if !ok {
-		return "", engine.Invalidf("default_user %q: a template has no value for your identity, or the value contains *, + or /", u.DefaultUser)
+		return "", engine.Invalidf("default_user %q: cannot expand a template: your identity has no value for the template, or the value contains *, + or /", u.DefaultUser)
 	}
 	return name, nil
 }
@@ -257,7 +258,7 @@ func (u *commonParams) resolveTTL(ttl time.Duration, m engine.Mount) (time.Durat
 		}
 	}
 	if maxTTL > 0 && ttl > maxTTL {
-		return 0, engine.Invalidf("a ttl of %s is longer than %s, the maximum of the role or its mount: request a shorter ttl, or raise the role's max_ttl and the mount's limit (vault secrets tune -max-lease-ttl=…)", ttl, maxTTL)
+		return 0, engine.Invalidf("a ttl of %s exceeds the maximum of %s that the role or its mount allows: request a shorter ttl, or raise the role's max_ttl and the mount's limit (vault secrets tune -max-lease-ttl=…)", ttl, maxTTL)
 	}
 	return ttl, nil
 }

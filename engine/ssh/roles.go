@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// rolePrefix is the storage prefix of roles, which are stored by name in the API's format.
+// rolePrefix is the storage prefix of roles. Each role is stored under its name, in the API's JSON format.
 const rolePrefix = "role/"
 
 // roleListed is a role in a list response.
@@ -28,7 +28,7 @@ func roleRoutes() []engine.Route {
 		{Path: "roles", Help: "List the roles.",
 			Fields:  []engine.Field{{Name: "after", Help: "List only names that sort after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}},
 			Answers: engine.Answers{engine.List: engine.Named[roleListed]{}}, List: listRoles},
-		{Path: "roles/{role}", Help: "A role, which limits the users, hosts and permissions of the credentials that it issues.", Fields: append([]engine.Field{roleField()}, param.Fields[role]()...),
+		{Path: "roles/{role}", Help: "Manage a role. A role limits the users, hosts and permissions of the credentials that it issues.", Fields: append([]engine.Field{roleField()}, param.Fields[role]()...),
 			Answers: engine.Answers{engine.Read: roleResponse, engine.Update: engine.Maybe{}, engine.Delete: engine.Nothing{}},
 			Read:    readRole, Write: writeRole, Delete: deleteRole},
 	}
@@ -87,7 +87,7 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	}
 	warnings := r.wildcardWarnings()
 	if unused := r.ignoredParams(); len(unused) > 0 {
-		warnings = append(warnings, fmt.Sprintf("ignored for key_type=%s: %s", r.Type, strings.Join(unused, ", ")))
+		warnings = append(warnings, fmt.Sprintf("these parameters are ignored for key_type=%s: %s", r.Type, strings.Join(unused, ", ")))
 	}
 	if len(warnings) > 0 {
 		return &engine.Response{Warnings: warnings}, nil

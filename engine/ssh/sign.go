@@ -24,7 +24,7 @@ type certificateRequest struct {
 	TTL        time.Duration     `json:"ttl" help:"Lifetime of the certificate. Defaults to the role's ttl."`
 	Principals string            `json:"valid_principals" help:"Comma-separated users or hosts that the certificate is valid for. For a user certificate, the default is the role's default_user."`
 	Type       string            `json:"cert_type" default:"user" enum:"user,host" help:"Type of certificate: user or host."`
-	KeyID      string            `json:"key_id" help:"Key ID, if the role lets callers choose it."`
+	KeyID      string            `json:"key_id" help:"Key ID of the certificate. Allowed only if the role sets allow_user_key_ids."`
 	Options    map[string]string `json:"critical_options" help:"Critical options, such as force-command or source-address."`
 	Extensions map[string]string `json:"extensions" help:"Extensions, such as permit-pty."`
 }
@@ -128,7 +128,7 @@ func (a *certAuthority) signCertificate(c *ssh.Certificate, algorithm string) (s
 	var signer ssh.Signer = a.AlgorithmSigner
 	explicit := algorithm != "" && algorithm != "default"
 	if rsa := a.PublicKey().Type() == ssh.KeyAlgoRSA; explicit && !rsa {
-		return signed{}, engine.Invalidf("the role's algorithm_signer is %s, but the CA key is %s: set algorithm_signer to default", algorithm, a.PublicKey().Type())
+		return signed{}, engine.Invalidf("the role's algorithm_signer is %s, but the CA key has type %s: set algorithm_signer=default", algorithm, a.PublicKey().Type())
 	} else if rsa {
 		if !explicit {
 			algorithm = ssh.KeyAlgoRSASHA256
@@ -268,14 +268,14 @@ func (c *caParams) extensions(requested map[string]string, caller engine.Caller)
 	for name, text := range c.DefaultExtensions {
 		value, ok := expandTemplates(text, caller)
 		if !ok {
-			return nil, engine.Invalidf("default_extensions: a template in %s has no value for your identity, or the value contains *, + or /", name)
+			return nil, engine.Invalidf("default_extensions: cannot expand a template in %s: your identity has no value for the template, or the value contains *, + or /", name)
 		}
 		out[name] = value
 	}
 	return out, nil
 }
 
-// notInList returns the sorted keys of requested that are missing from a comma-separated list.
+// notInList returns the keys of the map that are not in the comma-separated list. The result is sorted.
 func notInList(requested map[string]string, list string) []string {
 	allowed := splitList(list)
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(requested)), func(name string) bool { return slices.Contains(allowed, name) })

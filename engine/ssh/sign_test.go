@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// A user certificate has the role's settings, and a client that trusts the CA accepts it.
+// A user certificate has the role's settings. A client that trusts the CA accepts the certificate.
 func TestSignUser(t *testing.T) {
 	t.Parallel()
 	m := mountWithCA(t)
@@ -79,7 +79,7 @@ func TestSignRefuses(t *testing.T) {
 	}
 }
 
-// Templates expand to values of the caller's identity.
+// Templates are filled in with values from the caller's identity.
 func TestTemplates(t *testing.T) {
 	t.Parallel()
 	m := mountWithCA(t)
@@ -100,7 +100,8 @@ func TestTemplates(t *testing.T) {
 	m.wantInvalid("sign/own", body{"public_key": edKey}, "a template has no value")
 }
 
-// A comma separates principals only in metadata that administrators write, not in values that a login supplies.
+// A template's value is split at commas only if it comes from metadata that administrators write. A value that comes from a login
+// is never split.
 func TestCommasInTemplateValues(t *testing.T) {
 	t.Parallel()
 	m := mountWithCA(t)
@@ -245,7 +246,7 @@ func TestAlgorithms(t *testing.T) {
 	m.wantInvalid("sign/web", body{"public_key": edKey, "valid_principals": "u"}, "set algorithm_signer to default")
 }
 
-// The TTL comes from the request, the role or the mount, and must not exceed the role's or the mount's maximum.
+// The TTL comes from the request, the role or the mount. It must not exceed the maximum TTL of the role or of the mount.
 func TestLife(t *testing.T) {
 	t.Parallel()
 	u := commonParams{}
@@ -266,7 +267,7 @@ func TestLife(t *testing.T) {
 	}
 }
 
-// The expected results are those of Vault 2.0.1.
+// The expected results match the behaviour of Vault 2.0.1.
 func TestWildcardOnlyAlone(t *testing.T) {
 	t.Parallel()
 	m := mountWithCA(t)

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// backend is one mounted engine.
+// backend is the engine of one ssh mount.
 type backend struct {
 	caCache *storage.Cache[*certAuthority]
 	roles   *storage.Cache[*role]
@@ -24,7 +24,7 @@ func Factory(engine.Env) (engine.Engine, error) {
 	return &backend{storage.NewCache[*certAuthority](1), storage.NewCache[*role](256)}, nil
 }
 
-// Routes serves Vault's SSH API.
+// Routes returns the routes of Vault's SSH API.
 func (b *backend) Routes() []engine.Route {
 	return slices.Concat(b.caRoutes(), roleRoutes(), b.signRoutes(), b.passwordRoutes(), b.zeroAddressRoutes(), []engine.Route{{
 		Path: "tidy/dynamic-keys", Help: "Remove host keys of the obsolete dynamic key type. This server has no such keys, so the request does nothing.",

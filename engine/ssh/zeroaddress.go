@@ -8,10 +8,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// zeroAddressKey is the storage key for the list of roles that apply to any host.
+// zeroAddressKey is the storage key for the list of roles that are valid for every IP address.
 const zeroAddressKey = "zeroaddress"
 
-// loadZeroAddressRoles returns the roles that apply to any host.
+// loadZeroAddressRoles returns the roles that are valid for every IP address.
 func loadZeroAddressRoles(ctx context.Context, v storage.View) (rolesOf, error) {
 	out := rolesOf{Roles: []string{}}
 	_, err := storage.GetJSON(ctx, v, zeroAddressKey, &out)
@@ -20,8 +20,8 @@ func loadZeroAddressRoles(ctx context.Context, v storage.View) (rolesOf, error) 
 
 func (b *backend) zeroAddressRoutes() []engine.Route {
 	return []engine.Route{{
-		Path: "config/zeroaddress", Help: "OTP roles that apply to any host.",
-		Fields:  []engine.Field{{Name: "roles", Type: engine.StringList, Help: "Names of the roles. Their cidr_list and exclude_cidr_list are ignored."}},
+		Path: "config/zeroaddress", Help: "OTP roles that are valid for every IP address.",
+		Fields:  []engine.Field{{Name: "roles", Type: engine.StringList, Help: "Names of the roles. These roles ignore their cidr_list and exclude_cidr_list."}},
 		Answers: engine.Answers{engine.Read: rolesOf{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 		Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 			config, err := loadZeroAddressRoles(ctx, req.Storage)
@@ -33,7 +33,7 @@ func (b *backend) zeroAddressRoutes() []engine.Route {
 		Write: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 			names := req.Data.Strings("roles")
 			if len(names) == 0 {
-				return nil, engine.Invalidf("missing roles: name at least one, or delete the list")
+				return nil, engine.Invalidf("missing roles: name at least one role, or delete config/zeroaddress")
 			}
 			for _, name := range names {
 				if _, err := b.loadRole(ctx, req.Storage, name, typeOTP); err != nil {

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Decode parses a stored JSON object into a struct whose fields all have JSON names. If the object has non-zero fields that the
-// struct lacks, Decode returns their names, because those fields may restrict access. It ignores the fields listed in harmless.
+// Decode parses a stored JSON object into a struct whose fields all have JSON names. It returns the names of the object's unknown
+// fields, unless their values are zero. An unknown field might restrict access. Decode ignores the fields listed in harmless.
 func Decode[T any](value []byte, into *T, harmless ...string) (unknown []string, err error) {
 	var r Record
 	if json.Unmarshal(value, &r) != nil || r == nil || json.Unmarshal(value, into) != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Malformed returns the error for a stored record that cannot be parsed. The record's mount is then not imported.
+// Malformed returns the error for a stored record that cannot be parsed. If an Importer returns this error, its whole mount is skipped.
 func Malformed(what string, args ...any) error {
 	return engine.Invalidf("%s is malformed", fmt.Sprintf(what, args...))
 }

@@ -10,15 +10,15 @@ import (
 // ErrMessage means that a value is not a Protocol Buffers message.
 var ErrMessage = Malformed("a stored message")
 
-// Field is one field of a Protocol Buffers message. It holds either a number or bytes.
+// Field is one field of a Protocol Buffers message. A field holds either a number or bytes.
 type Field struct {
 	ID     int
 	Number uint64
 	Bytes  []byte
 }
 
-// EachField calls visit for each field of a Protocol Buffers message, in order. It skips fixed-width fields, because none of the
-// records that an import reads has any.
+// EachField calls visit for each field of a Protocol Buffers message, in order. It skips fixed-width fields, because the imported
+// records do not use them.
 func EachField(b []byte, visit func(f Field) error) error {
 	for len(b) > 0 {
 		id, wireType, n := protowire.ConsumeTag(b)

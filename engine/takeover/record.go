@@ -45,7 +45,7 @@ func (r Record) Drop(names ...string) Record {
 
 // Set sets the value of a field.
 func (r Record) Set(name string, value any) Record {
-	r[name], _ = json.Marshal(value) // a string, a number or a list always encodes
+	r[name], _ = json.Marshal(value) // cannot fail for a string, a number or a list
 	return r
 }
 
@@ -73,8 +73,8 @@ func (r Record) IsBlank(name string) bool {
 	return false
 }
 
-// ConvertToSeconds converts fields from nanoseconds to whole seconds. Use it for API parameters that take an integer or may be
-// negative.
+// ConvertToSeconds converts fields from nanoseconds to whole seconds. Use it if the API parameter has an integer type, or if the
+// value may be negative.
 func (r Record) ConvertToSeconds(names ...string) Record {
 	for _, name := range names {
 		var d time.Duration
@@ -85,10 +85,10 @@ func (r Record) ConvertToSeconds(names ...string) Record {
 	return r
 }
 
-// Flatten replaces a nested object with its fields. Fields of r that are not blank take precedence.
+// Flatten moves the fields of a nested object to the top level of r. It does not overwrite fields of r that are not blank.
 func (r Record) Flatten(name string) Record {
 	var inner Record
-	_ = json.Unmarshal(r[name], &inner) // null has no fields, and a value that is not an object is dropped
+	_ = json.Unmarshal(r[name], &inner) // if the value is null or not an object, inner stays empty
 	delete(r, name)
 	for name, value := range inner {
 		if r.IsBlank(name) {
@@ -98,11 +98,11 @@ func (r Record) Flatten(name string) Record {
 	return r
 }
 
-// tokenTypes lists the token types, indexed by their stored numbers.
+// tokenTypes lists the token types. The old server stores a token type as an index into this list.
 var tokenTypes = []string{"default", "service", "batch", "default-service", "default-batch"}
 
-// ConvertTokenFields converts the token settings that all auth methods share to API parameters. The aliases are pairs of a legacy name and a
-// current name. The legacy field is used if the current one is blank.
+// ConvertTokenFields converts an auth method's stored token settings to API parameters. The arguments are pairs of field names: a
+// legacy name, then its current name. If the current field is blank, it gets the legacy field's value.
 func (r Record) ConvertTokenFields(aliases ...string) Record {
 	for pair := range slices.Chunk(aliases, 2) {
 		if r.IsBlank(pair[1]) && !r.IsBlank(pair[0]) {
@@ -117,8 +117,8 @@ func (r Record) ConvertTokenFields(aliases ...string) Record {
 	return r
 }
 
-// RequestBody builds the request body for a route with the given fields. It also returns the names of r's non-blank fields that the
-// route does not accept. It reads a number in a duration field as nanoseconds.
+// RequestBody builds the request body for a route with the given fields. It also returns the names of the fields that are not
+// blank in r but are unknown to the route. If the route expects a duration and r has a number, the number is read as nanoseconds.
 func (r Record) RequestBody(fields []engine.Field) (body []byte, unknown []string) {
 	out := map[string]json.RawMessage{}
 	for name, value := range r {
@@ -140,8 +140,8 @@ func (r Record) RequestBody(fields []engine.Field) (body []byte, unknown []strin
 	return body, unknown
 }
 
-// Write reads the record at key, converts it with edit, and writes it to the API path in the target. It does nothing if the record
-// does not exist.
+// Write reads the record at key and converts it with edit. It then sends the result to the target's route at path. It does
+// nothing if the record does not exist.
 func Write(ctx context.Context, from Source, into Target, key, path string, edit func(Record) Record) error {
 	value, err := from.Get(key)
 	if err != nil || value == nil {
@@ -154,8 +154,8 @@ func Write(ctx context.Context, from Source, into Target, key, path string, edit
 	return into.Write(ctx, path, edit(r))
 }
 
-// EachRecord calls store for every record below prefix, and passes the part of the key after prefix as the name. A record that
-// cannot be parsed is reported as lost.
+// EachRecord calls store for every record whose key starts with prefix. The name that it passes is the key without the prefix. A
+// record that cannot be parsed is reported as lost.
 func EachRecord(ctx context.Context, from Source, prefix string, store func(name string, r Record) error) error {
 	for key, err := range from.Keys(prefix) {
 		if err != nil {

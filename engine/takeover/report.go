@@ -9,15 +9,15 @@ import (
 
 // Report lists what an import has imported, or would import, and what it has left out.
 //
-// Each entry has an API path and a reason that explains what stops working and what to do. Entries with the same reason are
-// printed as one line, so do not put names or dates in a reason that many entries may share.
+// Each loss has an API path and a reason. The reason explains what stops working and what to do about it. Losses with the same
+// reason are printed as one line, so do not put names or dates in a reason that many losses may share.
 type Report struct {
 	DryRun bool           `json:"dry_run"`
 	Mounts []Mount        `json:"mounts"`
-	Counts map[string]int `json:"counts" help:"Number of imported objects that do not belong to a mount, by kind."`
-	Lost   []Loss         `json:"lost" help:"What was not imported, path by path. Dangerous losses come first."`
-	More   int            `json:"more_lost" help:"How many more losses were left out of the list."`
-	Notes  []Note         `json:"notes,omitempty" help:"Remarks and next steps. These do not describe lost data."`
+	Counts map[string]int `json:"counts" help:"Number of imported objects of each kind. Objects inside mounts are not included."`
+	Lost   []Loss         `json:"lost" help:"What was not imported, listed by path. Dangerous losses come first."`
+	More   int            `json:"more_lost" help:"Number of further losses that did not fit in the list."`
+	Notes  []Note         `json:"notes,omitempty" help:"Remarks and next steps. Notes do not describe lost data."`
 }
 
 // NewReport returns an empty report.
@@ -32,11 +32,11 @@ type Mount struct {
 	Records int    `json:"records" help:"How many records the old server stored for the mount."`
 }
 
-// Loss is something that is not imported.
+// Loss describes an object or setting that was not imported.
 type Loss struct {
 	Path      string `json:"path" help:"API path, including its namespace."`
 	Reason    string `json:"reason"`
-	Dangerous bool   `json:"dangerous,omitempty" help:"True if the loss is a security risk, or if the object was skipped because a restriction on the object cannot be imported."`
+	Dangerous bool   `json:"dangerous,omitempty" help:"True if the loss is a security risk. Also true if the object was skipped because one of its restrictions cannot be imported."`
 }
 
 // Note is a remark or a next step.
@@ -45,7 +45,7 @@ type Note struct {
 	Text string `json:"text"`
 }
 
-// maxEntries limits the number of losses, and the number of notes, in a report. Further losses are only counted.
+// maxEntries limits the number of losses, and the number of notes, in a report. Losses beyond the limit are counted but not listed.
 const maxEntries = 50_000
 
 // AddLoss reports an ordinary loss.
@@ -57,8 +57,8 @@ func (r *Report) AddLoss(path, reason string) {
 	r.Lost = append(r.Lost, Loss{Path: path, Reason: reason})
 }
 
-// Alert reports a dangerous loss. Either an object was withheld because its restriction cannot be imported, or a safeguard such as
-// lease revocation stops working. If the report is full, the new entry replaces an ordinary loss.
+// Alert reports a dangerous loss. Use it if an object was skipped because one of its restrictions cannot be imported. Also use it
+// if a safeguard, such as lease revocation, stops working. If the report is full, the new entry replaces an ordinary loss.
 func (r *Report) Alert(path, reason string) {
 	r.Lost = slices.Insert(r.Lost, len(r.Dangerous()), Loss{Path: path, Reason: reason, Dangerous: true})
 	if len(r.Lost) > maxEntries {
@@ -67,7 +67,7 @@ func (r *Report) Alert(path, reason string) {
 	}
 }
 
-// Note adds a remark or a next step. It is not a loss.
+// Note adds a remark or a next step. A note is not counted as a loss.
 func (r *Report) Note(path, text string) {
 	if len(r.Notes) < maxEntries {
 		r.Notes = append(r.Notes, Note{Path: path, Text: text})
@@ -82,15 +82,15 @@ func (r *Report) Dangerous() []Loss {
 // Complete reports whether everything was imported.
 func (r *Report) Complete() bool { return len(r.Lost) == 0 }
 
-// FormatLosses formats the losses in at most limit lines, followed by a line that counts the rest.
+// FormatLosses formats the losses in at most limit lines. One more line gives the number of losses that did not fit.
 func (r *Report) FormatLosses(limit int) string { return FormatLossList(r.Lost, limit, r.More) }
 
-// foldedPaths is the number of paths that are shown when losses are folded into one line.
+// foldedPaths is the number of paths to show when many losses share one line.
 const foldedPaths = 3
 
-// FormatLossList formats losses in at most limit lines. Many losses with the same reason are folded into one line. A final line
-// counts the losses that did not fit. That count also includes the argument more, which is the number of losses that are not in the
-// slice.
+// FormatLossList formats losses in at most limit lines. If many losses have the same reason, they share one line. A final line
+// gives the number of losses that did not fit. The last argument is the number of losses that are not in the slice; the final
+// line counts those too.
 func FormatLossList(losses []Loss, limit, more int) string {
 	paths := map[string][]string{}
 	for _, l := range losses {

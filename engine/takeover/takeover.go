@@ -15,8 +15,8 @@ import (
 // Importer is implemented by an engine that can import another server's data.
 type Importer interface {
 	// Import copies the mount's data from the old server to the target. The mount serves no requests until the import has
-	// finished. Data that cannot be imported is reported to the target, and is not an error. If Import returns an error from
-	// WithholdMount or Malformed, only this mount is skipped. Any other error fails the whole import.
+	// finished. If some data cannot be imported, Import reports a loss to the target and does not return an error. If Import returns
+	// an error from WithholdMount or Malformed, this mount is skipped and the import continues. Any other error fails the whole import.
 	Import(ctx context.Context, from Source, into Target) error
 }
 
@@ -27,21 +27,22 @@ type Source interface {
 	Keys(prefix string) iter.Seq2[string, error]
 	// Get returns the value of key, or nil if there is none.
 	Get(key string) ([]byte, error)
-	// Skip marks the records that begin with prefix as known and not needed.
+	// Skip marks the records whose keys begin with prefix as not needed, so that they are not reported as lost.
 	Skip(prefix string) error
 	// MarkUnread marks the record at key as unread, so that it is reported as lost. Use it for a record that cannot be parsed.
 	MarkUnread(key string) error
-	// BackendUUID returns the backend UUID, which some engines use as a storage prefix.
+	// BackendUUID returns the mount's backend UUID on the old server. Some engines use that UUID as a storage prefix.
 	BackendUUID() string
 }
 
 // Target is the mount that an Importer writes to.
 type Target interface {
-	// Do calls the function do exactly once, with a request that has the mount's storage. Small writes are committed together.
+	// Do calls the function do exactly once, with a request that has the mount's storage. Writes from several calls may be committed
+	// in one batch.
 	Do(ctx context.Context, do func(ctx context.Context, req *engine.Request) error) error
-	// Write stores r through the engine's route at path, as a client's request would. It fails closed: if r has a non-zero field
-	// that the route does not accept, nothing is stored, because that field may be a restriction. Drop harmless fields first. If
-	// the route rejects the record, Write reports a loss and returns no error.
+	// Write stores r by sending it to the engine's route at path, as if a client had sent it. It fails closed: if r has a non-zero field
+	// that the route does not accept, nothing is stored, because that field might restrict access. The caller must therefore drop
+	// harmless fields first. If the route rejects the record, Write reports a loss and returns no error.
 	Write(ctx context.Context, path string, r Record) error
 	// TryWrite is like Write, but also returns whether r was stored.
 	TryWrite(ctx context.Context, path string, r Record) (stored bool, err error)
@@ -49,31 +50,32 @@ type Target interface {
 	ReportLoss(path, reason string)
 	// Alert reports a dangerous loss (see Report.Alert).
 	Alert(path, reason string)
-	// Note adds a remark or a next step, which is not a loss.
+	// Note adds a remark or a next step to the report. A note is not counted as a loss.
 	Note(path, text string)
 }
 
-// ProofImporter is implemented by an auth method that needs data from the login to renew a token.
+// ProofImporter is implemented by an auth method whose token renewals need data that was saved at login.
 type ProofImporter interface {
-	// ImportProof returns the engine.Grant.Proof of an imported token, or "" if the token cannot be renewed. The argument
-	// internal is what the old server stored about the login. The request's Storage contains the mount's imported data.
+	// ImportProof returns the engine.Grant.Proof of an imported token, or "" if the token cannot be renewed. The argument internal
+	// holds the data that the old server stored at login. The request's Storage contains the mount's imported data.
 	ImportProof(ctx context.Context, req *engine.Request, internal Record) (string, error)
 }
 
 // RevocationImporter is implemented by an Importer whose secrets must be revoked when their leases expire.
 type RevocationImporter interface {
-	// ImportRevocation takes the internal data of a lease from the old server, and returns the engine.Lease.Revoke of the
-	// imported lease.
+	// ImportRevocation converts the internal data that the old server stored with a lease. The result becomes the Revoke field of
+	// the imported engine.Lease.
 	ImportRevocation(internal Record) (revoke []byte, err error)
 }
 
-// LeaseImporter is implemented by plugins, which need more details of a lease than built-in engines do.
+// LeaseImporter is implemented by plugins. To import a lease, a plugin needs more information than a built-in engine does.
 type LeaseImporter interface {
-	// ImportLease returns the engine.Lease.Revoke of a secret, or the engine.Grant.Proof of a token.
+	// ImportLease converts a lease. For a secret, it returns the value for engine.Lease.Revoke. For a token, it returns the value
+	// for engine.Grant.Proof.
 	ImportLease(l Lease) ([]byte, error)
 }
 
-// Lease is what the old server stored about a secret or a login.
+// Lease is the old server's record of a lease on a secret or on a login's token.
 type Lease struct {
 	Path        string // relative to the mount
 	Internal    Record

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Withheld is the error that an Importer returns to withhold its whole mount. The import deletes what the Importer has written,
-// reports a dangerous loss and continues.
+// Withheld is the error that an Importer returns to keep its whole mount from being imported. The import then deletes what the
+// Importer has written, reports a dangerous loss, and continues with the next mount.
 type Withheld struct{ Reason string }
 
 func (w *Withheld) Error() string { return w.Reason }
@@ -16,7 +16,8 @@ func WithholdMount(format string, args ...any) error {
 	return &Withheld{Reason: fmt.Sprintf(format, args...)}
 }
 
-// UnknownParameters returns the reason for withholding an object that sets these unsupported parameters.
+// UnknownParameters returns the message that explains why an object was not imported. names lists the unsupported parameters that
+// the object sets.
 func UnknownParameters(names []string) string {
-	return fmt.Sprintf("not imported: it sets %s, which this server does not support and which may restrict access. Create the object again without the unsupported settings", strings.Join(names, ", "))
+	return fmt.Sprintf("not imported: the object has settings that this server does not support (%s), and they might restrict access. Create the object again without the unsupported settings", strings.Join(names, ", "))
 }

@@ -18,22 +18,23 @@ import (
 // usagePrefix is the storage prefix of each key's usage record, which is stored as JSON.
 const usagePrefix = "use/"
 
-// Guesses are limited, as for passwords. After maxFailures consecutive wrong codes, all codes are rejected for lockoutDuration.
+// Wrong codes cause a lockout, as wrong passwords do. After maxFailures consecutive wrong codes, all codes are rejected for
+// lockoutDuration.
 const (
 	maxFailures     = 5
 	lockoutDuration = 15 * time.Minute
 )
 
-// usage records a key's used codes and failed attempts. The record is kept in storage, so that a code is accepted only once across
-// all nodes.
+// usage records a key's used codes and failed attempts. The record is kept in storage, so that no other node accepts a code that
+// was already used.
 type usage struct {
-	Steps       []int64 `json:"steps,omitempty"` // time steps of the used codes that are still within the skew window
+	Steps       []int64 `json:"steps,omitempty"` // time steps whose codes were used; steps outside the skew window are dropped
 	Failures    int     `json:"wrong,omitempty"` // consecutive wrong codes
 	LastFailure int64   `json:"last,omitempty"`  // Unix time of the last wrong code
 }
 
-// current is the response that carries the current code. It includes the period, because clients that can read codes often lack
-// permission to read the key's settings.
+// current is the response that carries the current code. The response includes the key's period, because a client that can read
+// codes often lacks permission to read the key's settings.
 type current struct {
 	Code    string `json:"code"`
 	Period  int64  `json:"period" help:"How long each code is valid, in seconds."`
@@ -53,7 +54,7 @@ func (k *key) code(step int64) (string, error) {
 	return code, nil
 }
 
-// requireKey returns the key in the request's path, or an error if it does not exist.
+// requireKey returns the key that the request's path names. It returns an error if the key does not exist.
 func requireKey(ctx context.Context, req *engine.Request) (*key, error) {
 	k, found, err := loadKey(ctx, req)
 	if err == nil && !found {
@@ -75,7 +76,7 @@ func readCode(ctx context.Context, req *engine.Request) (*engine.Response, error
 	return &engine.Response{Data: current{Code: code, Period: k.Period, Expires: (step + 1) * k.Period}}, nil
 }
 
-// checkCode validates a code. If two requests race with the same code, one commits and the other is rejected.
+// checkCode validates a code. If two requests send the same code concurrently, only one succeeds.
 func checkCode(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	code := strings.ReplaceAll(req.Data.String("code"), " ", "")
 	if code == "" {

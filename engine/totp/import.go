@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// algorithms lists the hash algorithms, indexed by the number that the source server stores.
+// algorithms lists the hash algorithms. The old server stores an algorithm as an index into this list.
 var algorithms = []string{"SHA1", "SHA256", "SHA512"}
 
 // Import implements takeover.Importer.

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Imported keys generate the same codes as before.
+// Imported keys generate the same codes as they did on the old server.
 func TestImport(t *testing.T) {
 	t.Parallel()
 	m, same := enginetest.New(t, storage.NewMem(), "totp/", Factory, nil), enginetest.New(t, storage.NewMem(), "totp/", Factory, nil)

@@ -18,12 +18,12 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// These constants limit request parameters. The largest QR code takes less than a second to generate.
+// These constants are the limits on request parameters. The largest QR code takes less than a second to generate.
 const (
 	minKeySize  = 16 // RFC 4226, R6
 	maxKeySize  = 512
 	maxQRSize   = 2000
-	maxNameSize = 256 // limit in bytes for the issuer and the account, which the QR code contains
+	maxNameSize = 256 // limit in bytes for the issuer name and the account name; both go into the QR code
 )
 
 // keyRequest holds the parameters for writing a key.
@@ -31,7 +31,7 @@ type keyRequest struct {
 	Generate  bool          `json:"generate" help:"Generate a new key instead of importing one."`
 	Exported  bool          `json:"exported" default:"true" help:"Return the generated key as a URL and a QR code. The key is never shown again."`
 	KeySize   int64         `json:"key_size" default:"20" help:"Size of the generated key in bytes, from 16 to 512."`
-	URL       string        `json:"url" help:"Key to import, as an otpauth:// URL. Its values override the other fields."`
+	URL       string        `json:"url" help:"Key to import, as an otpauth:// URL. Values in the URL override the corresponding fields of this request."`
 	Key       string        `json:"key" help:"Key to import, as a Base32 string."`
 	Issuer    string        `json:"issuer" help:"Service that the codes are for."`
 	Account   string        `json:"account_name" help:"Account that the codes are for."`
@@ -42,7 +42,7 @@ type keyRequest struct {
 	QRSize    int64         `json:"qr_size" default:"200" help:"Width of the QR code in pixels, at most 2000. 0 omits the QR code."`
 }
 
-// info holds the settings of a key that a read returns.
+// info holds the settings that are returned when a key is read.
 type info struct {
 	Account   string `json:"account_name"`
 	Algorithm string `json:"algorithm" enum:"SHA1,SHA256,SHA512"`
@@ -51,7 +51,7 @@ type info struct {
 	Period    int64  `json:"period" help:"Seconds."`
 }
 
-// key is the stored form of a key.
+// key is a TOTP key, in the format in which it is stored.
 type key struct {
 	info
 	Skew   int64  `json:"skew"`
@@ -67,18 +67,19 @@ type made struct {
 	URL     string `json:"url" help:"The otpauth:// URL that contains the key."`
 }
 
-// buildKey generates or imports the requested key. The second result is nil unless a generated key is exported.
+// buildKey generates or imports the requested key. The second result is non-nil only if the key is generated and the request has
+// exported=true.
 func (r *keyRequest) buildKey() (*key, *made, error) {
 	if r.Generate {
 		return r.generate()
 	}
 	if r.URL == "" && r.Key == "" {
-		return nil, nil, engine.Invalidf("a key is missing: provide url or key, or set generate=true")
+		return nil, nil, engine.Invalidf("no key was given: provide the url or key parameter, or set generate=true")
 	}
 	secret := r.Key
 	if r.URL != "" {
 		if r.Key != "" {
-			return nil, nil, engine.Invalidf("url already contains the key: provide url or key, not both")
+			return nil, nil, engine.Invalidf("the url parameter already contains the key: provide url or key, not both")
 		}
 		var err error
 		if secret, err = r.parseURL(); err != nil {
@@ -165,7 +166,7 @@ func (r *keyRequest) generate() (*key, *made, error) {
 	case r.URL != "" || r.Key != "":
 		return nil, nil, engine.Invalidf("generate=true cannot be combined with url or key")
 	case r.Issuer == "" || r.Account == "":
-		return nil, nil, engine.Invalidf("a new key needs issuer and account_name: apps show them beside the code")
+		return nil, nil, engine.Invalidf("a new key needs issuer and account_name, because authenticator apps show these values next to the code")
 	case r.KeySize < minKeySize || r.KeySize > maxKeySize:
 		return nil, nil, engine.Invalidf("key_size must be %d to %d bytes", minKeySize, maxKeySize)
 	case r.QRSize < 0 || r.QRSize > maxQRSize:
@@ -188,7 +189,7 @@ func (r *keyRequest) generate() (*key, *made, error) {
 	if r.QRSize > 0 {
 		image, err := generated.Image(int(r.QRSize), int(r.QRSize))
 		if err != nil {
-			return nil, nil, engine.Invalidf("qr_size: the QR code does not fit in %d pixels: increase the size, or set qr_size=0 to omit the QR code", r.QRSize)
+			return nil, nil, engine.Invalidf("qr_size: the QR code does not fit in %d pixels: increase qr_size, or set qr_size=0 to omit the QR code", r.QRSize)
 		}
 		var out bytes.Buffer
 		if err := png.Encode(&out, image); err != nil {

@@ -1,5 +1,6 @@
-// Package totp implements the secrets engine for time-based one-time passwords (RFC 6238). It generates codes for other services,
-// and validates codes from users' authenticator apps. A generated key is returned only once, when it is created.
+// Package totp implements the secrets engine for time-based one-time passwords (RFC 6238). The engine generates codes for logging
+// in to other services. It also validates codes from users' authenticator apps. A generated key is returned only once, when it is
+// created.
 // docs/format/totp.md describes the storage format.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/totp
@@ -14,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// keyPrefix is the storage prefix of keys, which are stored by name as JSON.
+// keyPrefix is the storage prefix of TOTP keys. Each key is stored as JSON under its name.
 const keyPrefix = "key/"
 
 type backend struct{}
@@ -27,7 +28,7 @@ func nameField() engine.Field {
 	return engine.Field{Name: "name", Required: true, Help: "Name of the key."}
 }
 
-// Routes serves Vault's TOTP API.
+// Routes returns the routes of Vault's TOTP API.
 func (backend) Routes() []engine.Route {
 	return []engine.Route{
 		{Path: "keys", Help: "List the keys.",
@@ -36,7 +37,7 @@ func (backend) Routes() []engine.Route {
 		{Path: "keys/{name}", Help: "A TOTP key, either generated here or imported from another service.", Fields: append([]engine.Field{nameField()}, param.Fields[keyRequest]()...),
 			Answers: engine.Answers{engine.Read: info{}, engine.Update: engine.Maybe{Data: made{}}, engine.Delete: engine.Nothing{}},
 			Read:    readKey, Write: writeKey, Delete: deleteKey},
-		{Path: "code/{name}", Help: "Read the current code, or write a code to validate it.", Fields: []engine.Field{nameField(), {Name: "code", Help: "Code to validate."}},
+		{Path: "code/{name}", Help: "Generate the current code (read), or validate a code (write).", Fields: []engine.Field{nameField(), {Name: "code", Help: "Code to validate."}},
 			Answers: engine.Answers{engine.Read: current{}, engine.Update: checked{}}, Read: readCode, Write: checkCode},
 	}
 }
@@ -83,7 +84,7 @@ func writeKey(_ context.Context, req *engine.Request) (*engine.Response, error) 
 		return nil, err
 	}
 	name := req.Data.String("name")
-	req.Storage.Delete(usagePrefix + name) // any usage record belongs to the replaced key
+	req.Storage.Delete(usagePrefix + name) // delete the usage record of any previous key with this name
 	if err := storage.PutJSON(req.Storage, keyPrefix+name, k); err != nil || exported == nil {
 		return nil, err
 	}

@@ -39,7 +39,7 @@ func mount(t *testing.T) *enginetest.Mounted {
 	return enginetest.New(t, storage.NewMem(), "totp/", Factory, nil)
 }
 
-// The codes are those of RFC 6238, appendix B.
+// The expected codes come from RFC 6238, appendix B.
 func TestVectors(t *testing.T) {
 	t.Parallel()
 	seed := strings.Repeat("1234567890", 7)
@@ -79,7 +79,7 @@ func TestCodeReportsItsExpiry(t *testing.T) {
 	})
 }
 
-// A code is valid once, in its own period or an adjacent period. Guesses are limited.
+// A code is accepted only once, during its own period or an adjacent one. The number of wrong guesses is limited.
 func TestCodesCountOnce(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
@@ -137,7 +137,7 @@ func TestOneOfSeveral(t *testing.T) {
 	}
 }
 
-// A generated key is returned once, as a URL and a QR code. A key imported from the URL generates the same codes.
+// A generated key is returned once, as a URL and a QR code. Importing that URL creates a key that generates the same codes.
 func TestGenerate(t *testing.T) {
 	t.Parallel()
 	m := mount(t)

@@ -319,7 +319,7 @@ func (in *backup) parse() (*key, []*version, error) {
 		return nil, nil, engine.Invalidf("the backup contains a key type that this server does not support")
 	}
 	if p.Derived && p.KDF != hkdfNumber {
-		return nil, nil, engine.Invalidf("the backup's key uses a derivation method from before Vault 0.6, which this server does not support: decrypt its data with Vault")
+		return nil, nil, engine.Invalidf("the backup's key uses a derivation method from before Vault 0.6, which this server does not support: use Vault to decrypt the data that this key encrypted")
 	}
 	first := max(p.MinAvailable, 1)
 	count := k.Latest - first + 1

@@ -184,7 +184,7 @@ func (t task) response(results []result) *engine.Response {
 func (t task) respondStrictly(ctx context.Context, d engine.Data, do func(*item) (result, error)) (*engine.Response, error) {
 	partial := d.Int("partial_failure_response_code")
 	if partial != 0 && (partial < 200 || partial > 599 || partial == http.StatusNoContent || partial == http.StatusNotModified) {
-		return nil, engine.Invalidf("partial_failure_response_code must be an HTTP status from 200 to 599 that allows a response body")
+		return nil, engine.Invalidf("partial_failure_response_code must be an HTTP status from 200 to 599, other than 204 and 304")
 	}
 	results, failures, err := t.run(ctx, do)
 	if err != nil {

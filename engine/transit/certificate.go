@@ -16,11 +16,11 @@ type certifying struct{ keys *keyStore }
 
 // certificateRoutes are csr and set-certificate.
 func (h *certifying) routes() []engine.Route {
-	version := engine.Field{Name: "version", Help: "Version number, or latest (the default)."}
+	version := engine.Field{Name: "version", Help: "Version number, or \"latest\" (the default)."}
 	return []engine.Route{
 		{
 			Path: "keys/{name}/csr", Help: "Sign a certificate signing request with a key.",
-			Fields:  []engine.Field{name("Name of the key."), version, {Name: "csr", Help: "Optional CSR in PEM format to use as a template. Its subject and extensions are copied, and its key is replaced."}},
+			Fields:  []engine.Field{name("Name of the key."), version, {Name: "csr", Help: "Optional CSR in PEM format to use as a template. The new CSR has the template's subject and extensions, but the public key of the transit key."}},
 			Answers: engine.Answers{engine.Update: csrInfo{}},
 			Write:   h.signCSR,
 		},
@@ -45,7 +45,7 @@ func (h *certifying) certified(ctx context.Context, req *engine.Request, k *key)
 	if s := req.Data.String("version"); s != "" && s != "latest" {
 		var err error
 		if n, err = strconv.ParseInt(s, 10, 64); err != nil || n < 1 {
-			return nil, 0, engine.Invalidf("invalid key version: it must be a number or latest")
+			return nil, 0, engine.Invalidf("invalid key version: it must be a number or \"latest\"")
 		}
 	}
 	if n > int64(k.Latest) || (n != 0 && n < int64(k.oldest())) {
@@ -110,7 +110,7 @@ func (h *certifying) setCertificate(ctx context.Context, req *engine.Request) (*
 		return nil, err
 	}
 	if !samePublic(v.public, chain[0].PublicKey) {
-		return nil, engine.Invalidf("the first certificate does not belong to version %d of this key", n)
+		return nil, engine.Invalidf("the first certificate's public key does not match version %d of this key", n)
 	}
 	changed := *v
 	changed.chain = nil

@@ -122,7 +122,7 @@ func (k *key) cipher(v *version, context []byte) (cipher.AEAD, []byte, error) {
 // derive makes the key of context, size bytes: HKDF-SHA256 without a salt.
 func derive(secret, context []byte, size int) ([]byte, error) {
 	if len(context) == 0 {
-		return nil, engine.Invalidf("missing 'context': this key is derived, so every request needs a context, in base64")
+		return nil, engine.Invalidf("missing 'context': this key uses key derivation, so every request needs a base64-encoded context")
 	}
 	b, err := hkdf.Key(sha256.New, secret, nil, string(context), size)
 	if err != nil {

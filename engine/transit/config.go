@@ -29,12 +29,12 @@ func configRoutes() []engine.Route {
 	return []engine.Route{
 		{
 			Path: "config/keys", Help: "Settings for all keys in the mount.",
-			Fields:  []engine.Field{{Name: "disable_upsert", Type: engine.Bool, Help: "Do not create a missing key on an encrypt request."}},
+			Fields:  []engine.Field{{Name: "disable_upsert", Type: engine.Bool, Help: "Prevent encrypt requests from creating keys that do not exist."}},
 			Answers: engine.Answers{engine.Read: settings{}, engine.Update: settings{}},
 			Read:    readSettings, Write: writeSettings,
 		},
 		{
-			Path: "cache-config", Help: "Size of the key cache. It is accepted for compatibility with Vault, and has no effect.",
+			Path: "cache-config", Help: "Size of the key cache. This setting is accepted for compatibility with Vault, and has no effect.",
 			Fields:  []engine.Field{{Name: "size", Type: engine.Int, Help: "Number of keys to cache: at least 10, or 0 for no limit."}},
 			Answers: engine.Answers{engine.Read: cacheSettings{}, engine.Update: cacheSettings{}},
 			Read:    readCache, Write: writeCache,

@@ -15,7 +15,7 @@ type encrypting struct{ keys *keyStore }
 // cipherRoutes are encrypt, decrypt, rewrap and datakey.
 func (h *encrypting) routes() []engine.Route {
 	context := engine.Field{Name: "context", Help: "Base64-encoded context for key derivation. Required for a derived key."}
-	nonce := engine.Field{Name: "nonce", Help: "Base64-encoded 12-byte nonce. Only for convergent keys from Vault 0.6.1."}
+	nonce := engine.Field{Name: "nonce", Help: "Base64-encoded 12-byte nonce. Used only with convergent keys that were created by Vault 0.6.1."}
 	keyVersion := engine.Field{Name: "key_version", Type: engine.Int, Help: "Version of the key to use. 0 uses the latest version."}
 	data := engine.Field{Name: "associated_data", Help: "Base64-encoded associated data, which an AEAD cipher authenticates but does not encrypt."}
 	reference := engine.Field{Name: "reference", Help: "A string that is returned with the result. Used only in batch items."}
@@ -24,10 +24,10 @@ func (h *encrypting) routes() []engine.Route {
 	padding := func(name string) engine.Field {
 		return engine.Field{Name: name, Default: paddingOAEP, Help: "Padding scheme for an RSA key: oaep or pkcs1v15."}
 	}
-	ciphertext := engine.Field{Name: "ciphertext", Help: "Ciphertext returned by encrypt."}
+	ciphertext := engine.Field{Name: "ciphertext", Help: "Ciphertext returned by the encrypt endpoint."}
 	return []engine.Route{
 		{
-			Path: "encrypt/{name}", Help: "Encrypt data. A missing key is created if the caller has the create capability.",
+			Path: "encrypt/{name}", Help: "Encrypt data. If the key does not exist and the caller has the create capability, the key is created.",
 			Fields: []engine.Field{name("Name of the key."), {Name: "plaintext", Help: "Base64-encoded plaintext to encrypt."}, context, nonce, data, keyVersion, padding("padding_scheme"), reference, input, partial,
 				{Name: "type", Default: string(aes256), Help: "Key type to use if this request creates the key."},
 				{Name: "convergent_encryption", Type: engine.Bool, Help: "If this request creates the key, enable convergent encryption: the same plaintext always produces the same ciphertext."}},
@@ -47,15 +47,15 @@ func (h *encrypting) routes() []engine.Route {
 			Write:   h.rewrap,
 		},
 		{
-			Path: "datakey/{plaintext}/{name}", Help: "Generate a data key and return it encrypted. With the type plaintext, the unencrypted key is also returned.",
-			Fields: []engine.Field{{Name: "plaintext", Required: true, Help: "plaintext returns both the encrypted and the unencrypted key. wrapped returns only the encrypted key."}, name("Name of the key to encrypt with."), context, nonce, data, keyVersion, padding("padding_scheme"),
+			Path: "datakey/{plaintext}/{name}", Help: "Generate a data key and return it encrypted. datakey/plaintext also returns the unencrypted key.",
+			Fields: []engine.Field{{Name: "plaintext", Required: true, Help: "\"plaintext\" returns both the encrypted and the unencrypted key. \"wrapped\" returns only the encrypted key."}, name("Name of the key to encrypt with."), context, nonce, data, keyVersion, padding("padding_scheme"),
 				{Name: "bits", Type: engine.Int, Default: int64(256), Help: "Size of the new key in bits: 128, 256 or 512."}},
 			Answers: engine.Answers{engine.Update: result{}},
 			Write:   h.datakey,
 		},
 		{
-			Path: "datakeys/{plaintext}/{name}", Help: "Generate several data keys and return them encrypted. With the type plaintext, the unencrypted keys are also returned.",
-			Fields: []engine.Field{{Name: "plaintext", Required: true, Help: "plaintext returns both the encrypted and the unencrypted key. wrapped returns only the encrypted key."}, name("Name of the key to encrypt with."), context, nonce, data, keyVersion, padding("padding_scheme"),
+			Path: "datakeys/{plaintext}/{name}", Help: "Generate several data keys and return them encrypted. datakeys/plaintext also returns the unencrypted keys.",
+			Fields: []engine.Field{{Name: "plaintext", Required: true, Help: "\"plaintext\" returns both the encrypted and the unencrypted key. \"wrapped\" returns only the encrypted key."}, name("Name of the key to encrypt with."), context, nonce, data, keyVersion, padding("padding_scheme"),
 				{Name: "count", Type: engine.Int, Required: true, Help: "Number of keys to generate."},
 				{Name: "bits", Type: engine.Int, Default: int64(256), Help: "Size of the new keys in bits: 128, 256 or 512."}},
 			Answers: engine.Answers{engine.Update: datakeys{}},

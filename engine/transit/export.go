@@ -29,11 +29,11 @@ type exporting struct{ keys *keyStore }
 
 // exportRoutes are export, byok-export, backup and restore.
 func (h *exporting) routes() []engine.Route {
-	version := engine.Field{Name: "version", Help: "Version number, or latest. If omitted, all versions are exported."}
-	exported := []engine.Field{{Name: "type", Help: "encryption-key, signing-key, hmac-key, public-key or certificate-chain."}, name("Name of the key."), version}
-	wrapped := []engine.Field{{Name: "destination", Help: "Name of the RSA key to wrap with."}, {Name: "source", Help: "Name of the key to wrap."}, version,
+	version := engine.Field{Name: "version", Help: "Version number, or \"latest\". If omitted, all versions are exported."}
+	exported := []engine.Field{{Name: "type", Help: "What to export: encryption-key, signing-key, hmac-key, public-key or certificate-chain."}, name("Name of the key."), version}
+	wrapped := []engine.Field{{Name: "destination", Help: "Name of the RSA key that wraps the source key."}, {Name: "source", Help: "Name of the key to wrap."}, version,
 		{Name: "hash", Default: "SHA256", Help: "Hash function for RSA-OAEP: SHA1, SHA224, SHA256, SHA384 or SHA512."}}
-	restored := []engine.Field{{Name: "name", Help: "Name for the restored key. The default is the name in the backup."}, {Name: "backup", Required: true, Help: "A backup from this server or from Vault."},
+	restored := []engine.Field{{Name: "name", Help: "Name for the restored key. The default is the name in the backup."}, {Name: "backup", Required: true, Help: "A key backup, as returned by the backup endpoint of this server or of Vault."},
 		{Name: "force", Type: engine.Bool, Help: "Replace an existing key that has the same name."}}
 	material := engine.Answers{engine.Read: exportedKey{}}
 	return []engine.Route{
@@ -89,7 +89,7 @@ func (h *exporting) exportVersions(ctx context.Context, req *engine.Request, k *
 		n, err := strconv.Atoi(strings.TrimPrefix(wanted, "v"))
 		switch {
 		case err != nil:
-			return nil, engine.Invalidf("invalid key version: use a number, such as 2 or v2, or latest")
+			return nil, engine.Invalidf("invalid key version: use \"latest\" or a number, such as 2 or v2")
 		case n < k.MinDecryption:
 			return nil, engine.Invalidf("version %d is older than min_decryption_version: lower that setting to export this version", n)
 		case n < from || n > to:

@@ -59,15 +59,15 @@ type hashing struct{ keys *keyStore }
 // hashRoutes are hash, hmac and random.
 func (h *hashing) routes() []engine.Route {
 	algorithm := engine.Field{Name: "algorithm", Help: "sha2-224, sha2-256 (default), sha2-384, sha2-512, sha3-224, sha3-256, sha3-384 or sha3-512."}
-	inURL := engine.Field{Name: "urlalgorithm", Help: "Hash algorithm, as part of the path."}
+	inURL := engine.Field{Name: "urlalgorithm", Help: "Hash algorithm, given in the URL path."}
 	input := engine.Field{Name: "input", Help: "Base64-encoded input."}
 	format := engine.Field{Name: "format", Help: "Output encoding: hex or base64."}
 	hashed := []engine.Field{input, algorithm, inURL, format}
 	mac := []engine.Field{name("Name of the key."), input, algorithm, inURL,
 		{Name: "key_version", Type: engine.Int, Help: "Version of the key to use. 0 uses the latest version."},
-		{Name: "batch_input", Type: engine.Any, Help: "List of items to process in one request. Each item is an object with input and reference."}}
-	bytes := []engine.Field{{Name: "urlbytes", Help: "Path segment with either the number of bytes or the entropy source."}, {Name: "bytes", Type: engine.Int, Default: int64(32), Help: "Number of bytes."},
-		{Name: "source", Help: "Entropy source: platform (the default) or all. seal is not supported."}, format}
+		{Name: "batch_input", Type: engine.Any, Help: "List of items to process in one request. Each item is an object with the fields \"input\" and \"reference\"."}}
+	bytes := []engine.Field{{Name: "urlbytes", Help: "Either the number of bytes or the entropy source, given in the URL path."}, {Name: "bytes", Type: engine.Int, Default: int64(32), Help: "Number of bytes."},
+		{Name: "source", Help: "Entropy source: \"platform\" (the default) or \"all\". \"seal\" is not supported."}, format}
 	return []engine.Route{
 		{Path: "hash", Help: "Hash an input.", Fields: hashed, Answers: engine.Answers{engine.Update: sumInfo{}}, Write: hashInput},
 		{Path: "hash/{urlalgorithm}", Help: "Hash an input.", Fields: hashed, Answers: engine.Answers{engine.Update: sumInfo{}}, Write: hashInput},
@@ -144,7 +144,7 @@ func randomBytes(_ context.Context, req *engine.Request) (*engine.Response, erro
 	}
 	switch {
 	case source == "seal":
-		return nil, engine.Invalidf("the entropy source \"seal\" is a Vault Enterprise feature that this server does not support: use platform")
+		return nil, engine.Invalidf("the entropy source \"seal\" is a Vault Enterprise feature that this server does not support: use \"platform\"")
 	case source != "" && source != "platform" && source != "all":
 		return nil, engine.Invalidf("unsupported entropy source %s; must be \"platform\" or \"all\"", strconv.Quote(source))
 	case n < 1:

@@ -103,7 +103,7 @@ func (m *keyStore) need(ctx context.Context, req *engine.Request, missing string
 // refuseDeleted refuses a key that is softly deleted.
 func (k *key) refuseDeleted() error {
 	if k.SoftDeleted {
-		return engine.Invalidf("key %s is soft deleted: restore it at keys/%s/soft-delete-restore to use it", k.name, k.name)
+		return engine.Invalidf("key %s is soft-deleted: to use it, first write to keys/%s/soft-delete-restore", k.name, k.name)
 	}
 	return nil
 }
@@ -196,7 +196,7 @@ func (k *key) rotate(v storage.View, now time.Time) error {
 		return err
 	}
 	if k.Imported && !k.AllowRotation {
-		return engine.Invalidf("key %s was imported without allow_rotation: add a version with import_version", k.name)
+		return engine.Invalidf("key %s cannot be rotated, because it was imported without allow_rotation: use import_version to add a version", k.name)
 	}
 	n, err := generate(k.Kind, k.Size, now)
 	if err != nil {

@@ -23,7 +23,7 @@ func (h *keyHandlers) routes() []engine.Route {
 	named := name("Name of the key.")
 	exportable := engine.Field{Name: "exportable", Type: engine.Bool, Help: "Allow the key to be exported. This cannot be undone."}
 	backup := engine.Field{Name: "allow_plaintext_backup", Type: engine.Bool, Help: "Allow plaintext backups of the key. This cannot be undone."}
-	rotate := engine.Field{Name: "auto_rotate_period", Type: engine.Duration, Help: "Interval between automatic rotations. The minimum is an hour, and 0 disables them."}
+	rotate := engine.Field{Name: "auto_rotate_period", Type: engine.Duration, Help: "Interval between automatic rotations. The minimum is an hour. 0 disables automatic rotation."}
 	managed := []engine.Field{{Name: "managed_key_name", Help: "Not supported."}, {Name: "managed_key_id", Help: "Not supported."}}
 	changed := engine.Answers{engine.Update: keyInfo{}}
 	return []engine.Route{
@@ -40,7 +40,7 @@ func (h *keyHandlers) routes() []engine.Route {
 				{Name: "convergent_encryption", Type: engine.Bool, Help: "Always encrypt the same plaintext and context to the same ciphertext. Requires derived."},
 				exportable, backup, rotate,
 				{Name: "key_size", Type: engine.Int, Help: "Size of an HMAC key in bytes, from 32 to 512."},
-				{Name: "context", Help: "Base64-encoded context. If set, a read returns the public key derived for this context."},
+				{Name: "context", Help: "Base64-encoded context. If set, reading the key returns the public key that is derived from this context."},
 				{Name: "parameter_set", Help: "Not supported."}}, managed...),
 			Answers: engine.Answers{engine.Read: keyInfo{}, engine.Update: keyInfo{}, engine.Delete: engine.Nothing{}},
 			Exists:  exists, Read: h.read, Write: h.create, Delete: remove,
@@ -100,7 +100,7 @@ func (k *key) create(req *engine.Request, now time.Time) error {
 	case !validName(k.name):
 		return errName
 	case k.Derived && !t.derives:
-		return engine.Invalidf("a key of type %v cannot be derived: omit derived", k.Kind)
+		return engine.Invalidf("a key of type %v does not support derivation: omit the derived parameter", k.Kind)
 	case k.Convergent && !k.Derived:
 		return engine.Invalidf("convergent_encryption also needs derived=true")
 	case k.Convergent && !t.encrypts:
@@ -253,7 +253,7 @@ func (h *keyHandlers) configure(ctx context.Context, req *engine.Request) (*engi
 // mayRotate refuses a period for a key that cannot be rotated here.
 func (k *key) mayRotate() error {
 	if k.AutoRotate != 0 && k.Imported && !k.AllowRotation {
-		return engine.Invalidf("key %s was imported without allow_rotation: omit auto_rotate_period", k.name)
+		return engine.Invalidf("key %s cannot be rotated, because it was imported without allow_rotation: omit auto_rotate_period", k.name)
 	}
 	return nil
 }
@@ -281,7 +281,7 @@ func (k *key) setMinima(d engine.Data) (warnings []string, err error) {
 	case encrypt > latest:
 		return nil, engine.Invalidf("min_encryption_version %d does not exist yet: use %d or less", encrypt, latest)
 	case encrypt > 0 && encrypt < decrypt:
-		return nil, engine.Invalidf("min_encryption_version %d would allow ciphertexts that cannot be decrypted: raise min_encryption_version to at least %d (min_decryption_version)", encrypt, decrypt)
+		return nil, engine.Invalidf("min_encryption_version %d would allow encrypting data that cannot be decrypted: raise min_encryption_version to at least %d (min_decryption_version)", encrypt, decrypt)
 	case decrypt < int64(k.first()):
 		return nil, engine.Invalidf("older versions have been trimmed: min_decryption_version must be %d or more", k.first())
 	}
@@ -298,9 +298,9 @@ func (h *keyHandlers) trim(ctx context.Context, req *engine.Request) (*engine.Re
 		case least < int64(k.MinAvailable):
 			return engine.Invalidf("trimmed versions cannot be restored: min_available_version must be %d or more", k.MinAvailable)
 		case k.MinEncryption == 0:
-			return engine.Invalidf("all versions can still be used to encrypt: set min_encryption_version at keys/%s/config before you trim", k.name)
+			return engine.Invalidf("cannot trim while all versions can still be used to encrypt: set min_encryption_version at keys/%s/config first", k.name)
 		case least > int64(k.MinDecryption), least > int64(k.MinEncryption):
-			return engine.Invalidf("this would delete versions that are in use: first raise min_decryption_version and min_encryption_version to %d", least)
+			return engine.Invalidf("trimming would delete versions that are in use: first raise min_decryption_version and min_encryption_version to %d", least)
 		}
 		for n := k.first(); n < int(least); n++ {
 			req.Storage.Delete(k.place(n))

@@ -14,7 +14,7 @@ type signing struct{ keys *keyStore }
 // signRoutes are sign and verify.
 func (h *signing) routes() []engine.Route {
 	common := []engine.Field{name("Name of the key."),
-		{Name: "urlalgorithm", Help: "Hash algorithm, as part of the path."},
+		{Name: "urlalgorithm", Help: "Hash algorithm, given in the URL path."},
 		{Name: "hash_algorithm", Help: "Hash algorithm: sha1, sha2-224, sha2-256 (default), sha2-384, sha2-512, sha3-224, sha3-256, sha3-384, sha3-512 or none. Ed25519 uses its built-in hash."},
 		{Name: "algorithm", Help: "An older name of hash_algorithm."},
 		{Name: "input", Help: "Base64-encoded input."},
@@ -26,7 +26,7 @@ func (h *signing) routes() []engine.Route {
 		{Name: "salt_length", Default: "auto", Help: "Salt length for PSS: auto, hash, or a number of bytes."},
 		{Name: "batch_input", Type: engine.Any, Help: "List of items to process in one request. Each item is an object with the parameters of a single operation."}}
 	sign := append([]engine.Field{{Name: "key_version", Type: engine.Int, Help: "Version of the key to use. 0 uses the latest version."}}, common...)
-	verify := append([]engine.Field{{Name: "signature", Help: "Signature returned by sign."}, {Name: "hmac", Help: "HMAC returned by hmac."}, {Name: "cmac", Help: "Not supported."}}, common...)
+	verify := append([]engine.Field{{Name: "signature", Help: "Signature returned by the sign endpoint."}, {Name: "hmac", Help: "HMAC returned by the hmac endpoint."}, {Name: "cmac", Help: "Not supported."}}, common...)
 	cmac := []engine.Field{name("Name of the key."), {Name: "url_mac_length", Help: "Size of the CMAC."}}
 	results := engine.Answers{engine.Update: engine.Either{result{}, batchResults{}}}
 	return []engine.Route{
@@ -206,7 +206,7 @@ func (h *signing) verifyMACs(ctx context.Context, req *engine.Request, t task, k
 		}
 		given, err := base64.StdEncoding.DecodeString(rest)
 		if err != nil {
-			return result{}, engine.Invalidf("unable to decode verification string as base64: %v", err)
+			return result{}, engine.Invalidf("unable to decode the HMAC as base64: %v", err)
 		}
 		valid := hmac.Equal(v.mac(alg, input), given)
 		return result{Valid: &valid}, nil

@@ -11,7 +11,8 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// Import implements takeover.Importer. The old server stores each key in the backup format, split into two records.
+// Import implements takeover.Importer. The old server stores each key in two records, policy/NAME and archive/NAME. Together they
+// have the same format as a backup.
 func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := importUpsert(ctx, from, into); err != nil {
 		return err
@@ -31,7 +32,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 			err := in.storeImported(ctx, req, name)
 			if refused, ok := errors.AsType[*engine.Error](err); ok {
-				into.ReportLoss("keys/"+name, "not imported, so its ciphertexts and signatures cannot be used here: "+refused.Error())
+				into.ReportLoss("keys/"+name, "the key was not imported, so its ciphertexts and signatures cannot be used on this server: "+refused.Error())
 				return nil
 			}
 			return err
@@ -55,7 +56,7 @@ func importUpsert(ctx context.Context, from takeover.Source, into takeover.Targe
 	}
 	stored, err := into.TryWrite(ctx, "config/keys", r)
 	if err == nil && !stored {
-		err = takeover.WithholdMount("config/keys cannot be imported, and it restricts the whole mount")
+		err = takeover.WithholdMount("config/keys cannot be imported, and its settings restrict the whole mount")
 	}
 	return err
 }
@@ -79,11 +80,11 @@ func readOldKey(from takeover.Source, name string) (*backup, error) {
 	return in, nil
 }
 
-// oldWrappingKey is the old server's name for the key that wraps keys for import.
+// oldWrappingKey is the name under which the old server stores the key behind its wrapping_key endpoint.
 const oldWrappingKey = "import/wrapping-key"
 
-// openBaoXChaCha is OpenBao's key type number for xchacha20-poly1305. Vault uses the same number for HMAC keys. The size tells them
-// apart: it is non-zero only for an HMAC key.
+// openBaoXChaCha is OpenBao's key type number for xchacha20-poly1305. Vault uses the same number for HMAC keys. The key size
+// distinguishes the two types, because only an HMAC key has a non-zero size.
 const openBaoXChaCha = 11
 
 // storeImported stores the imported key under name.

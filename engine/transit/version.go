@@ -94,7 +94,7 @@ func random(n int) []byte {
 	return b
 }
 
-var errKind = errors.New("the key is not of this type")
+var errKind = errors.New("the key material does not match the key type")
 
 // prepare derives what is not stored and checks that v is a key of kind k.
 func (v *version) prepare(k kind) error {

@@ -14,13 +14,13 @@ const (
 type Holder struct {
 	Kind      string   `json:"kind" enum:"policy,role,group,entity,token"`
 	Name      string   `json:"name" help:"Name of the policy, role, group or entity. For a token, its display name."`
-	Path      string   `json:"path" help:"API path of the policy, role, group or entity. For a token, the path that issued the token."`
+	Path      string   `json:"path" help:"API path of the policy, role, group or entity. For a token, the API path at which it was created."`
 	Namespace string   `json:"namespace,omitempty" help:"Full path of the namespace that contains this policy, role, group, entity or token. Omitted for the root namespace."`
 	Subjects  []string `json:"subjects,omitempty" help:"For a role, the identities that can log in with the role. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT."`
-	Via       []string `json:"via,omitempty" help:"For an entity, the roles that give it this access. The entity must log in with one of these roles."`
-	Entity    string   `json:"entity,omitempty" help:"For a token or a user, the name of its entity."`
-	Tokens    int      `json:"tokens,omitempty" help:"Number of tokens with this name, path, entity and policies."`
-	Accessor  string   `json:"accessor,omitempty" help:"Accessor of one of the tokens that this entry counts."`
+	Via       []string `json:"via,omitempty" help:"For an entity, the login roles through which the entity gets this access. The entity must log in with one of these roles."`
+	Entity    string   `json:"entity,omitempty" help:"For a token or a user, the name of the entity that it belongs to."`
+	Tokens    int      `json:"tokens,omitempty" help:"Number of tokens that are grouped in this entry. They share the same name, path, entity and policies."`
+	Accessor  string   `json:"accessor,omitempty" help:"Accessor of one of the tokens that are grouped in this entry."`
 }
 
 // Rule is one path block of a policy.
@@ -34,13 +34,13 @@ type Rule struct {
 // Grant is the access of one holder.
 type Grant struct {
 	Holder
-	Rules []Rule `json:"rules" help:"The rule that grants the access. If several policies have this rule, it is listed once for each policy."`
+	Rules []Rule `json:"rules" help:"The rule that grants the access. If several policies contain this rule, the list has one entry for each policy."`
 	Conditions
 }
 
 // Conditions limit an access.
 type Conditions struct {
-	If           map[string]string `json:"if,omitempty" help:"For a templated rule, the values that a client's identity must have for the rule to apply."`
+	If           map[string]string `json:"if,omitempty" help:"For a templated rule: the rule applies only to clients that have these identity values."`
 	Restrictions []string          `json:"restrictions,omitempty" enum:"parameters,wrapping,list_filter" help:"Other restrictions that the rule imposes."`
 }
 
@@ -55,7 +55,7 @@ type Who struct {
 	Request
 	Open   bool    `json:"open" help:"Whether the path is accessible without a policy."`
 	Grants []Grant `json:"grants"`
-	Total  int     `json:"total" help:"Total number of grants, including those that the limit leaves out."`
+	Total  int     `json:"total" help:"Total number of grants, including any that were omitted because of the limit parameter."`
 }
 
 // Explanation is the response of sys/access/explain and explain-self.
@@ -63,10 +63,10 @@ type Explanation struct {
 	Request
 	Allowed bool   `json:"allowed"`
 	Summary string `json:"summary"`
-	Rules   []Rule `json:"rules" help:"The rule that allows or denies the request. Empty if no rule matches."`
+	Rules   []Rule `json:"rules" help:"The rule that allows or denies the request. Empty if no rule matches the request."`
 	Conditions
 	Hints      []Hint `json:"hints"`
-	Suggestion string `json:"suggestion,omitempty" help:"A rule that would allow the request, in HCL."`
+	Suggestion string `json:"suggestion,omitempty" help:"A policy rule, in HCL, that would allow the request."`
 }
 
 // Hint is a likely cause of a denial.
@@ -79,39 +79,39 @@ type Hint struct {
 // DryRun is the response of sys/access/dry-run.
 type DryRun struct {
 	Policy     string       `json:"policy"`
-	Exists     bool         `json:"exists" help:"Whether the policy already exists, so that a write would replace it."`
+	Exists     bool         `json:"exists" help:"Whether the policy already exists. If so, writing the policy would replace it."`
 	Rules      []RuleChange `json:"rules"`
 	Effects    []Effect     `json:"effects"`
-	Total      int          `json:"total" help:"Total number of effects, including those that the limit leaves out."`
-	Incomplete bool         `json:"incomplete" help:"Whether the server stopped before it had checked everyone who has the policy."`
+	Total      int          `json:"total" help:"Total number of effects, including any that were omitted because of the limit parameter."`
+	Incomplete bool         `json:"incomplete" help:"True if the server stopped early, so that some holders of the policy were not checked."`
 }
 
 // RuleChange is a rule that is added, removed or changed. With equal capabilities, its constraints have changed.
 type RuleChange struct {
 	Path   string   `json:"path"`
-	Before []string `json:"before" help:"Capabilities before the change. Empty if the rule is new."`
-	After  []string `json:"after" help:"Capabilities after the change. Empty if the rule is removed."`
+	Before []string `json:"before" help:"Capabilities before the change. Empty if the change adds the rule."`
+	After  []string `json:"after" help:"Capabilities after the change. Empty if the change removes the rule."`
 }
 
 // Effect is how the access of one holder to existing KV secrets changes.
 type Effect struct {
 	Holder
-	If      map[string]string `json:"if,omitempty" help:"For a role, the identity values that a login must have for the effect to apply."`
+	If      map[string]string `json:"if,omitempty" help:"For a role: this effect applies only to logins that have these identity values."`
 	Changes []Change          `json:"changes"`
 }
 
 // Change is one action that a holder gains or loses.
 type Change struct {
-	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"Type of change. \"restricted\" means that access now requires certain parameters, response wrapping or a list filter. \"constraints\" means that the existing constraints change."`
+	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"Type of change. \"restricted\" means that access now requires certain parameters, response wrapping or a list filter. \"constraints\" means that access already had such requirements, and that they change."`
 	Action  string   `json:"action" help:"The action, such as read, write, list or read metadata."`
-	Secrets []string `json:"secrets" help:"The affected secrets or folders. A long list is truncated. Paths are in the form that vault kv accepts."`
+	Secrets []string `json:"secrets" help:"The affected secrets or folders. A long list is truncated. Paths are written as you would pass them to the \"vault kv\" commands."`
 	Total   int      `json:"total"`
 }
 
 // Review is the response of sys/access/review.
 type Review struct {
 	Findings []Finding      `json:"findings" help:"The findings, with the most urgent types first."`
-	Counts   map[string]int `json:"counts" help:"Number of findings for each code, including those that the limit leaves out."`
+	Counts   map[string]int `json:"counts" help:"Number of findings for each code, including any that were omitted because of the limit parameter."`
 }
 
 // Finding is something that needs attention.

@@ -25,7 +25,7 @@ import (
 // revokeTimeout limits how long the agent spends revoking its token and leases at exit.
 const revokeTimeout = 5 * time.Second
 
-// Agent runs one configuration. A reload creates a new Agent.
+// Agent is a running agent or proxy. Its configuration never changes: a reload creates a new Agent.
 type Agent struct {
 	config    *config.Config
 	logger    hclog.Logger
@@ -34,7 +34,7 @@ type Agent struct {
 	renderer  *render.Renderer // nil without templates
 	process   *supervisor      // nil without an exec block
 	proxy     *apiproxy.Server // nil without listeners
-	diskCache *diskcache.File  // carries tokens and leases across a reload and, if persistent, a restart
+	diskCache *diskcache.File  // keeps tokens and leases across a reload; a persistent cache also survives a restart
 
 	metrics *metrics.Registry
 	failed  chan error // receives the error that stops the agent
@@ -46,8 +46,8 @@ type exitError int
 
 func (e exitError) Error() string { return fmt.Sprintf("the process exited with code %d", int(e)) }
 
-// newAgent creates the agent for c. The new agent replaces previous, which has stopped or is the zero Agent. Secrets are
-// refreshed until ctx is done. name is "agent" or "proxy".
+// newAgent creates the agent for c. The argument previous is the stopped agent that the new one replaces, or the zero Agent.
+// Secrets are refreshed until ctx is done. The argument name is "agent" or "proxy".
 func newAgent(ctx context.Context, name string, c *config.Config, previous *Agent, logger hclog.Logger) (*Agent, error) {
 	a := &Agent{config: c, logger: logger, metrics: metrics.New(c.Telemetry), failed: make(chan error, 1)}
 	var err error
@@ -100,7 +100,7 @@ func (a *Agent) prepareTemplates(ctx context.Context, previous *Agent, logger hc
 	return err
 }
 
-// fail stops the agent. Only the first error is kept, and nil means a clean exit.
+// fail stops the agent. If fail is called more than once, the first error is used. A nil err means a clean exit.
 func (a *Agent) fail(err error) {
 	select {
 	case a.failed <- err:
@@ -108,10 +108,11 @@ func (a *Agent) fail(err error) {
 	}
 }
 
-// run runs the agent until ctx is done, a fatal error occurs or the child process exits. With exit_after_auth, it returns once
-// every file is written.
+// run runs the agent until ctx is done, a fatal error occurs or the child process exits. With exit_after_auth, run returns as
+// soon as every file is written.
 func (a *Agent) run(ctx context.Context) error {
-	// The renderer stops first. Its last commands may be slow, and the token and the listeners are needed until those commands finish.
+	// The renderer stops before the other goroutines. A template's command may still be running, and needs the token and the
+	// listeners until it finishes.
 	renderCtx, stopRendering := context.WithCancel(ctx)
 	defer stopRendering()
 	workCtx, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -167,8 +168,9 @@ func (a *Agent) run(ctx context.Context) error {
 	return err
 }
 
-// revokeLeases revokes the agent's token or leases, unless they are still needed. They are needed after exit_after_auth, because
-// the files stay in use. They are also needed if the next agent will resume them, or if revoke_on_exit is false.
+// revokeLeases revokes the agent's token or leases, unless they are still needed. With exit_after_auth, it revokes nothing,
+// because the written files stay in use. It also revokes nothing if revoke_on_exit is false, or if the next agent will resume the
+// leases from the disk cache.
 func (a *Agent) revokeLeases() {
 	if a.session == nil || a.config.ExitAfterAuth || a.config.Render.KeepLeases || a.diskCache.Persistent() {
 		return

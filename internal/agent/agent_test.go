@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// waitTimeout is how long tests wait for something that should happen at once. It allows for a busy machine.
+// waitTimeout is how long tests wait for something that should happen at once. The timeout is long because the machine may be busy.
 const waitTimeout = 60 * time.Second
 
 func TestMain(m *testing.M) {
@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// testEnv is a real server with secrets and a role that can read them.
+// testEnv is a real server that has some secrets, and a role that can read those secrets.
 type testEnv struct {
 	*cluster.Cluster
 	root *api.Client
@@ -184,7 +184,7 @@ template {
 }
 `
 
-// TestAgent runs agents on one real server.
+// TestAgent runs several agents against one real server.
 func TestAgent(t *testing.T) {
 	w := newTestEnv(t)
 	for _, part := range []struct {
@@ -232,7 +232,7 @@ template {
 	if _, err := os.Stat(w.path("secret-id")); !os.IsNotExist(err) {
 		t.Errorf("the secret id is still there: %v", err)
 	}
-	awaitFile(t, w.path("ran"), "ran\n") // without this wait, the command may run only once for both versions of the secret
+	awaitFile(t, w.path("ran"), "ran\n") // without this wait, the two versions of the secret might trigger only one run of the command
 	w.put(t, "two")
 	awaitFile(t, w.path("out/app"), "ada:two")
 	awaitFile(t, w.path("out/app.bak"), "ada:one")
@@ -256,7 +256,8 @@ template {
 	}
 }
 
-// While the server is down or sealed, the file always keeps its last content. Once the server is back, the file is updated again.
+// While the server is down or sealed, the rendered file keeps its last content. Once the server is available again, the agent
+// resumes updating the file.
 func testOutage(t *testing.T, w *testEnv) {
 	w.put(t, "before")
 	a := start(t, "-config="+w.configure(t, "}"+appTemplate))
@@ -275,7 +276,7 @@ func testOutage(t *testing.T, w *testEnv) {
 	if err := w.root.Sys().SealWithContext(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	time.Sleep(300 * time.Millisecond) // let some attempts fail
+	time.Sleep(300 * time.Millisecond) // let some of the agent's requests fail while the server is sealed
 	if err := w.Nodes[0].Restart(t.Context()); err != nil {
 		t.Fatal(err)
 	}

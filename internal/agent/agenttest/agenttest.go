@@ -1,5 +1,5 @@
-// Package agenttest provides a fake server whose responses could drive a client into a tight loop. The server is an
-// http.RoundTripper that needs no network, so tests can run it for hours of synctest time.
+// Package agenttest provides a fake server that sends faulty responses, to check that clients do not retry in a tight loop. The
+// server is an http.RoundTripper that needs no network, so tests can run it for hours of synctest time.
 package agenttest
 
 import (
@@ -19,20 +19,21 @@ import (
 	"time"
 )
 
-// Duration is how long a test should run a client against a Fault. The Fault's request limits apply to this whole period.
+// Duration is how long a test should run a client against a Fault. The Fault's request limits are totals for this period.
 const Duration = 10 * time.Minute
 
 // Response returns the status and body for one request. A string is sent as it is, anything else as JSON.
 type Response func() (status int, body any)
 
-// Fault is one kind of bad server behaviour. Where a Response is nil, the server responds normally.
+// Fault is one kind of bad server behaviour. If one of the Response fields is nil, the server responds normally to that kind of
+// request.
 type Fault struct {
 	Name                 string
-	Login, Secret, Renew Response // Renew also serves lookups of the token
+	Login, Secret, Renew Response // Renew is also the response to token lookups
 	Write                bool     // the secret is requested with a PUT
 	Certificate          bool     // the secret is a certificate
 
-	MaxLogins, MaxSecrets int // limits on the number of requests; 0 means 1
+	MaxLogins, MaxSecrets int // the most requests of each kind that a client may send; 0 is treated as 1
 }
 
 type object = map[string]any
@@ -70,11 +71,11 @@ func Certificate(notBefore, notAfter time.Duration) Response {
 	}
 }
 
-// Faults returns the faults that the tests of the agent, the CSI volumes and the operator share.
+// Faults returns the standard list of faults. The agent, CSI and operator tests all use this list.
 func Faults() []Fault {
 	const (
-		throttled = 16 // the most secrets that a throttled client may request within Duration
-		logins    = 65 // the operator replaces an expired token every ten seconds
+		throttled = 16 // the most requests for a secret that a throttled client may send within Duration
+		logins    = 65 // the most logins within Duration: the operator may replace an expired token every ten seconds
 		retries   = 90 // the most attempts within Duration, given a backoff of at most ten seconds
 	)
 	denied, broken := fixed(403, `{"errors":["permission denied","invalid token"]}`), fixed(500, `{"errors":["internal error"]}`)
@@ -170,15 +171,15 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(body)
 }
 
-// Counts returns the numbers of requests so far.
+// Counts returns the number of requests of each kind that the server has received.
 func (s *Server) Counts() (logins, secrets, renewals int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.logins, s.secrets, s.renewals
 }
 
-// Check fails the test if the client exceeded the limits of the Fault. It also fails if the client gave up: where a Fault allows
-// retries, the client must retry.
+// Check fails the test if the client exceeded the limits of the Fault. It also fails the test if the client gave up: if the Fault
+// allows retries, the client must retry.
 func (s *Server) Check(t testing.TB) {
 	t.Helper()
 	logins, secrets, renewals := s.Counts()

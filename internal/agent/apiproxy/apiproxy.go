@@ -1,5 +1,5 @@
-// Package apiproxy implements the listeners of an agent or proxy. They forward requests to the server, add the auto-auth token,
-// and cache tokens and leased secrets.
+// Package apiproxy implements the listeners of an agent or proxy. The listeners forward requests to the server, add the auto-auth
+// token, and cache tokens and leased secrets.
 package apiproxy
 
 import (
@@ -38,19 +38,19 @@ const (
 // TokenSource provides the auto-auth token.
 type TokenSource interface {
 	Token() (token string, next <-chan struct{})
-	RecheckToken() // reports that the token may have been revoked
+	RecheckToken() // tells the source that its token may have been revoked
 }
 
 // Host describes the agent or proxy that runs the listeners.
 type Host struct {
-	Name      string      // "agent" or "proxy"; its own API is under /NAME/v1/
+	Name      string      // "agent" or "proxy"; the host's own endpoints are under /NAME/v1/
 	Login     TokenSource // may be nil
 	Quit      func()      // stops the agent or proxy
 	Metrics   *metrics.Registry
 	DiskCache *diskcache.File // if nil, cached responses are lost at exit
 }
 
-// Server serves the listeners of one configuration.
+// Server runs the listeners of an agent or proxy. Each reload creates a new Server.
 type Server struct {
 	Host
 	config       *config.Config
@@ -174,7 +174,7 @@ func (s *Server) handler(l config.Listener) http.Handler {
 	})
 }
 
-// forward sends a request to the server, with the token that use_auto_auth_token selects.
+// forward sends a request to the server. Depending on use_auto_auth_token, it first sets the auto-auth token on the request.
 func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	hasToken := r.Header.Get("X-Vault-Token") != "" || strings.HasPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if s.Login != nil && (s.config.UseAutoAuthToken == config.ForcedToken || s.config.UseAutoAuthToken == config.FallbackToken && !hasToken) {
@@ -196,7 +196,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	s.reverseProxy.ServeHTTP(w, r)
 }
 
-// namespace returns the effective namespace of a request. requested may be empty.
+// namespace returns the effective namespace of a request. The argument is the namespace in the request's header, which may be empty.
 func (s *Server) namespace(requested string) string {
 	configured := strings.Trim(s.config.Server.Namespace, "/")
 	if s.config.PrependNamespace && configured != "" && strings.Trim(requested, "/") != configured {
@@ -205,8 +205,8 @@ func (s *Server) namespace(requested string) string {
 	return cmp.Or(requested, configured)
 }
 
-// checkToken triggers a check of the auto-auth token if the server reported it as invalid. A denial by policy does not trigger
-// a check, because each check costs a request and one use of the token.
+// checkToken triggers a check of the auto-auth token if the response says that the token is invalid. A request that a policy
+// denied does not trigger a check. Each check costs a request, which counts against the token's use limit.
 func (s *Server) checkToken(r *http.Response) {
 	if r.StatusCode != http.StatusForbidden || s.Login == nil {
 		return

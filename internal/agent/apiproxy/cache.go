@@ -26,11 +26,11 @@ import (
 
 const (
 	maxBodySize = 1 << 20 // in bytes; larger requests and responses are not cached
-	maxEntries  = 10_000  // the oldest entry is evicted first
+	maxEntries  = 10_000  // when the cache is full, the oldest entry is evicted
 )
 
-// cache caches responses that contain a token or a leased secret, and renews those tokens and leases. It forwards all other
-// requests.
+// cache caches responses that contain a token or a leased secret, and renews those tokens and leases. Requests without a cached
+// response are forwarded to the server.
 type cache struct {
 	next       http.Handler
 	client     *api.Client
@@ -41,8 +41,8 @@ type cache struct {
 	hit        *metrics.Counter
 	miss       *metrics.Counter
 	diskCache  *diskcache.File // may be nil
-	// restoring holds a channel, by cache key, for each response that was cached before a restart. The channel is closed after the
-	// first attempt to validate that response.
+	// restoring has one channel for each response that was cached before a restart. The map's keys are cache keys. Each channel is
+	// closed after the first attempt to validate its response.
 	restoring map[string]chan struct{}
 
 	mu      sync.Mutex
@@ -73,7 +73,7 @@ func newCache(next http.Handler, client *api.Client, hit, miss *metrics.Counter,
 	return &cache{next: next, client: client, hit: hit, miss: miss, logger: logger, agentToken: func() string { return "" }, started: make(chan struct{}), entries: map[string]*entry{}}
 }
 
-// run enables lease renewal until ctx is done.
+// run lets the cache renew leases, and blocks until ctx is done.
 func (c *cache) run(ctx context.Context) {
 	c.ctx = ctx
 	close(c.started)
@@ -113,14 +113,14 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// targetsSnapshot reports whether a header names a loaded snapshot. Such a request must not get a cached response for the live
-// data. A snapshot ID in the query is part of the cache key. Secrets read from a snapshot have no lease, so they are never
-// cached.
+// targetsSnapshot reports whether a request header selects a loaded snapshot. A request for a snapshot must not be served from
+// the cache, which holds live data. A snapshot ID in the query string needs no such check, because the query is part of the cache
+// key. Secrets read from a snapshot have no lease, so they are never cached.
 func targetsSnapshot(r *http.Request) bool {
 	return r.Header.Get(api.SnapshotHeaderName) != "" || r.Header.Get(api.RecoverSourcePathHeaderName) != ""
 }
 
-// cacheKey returns a key that differs for requests that may get different responses.
+// cacheKey returns the cache key of a request. The key is a hash of the parts of the request that can affect the response.
 func cacheKey(r *http.Request, body []byte) string {
 	sum := sha256.New()
 	for _, part := range []string{
@@ -142,7 +142,7 @@ func (e *entry) write(w http.ResponseWriter) {
 	_, _ = w.Write(e.Body)
 }
 
-// recorder keeps a copy of a response of up to maxBodySize bytes.
+// recorder keeps a copy of a response, unless the body is larger than maxBodySize.
 type recorder struct {
 	http.ResponseWriter
 	status   int
@@ -162,12 +162,12 @@ func (r *recorder) Write(part []byte) (int, error) {
 	return r.ResponseWriter.Write(part)
 }
 
-// Unwrap lets http.ResponseController flush.
+// Unwrap lets http.ResponseController flush the underlying ResponseWriter.
 func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
 // trackLease returns an entry for a response that contains a token or lease, and starts renewing that token or lease. It
-// returns nil for other responses. The request's token must be one that the agent manages, or else the cache would not notice
-// when that token expires.
+// returns nil for other responses. The response is cached only if the agent manages the request's token. The cache would not
+// notice when any other token expires.
 func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 	secret, err := api.ParseSecret(bytes.NewReader(recorded.body.Bytes()))
 	if err != nil || secret == nil || secret.LeaseID == "" && (secret.Auth == nil || secret.Auth.ClientToken == "") || secret.WrapInfo != nil {
@@ -185,8 +185,8 @@ func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 	return e
 }
 
-// newEntry returns an entry for a response that contains secret. It does not set the entry's key. The context is canceled when
-// the entry is dropped.
+// newEntry returns a cache entry for a response. secret is the response's parsed body. newEntry does not set the entry's key. The
+// returned context is canceled when the entry is dropped.
 func newEntry(a cachedResponse, secret *api.Secret) (context.Context, *entry) {
 	ctx, cancel := context.WithCancel(context.Background())
 	e := &entry{cachedResponse: a, leaseID: secret.LeaseID, cancel: cancel}
@@ -234,8 +234,8 @@ func (c *cache) add(e *entry) {
 	c.drop(oldest)
 }
 
-// drop removes an entry. If the entry's response contains a token, drop also removes all entries that were requested
-// with that token. The caller must hold c.mu.
+// drop removes an entry. If the entry's response contains a token, drop also removes the cached responses to that token's
+// requests. The caller must hold c.mu.
 func (c *cache) drop(e *entry) {
 	e.cancel()
 	delete(c.entries, e.key)
@@ -250,7 +250,7 @@ func (c *cache) drop(e *entry) {
 	}
 }
 
-// renew keeps renewing the entry's token or lease, and drops the entry before that token or lease expires.
+// renew keeps renewing the entry's token or lease. It drops the entry before that token or lease expires.
 func (c *cache) renew(ctx context.Context, e *entry, secret *api.Secret) {
 	select {
 	case <-c.started:

@@ -54,8 +54,8 @@ func tlsConfig(l config.Listener) (*tls.Config, error) {
 	return c, nil
 }
 
-// certReloader reads its files for each connection, so that a renewed certificate applies immediately. While the files are
-// invalid, it serves the last valid key pair.
+// certReloader reads the certificate and key files for each new connection, so that a renewed certificate applies immediately.
+// If the files become invalid, certReloader keeps serving the last valid key pair.
 type certReloader struct {
 	cert, key string
 	last      atomic.Pointer[tls.Certificate]

@@ -31,8 +31,8 @@ func (e *entry) owningToken() string {
 	return e.Token
 }
 
-// attachDiskCache sets the disk cache and marks the previous agent's responses as being restored. It must be called before the
-// first request.
+// attachDiskCache sets the disk cache. It marks the responses that were cached before the restart, so that lookup waits until
+// they are restored. attachDiskCache must be called before the first request.
 func (c *cache) attachDiskCache(file *diskcache.File) {
 	c.diskCache, c.restoring = file, map[string]chan struct{}{}
 	for _, name := range file.InheritedNames(recordPrefix) {
@@ -42,8 +42,9 @@ func (c *cache) attachDiskCache(file *diskcache.File) {
 	}
 }
 
-// lookup returns the entry for key, or nil. If the entry is being restored after a restart, lookup waits for the server to
-// validate it. Forwarding the request instead would issue a duplicate token or lease.
+// lookup returns the entry for key, or nil. If the entry is being restored after a restart, lookup waits until the server has
+// been asked to validate the entry. Without this wait, the request would be forwarded, and the server would issue a duplicate
+// token or lease.
 func (c *cache) lookup(ctx context.Context, key string) *entry {
 	if checked := c.restoring[key]; checked != nil {
 		select {
@@ -69,7 +70,7 @@ func (c *cache) restore() {
 }
 
 // restoreEntry puts a response back in the cache once the server has confirmed that its token or lease is still valid. It calls
-// markChecked after the first attempt.
+// markChecked after its first attempt to ask the server, even if that attempt fails.
 func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
 	defer markChecked()
 	secret, err := api.ParseSecret(bytes.NewReader(a.Body))

@@ -14,8 +14,8 @@ import (
 // maxRetryBodySize is the size of the largest request body that is buffered for retries.
 const maxRetryBodySize = 1 << 20
 
-// retryTransport retries requests that certainly had no effect: the connection failed, or the node responded that it cannot serve
-// them.
+// retryTransport retries a request only if the request is known to have had no effect. That is the case if the connection could
+// not be established, or if the node responded that it cannot serve requests.
 type retryTransport struct {
 	next    http.RoundTripper
 	retries int

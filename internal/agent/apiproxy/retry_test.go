@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// A request is retried if the node certainly did not serve it, but not if its outcome is unknown.
+// The proxy retries a request only if it is certain that the node did not serve it.
 func TestPatient(t *testing.T) {
 	for _, test := range []struct {
 		name   string
