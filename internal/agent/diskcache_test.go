@@ -52,7 +52,7 @@ template {
 			t.Fatal(err)
 		}
 		a = start(t, "-config="+path)
-		if now := issue(); now != leaseID { // requested while the agent is still validating the cached lease
+		if now := issue(); now != leaseID { // this request arrives while the agent is still validating the cached lease
 			t.Errorf("after a restart the lease %s was replaced by %s", leaseID, now)
 		}
 		awaitFile(t, w.path("lease"), rendered)

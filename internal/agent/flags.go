@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// requestFlags adds the request flags that all other commands accept. Wrapper scripts pass them to the agent too.
+// requestFlags adds the request flags that all other commands accept. The agent must accept them because wrapper scripts pass the
+// same flags to every command.
 func (o *options) requestFlags(flags *flag.FlagSet) {
 	flags.Func("header", "`key=value` header to send with every request to the server; may be repeated", func(s string) error {
 		name, value, ok := strings.Cut(s, "=")

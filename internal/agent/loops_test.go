@@ -19,8 +19,8 @@ import (
 )
 
 // runAgainst runs an agent with one template for agenttest.Duration, optionally under a flood of events for the template's
-// secret. It returns a directory with two files: "out" is the destination, and "ran" has the content that each run of the command
-// saw.
+// secret. It returns a directory with two files. "out" is the rendered file. Each run of the template's command appends a copy of
+// "out" to "ran".
 func runAgainst(t *testing.T, server *agenttest.Server, template string, flood bool) (dir string) {
 	t.Helper()
 	dir = t.TempDir()
@@ -88,7 +88,8 @@ func TestAgentNeverLoops(t *testing.T) {
 	}
 }
 
-// A secret that differs at every read is reread once a second, and the template's command runs twice a minute.
+// The secret's value changes on every read. Rate limits hold the agent to one read a second, and to two runs of the template's
+// command a minute.
 func TestAgentUnderAFloodOfChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := &agenttest.Server{Fault: agenttest.Fault{MaxSecrets: 630, Secret: func() (int, any) {
@@ -120,7 +121,8 @@ func TestPostponedCommandRuns(t *testing.T) {
 	})
 }
 
-// Without events, a static role is reread at the interval. A change in its ttl alone does not rewrite the file.
+// If the server does not support events, the agent polls a static role. If only the role's ttl has changed, the agent does not
+// rewrite the file.
 func TestStaticRoleWithoutEvents(t *testing.T) {
 	for _, schedule := range []string{`"rotation_period":86400`, `"rotation_schedule":"0 0 * * *"`} {
 		synctest.Test(t, func(t *testing.T) {
@@ -140,8 +142,8 @@ func TestStaticRoleWithoutEvents(t *testing.T) {
 	}
 }
 
-// A process is restarted at growing intervals, and ends up with the last value. This runs in real time: synctest's clock stands
-// still while a goroutine waits for a process.
+// When a variable keeps changing, the process is restarted at growing intervals. The final restart uses the latest value. This
+// runs in real time: synctest's clock stands still while a goroutine waits for a process.
 func TestProcessRestartsAreThrottled(t *testing.T) {
 	seen := filepath.Join(t.TempDir(), "seen")
 	s, err := newSupervisor(&config.Config{

@@ -122,7 +122,7 @@ func run(ctx context.Context, p program, args []string, stdout, stderr io.Writer
 	hangup := make(chan os.Signal, 1)
 	signal.Notify(hangup, syscall.SIGHUP) // do this first: until this call, SIGHUP kills the process
 	defer signal.Stop(hangup)
-	// A closed log pipe must not kill the agent. Unlike signal.Ignore, Notify is not inherited by commands.
+	// A closed log pipe must not kill the agent. Use signal.Notify, because child processes would inherit the effect of signal.Ignore.
 	brokenPipe := make(chan os.Signal, 1)
 	signal.Notify(brokenPipe, syscall.SIGPIPE)
 	defer signal.Stop(brokenPipe)

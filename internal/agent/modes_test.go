@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Sinks, templates and sockets all interpret each notation of a file mode in the same way.
+// A file mode can be written in several ways. Each way means the same for sinks, templates and sockets.
 func testModes(t *testing.T, w *testEnv) {
 	for _, test := range []struct {
 		language, value string
@@ -27,7 +27,7 @@ listener "unix" { address = "DIR/s", socket_mode = %[1]s }`, test.value))
 "listener": [{"type": "unix", "address": "%[2]s/s", "socket_mode": %[1]s}]}`, test.value, w.dir, w.Nodes[0].Addr))
 		}
 		a := start(t, "-config="+path)
-		for _, name := range []string{"token", "file", "s"} { // the socket is ready before the login
+		for _, name := range []string{"token", "file", "s"} { // wait for each file: only the socket exists before the login
 			info, err := os.Stat(w.path(name))
 			for deadline := time.Now().Add(waitTimeout); err != nil; info, err = os.Stat(w.path(name)) {
 				if time.Sleep(5 * time.Millisecond); time.Now().After(deadline) {

@@ -63,7 +63,8 @@ func callAgentAPI(t *testing.T, client *api.Client, method, path, body string) s
 	return string(text)
 }
 
-// Clients without a token use the agent's role. A leased secret is served from the cache until it is evicted.
+// A request without a token is forwarded with the agent's auto-auth token. A leased secret is served from the cache until it is
+// evicted.
 func testProxy(t *testing.T, w *testEnv) {
 	w.put(t, "through")
 	a := start(t, "-config="+w.configure(t, `}
@@ -144,7 +145,7 @@ func testReload(t *testing.T, w *testEnv) {
 	awaitFile(t, w.path("second"), "ada")
 }
 
-// The agent logs in with a password or an existing token, and encrypts a sink for its reader.
+// The agent logs in with a password or an existing token, and encrypts the token in a sink with the consumer's public key.
 func testLogins(t *testing.T, w *testEnv) {
 	w.write(t, "sys/auth/userpass", map[string]any{"type": "userpass"})
 	w.write(t, "auth/userpass/users/ada", map[string]any{"password": "correct horse", "token_policies": "app"})
@@ -158,7 +159,7 @@ func testLogins(t *testing.T, w *testEnv) {
 		t.Fatal(err)
 	}
 	writeFile(t, w.path("key"), string(public))
-	writeFile(t, w.path("password"), "\ufeffcorrect horse\r\n") // as Windows saves it
+	writeFile(t, w.path("password"), "\ufeffcorrect horse\r\n") // with a BOM and CRLF, as Windows editors save text
 	config := func(method, sink string) string {
 		writeFile(t, w.path("agent.hcl"), fmt.Sprintf("vault { address = %q }\nauto_auth {\n%s\nsink \"file\" {\n%s\n}\n}", w.Nodes[0].Addr, method, sink))
 		return "-config=" + w.path("agent.hcl")

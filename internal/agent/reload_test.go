@@ -13,9 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// launch runs an agent in the current directory, as the successor of the agent in the before argument. The method argument is
-// added to the method block, and the rest argument is added after that block. The returned function stops the agent as a reload
-// does.
+// launch runs an agent in the current directory. The before argument is the agent that the new agent replaces in a reload. The
+// arguments named method and rest are HCL text, placed inside and after the method block respectively. The returned function
+// stops the agent in the same way that a reload would.
 func launch(t *testing.T, server *agenttest.Server, before *Agent, method, rest string) (a *Agent, stop func()) {
 	t.Helper()
 	text := "auto_auth {\nmethod \"approle\" {\nconfig = { role_id_file_path = \"agent.hcl\" }\n" + method + "\n}\n" + rest
@@ -68,7 +68,7 @@ command_timeout = "2m"
 	eventually(t, "the command", exists("begun"))
 	stopped := make(chan struct{})
 	go func() { stop(); close(stopped) }()
-	time.Sleep(200 * time.Millisecond) // on a slow machine, this wait may miss a bug, but cannot cause a false failure
+	time.Sleep(200 * time.Millisecond) // if this wait is too short, the test may miss a bug, but it cannot fail by mistake
 	a.session.RecheckToken()
 	eventually(t, "a check of the token", func() bool { _, _, checks := server.Counts(); return checks > 0 })
 	if err := os.WriteFile("go", nil, 0o600); err != nil {

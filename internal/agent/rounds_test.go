@@ -19,7 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// scriptedServer serves db/NAME from a function, and counts the reads of each name.
+// scriptedServer responds to a read of db/NAME by calling its data function. It counts the reads of each name.
 type scriptedServer struct {
 	data func(name string, elapsed time.Duration) string // returns JSON, or "" if the secret does not exist
 
@@ -41,7 +41,7 @@ func (s *scriptedServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	}}}).RoundTrip(r)
 }
 
-// run runs an agent with extra configuration for ten minutes. Meanwhile, it calls the function passed as during. It returns the
+// run runs an agent with extra configuration for ten minutes. While the agent is running, run calls during(agent). It returns the
 // content of DIR/ran.
 func (s *scriptedServer) run(t *testing.T, more string, during func(*Agent)) string {
 	t.Helper()
@@ -77,7 +77,7 @@ func templateBlock(name, contents, command string) string {
 	return fmt.Sprintf("template {\ndestination = \"DIR/%s\"\ncontents = %q\ncommand = %q\n}\n", name, contents, command)
 }
 
-// A certificate and its key are two secrets, and the key arrives two seconds later.
+// A certificate and its key are stored as separate secrets. The server returns the key two seconds after the certificate.
 func TestCommandWaitsForReadsInFlight(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := &scriptedServer{data: func(name string, elapsed time.Duration) string {
@@ -99,7 +99,7 @@ func TestCommandWaitsForReadsInFlight(t *testing.T) {
 	})
 }
 
-// A secret is deleted. Reading the secret fails before the agent has reread the list that names it.
+// A listed secret is deleted. The agent gets an error for that secret while its cached list still includes the secret.
 func TestDeletedSecretLeavesAList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := &scriptedServer{data: func(name string, elapsed time.Duration) string {
@@ -127,7 +127,7 @@ func TestDeletedSecretLeavesAList(t *testing.T) {
 	})
 }
 
-// A function that changes its argument does not change what other templates see.
+// If a template function modifies a secret's data, other templates still see the original data.
 func TestTemplatesDoNotShareData(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := &scriptedServer{data: func(string, time.Duration) string { return `{"v":"original"}` }}

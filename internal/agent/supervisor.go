@@ -16,7 +16,8 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-// debounceDelay is how long to collect changes before a restart. One secret often sets several variables.
+// debounceDelay is how long to collect changes before a restart. Without this delay, a secret that sets several variables could
+// cause several restarts.
 const debounceDelay = 100 * time.Millisecond
 
 // supervisor runs the process that receives secrets as environment variables.
@@ -111,7 +112,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			if version == runningVersion || process != nil && s.KeepRunning {
 				continue
 			}
-			if time.Since(interrupted) < child.GracePeriod { // a restart would undo the request to exit
+			if time.Since(interrupted) < child.GracePeriod { // the process was just told to exit, so do not restart it yet
 				due = time.After(child.GracePeriod)
 				continue
 			}

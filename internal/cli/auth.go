@@ -205,7 +205,7 @@ func loginHelp(kind string) (text string, known bool) {
 		"oidc": "[role=ROLE]\n\n  Logs in through a browser. After the login, the browser is redirected to a listener on this machine.\n\n" +
 			"  role=ROLE\n      The role to use. The default is the auth method's default role.\n" +
 			"  listenaddress=ADDRESS, port=PORT\n      Where to listen for the redirect. The defaults are localhost and 8250.\n" +
-			"  callbackhost=HOST, callbackport=PORT, callbackmethod=SCHEME\n      How the browser reaches the listener. The defaults are localhost, the listener's port, and http.\n" +
+			"  callbackhost=HOST, callbackport=PORT, callbackmethod=SCHEME\n      The host, port and scheme of the redirect URL. The defaults are localhost, the listener's port, and http.\n" +
 			"  callbackmode=direct\n      Redirect the browser to the server, and poll for the result. The browser can be on another machine.\n" +
 			"  skip_browser=true\n      Print the login URL without opening a browser.",
 		"token":    "[TOKEN]\n\n  Logs in with an existing token. Pass it as the argument, or enter it at the prompt.",

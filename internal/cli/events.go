@@ -33,7 +33,7 @@ wildcard.
   $ {cmd} -filter='data_path == secret/data/app' 'kv*'
 
 The token needs the read capability on sys/events/subscribe/TYPE, and the subscribe capability on the paths of the
-events. The command exits with an error if it missed events, such as after a failover. In that case, read the
+events. The command exits with an error if it misses events, for example during a failover. In that case, read the
 watched paths again and resubscribe.`,
 		setup: func(f *flag.FlagSet) action {
 			var timeout ttl

@@ -25,12 +25,12 @@ const pollInterval = 20 * time.Millisecond
 // Process is a running or exited child process.
 type Process struct {
 	cmd     *exec.Cmd
-	grouped bool // it leads a process group
-	shell   bool // it is a shell, which does not forward signals
+	grouped bool // the process has its own process group
+	shell   bool // the process is a shell, which does not forward signals
 	done    chan struct{}
 	code    int
 
-	signalled     tree // the process tree as it was before the last forwarded signal; that signal may have orphaned some of its processes
+	signalled     tree // the process tree just before the last forwarded signal, which may have orphaned processes in the tree
 	signalledAt   time.Time
 	treeSignalled bool // every process of the tree was told to exit
 }
@@ -106,7 +106,7 @@ func (p *Process) Signal(s os.Signal) {
 	_ = p.cmd.Process.Signal(s)
 }
 
-// Forward forwards a signal that this process received, unless the terminal has also sent the signal to the child.
+// Forward passes a signal from this process on to the child. It sends nothing if the child already got the signal from the terminal.
 func (p *Process) Forward(s os.Signal) {
 	if !p.exited() {
 		p.signalled, p.signalledAt = newTree(p.cmd.Process.Pid, p.grouped), time.Now()
@@ -115,14 +115,15 @@ func (p *Process) Forward(s os.Signal) {
 	case !p.grouped && SentByTerminal(s):
 		p.treeSignalled = p.treeSignalled || p.shell && s == syscall.SIGINT
 	case (s == syscall.SIGHUP || s == syscall.SIGUSR1 || s == syscall.SIGUSR2) && p.isShell():
-		// These signals ask an application to reload. Sent to the whole tree, they would kill the shell and the workers.
+		// These signals ask an application to reload. Sending them to the whole process tree would kill the shell and the application's
+		// workers.
 		recipients(p.cmd.Process.Pid, s.(syscall.Signal)).signal(s.(syscall.Signal))
 	default:
 		p.Signal(s)
 	}
 }
 
-// isShell reports whether the process is the shell that was started for a shell command line. It reports false once the shell
+// isShell reports whether the process was started as a shell and is still that shell. It reports false once the shell
 // has replaced itself through exec.
 func (p *Process) isShell() bool {
 	if !p.shell || p.exited() {
@@ -141,9 +142,9 @@ func (p *Process) exited() bool {
 	}
 }
 
-// Stop sends s and waits until the process and all its descendants have exited. Unless the process is a shell, it gets the
-// signal before its descendants, so that it can stop them itself. Processes that are still running after the grace period are
-// killed.
+// Stop sends s and waits until the process and all its descendants have exited. The process gets the signal first, so that it can
+// stop its own descendants. If the process is a shell, the descendants get the signal at the same time. Processes that are still
+// running after the grace period are killed.
 func (p *Process) Stop(s syscall.Signal) {
 	all := p.signalled
 	if !p.exited() || p.grouped {
@@ -151,7 +152,7 @@ func (p *Process) Stop(s syscall.Signal) {
 	} else if time.Since(p.signalledAt) > GracePeriod {
 		return // the recorded process IDs may have been reused by now
 	}
-	signalled := p.isShell() || p.treeSignalled // a second signal would cut a graceful shutdown short
+	signalled := p.isShell() || p.treeSignalled // do not signal descendants twice: that would interrupt their graceful shutdown
 	p.Signal(s)
 	for deadline := time.Now().Add(GracePeriod); time.Now().Before(deadline); time.Sleep(pollInterval) {
 		if !p.exited() {
@@ -175,7 +176,7 @@ func Signals() (signals <-chan os.Signal, release func()) {
 	all := []os.Signal{
 		syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGWINCH, syscall.SIGCONT,
 	}
-	signal.Reset(all...) // no other signal handler may stop this process, which exits when its child exits
+	signal.Reset(all...) // remove other handlers, so that this process keeps running until its child exits
 	received := make(chan os.Signal, 16)
 	signal.Notify(received, all...)
 	return received, func() { signal.Stop(received) }
@@ -197,8 +198,8 @@ func inForeground() bool {
 	return err == nil && foreground == syscall.Getpgrp()
 }
 
-// stdinIsTerminal reports whether a child could read from our terminal. Only the foreground process group may read, so the
-// child must stay in our group to read when this job is in the foreground.
+// stdinIsTerminal reports whether a child could read from our terminal. Only the foreground process group may read from a
+// terminal. A child that needs to read must therefore stay in our process group.
 func stdinIsTerminal() bool {
 	_, err := unix.IoctlGetInt(syscall.Stdin, unix.TIOCGPGRP)
 	return err == nil

@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// Stop reaches a grandchild whether or not the child has its own process group. In a terminal, the child has no group of its own.
+// Stop reaches a grandchild whether or not the child has its own process group. When the agent runs in a terminal, the child
+// shares the agent's group.
 func TestStopReachesGrandchildren(t *testing.T) {
 	for _, o := range []Options{{}, {Shell: true}, {Tree: true}, {Tree: true, Shell: true}} {
 		file := filepath.Join(t.TempDir(), "pid")
@@ -33,8 +34,8 @@ func TestStopReachesGrandchildren(t *testing.T) {
 	}
 }
 
-// startScript runs a shell command line in a directory that contains the script "app". The script starts a worker, and records
-// SIGHUP in the file "hup". startScript returns once the worker is running.
+// startScript runs a shell command line in a directory that contains the script "app". The script starts a worker, and writes to
+// the file "hup" when it receives SIGHUP. startScript returns once the worker is running.
 func startScript(t *testing.T, line string, o Options) (p *Process, workerRuns func() bool) {
 	t.Helper()
 	t.Chdir(t.TempDir())
@@ -71,7 +72,7 @@ func TestForwardToAShellLine(t *testing.T) {
 			p, workerRuns := startScript(t, line, Options{Tree: true, Shell: true})
 			p.Forward(syscall.SIGHUP)
 			got := awaitLine("hup")
-			time.Sleep(200 * time.Millisecond) // on a slow machine, this wait may miss a bug, but cannot cause a false failure
+			time.Sleep(200 * time.Millisecond) // if this wait is too short, the test may miss a bug, but it cannot fail by mistake
 			if got != want || p.exited() || !workerRuns() {
 				t.Errorf("%q got the signal, want %q; the process exited: %t; the worker runs: %t", got, want, p.exited(), workerRuns())
 			}
@@ -80,7 +81,7 @@ func TestForwardToAShellLine(t *testing.T) {
 }
 
 // A forwarded signal kills a wrapper process and orphans its children. Stop finds those children even if the wrapper has no
-// process group of its own, which is the case in a terminal.
+// process group of its own. The wrapper has none when the agent runs in a terminal.
 func TestStopAfterAForwardedSignal(t *testing.T) {
 	p, workerRuns := startScript(t, "sh app; true", Options{})
 	before := workerRuns()

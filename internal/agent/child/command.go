@@ -11,7 +11,7 @@ import (
 )
 
 // Args returns the arguments that run a configured command. A single string with spaces is a command line for /bin/sh, as in
-// Vault's agent. The exception is a string that names an executable file.
+// Vault's agent. If the whole string names an executable file, that file is run directly instead.
 func Args(command []string) (args []string, shell bool) {
 	if len(command) == 1 && strings.ContainsAny(command[0], " \t\n") {
 		if _, err := exec.LookPath(command[0]); err != nil {

@@ -10,14 +10,14 @@ import (
 	"syscall"
 )
 
-// tree is a process and all its descendants. Usually that is a process group. In a terminal, the process stays in our group so
-// that it can read from the terminal. Its descendants are then found in /proc.
+// tree is a process and all its descendants. Usually they form their own process group. If we run in a terminal, the process
+// stays in our process group so that it can read from the terminal. In that case we look up the descendants in /proc.
 type tree struct {
 	group int   // 0 if the process has no group of its own
 	pids  []int // used if group is 0
 }
 
-// newTree must be called before the process exits, because its children are reparented when it exits.
+// newTree must be called before the process exits. After that, its children have a new parent and cannot be found through pid.
 func newTree(pid int, grouped bool) tree {
 	if grouped {
 		return tree{group: pid}
@@ -34,7 +34,7 @@ func newTree(pid int, grouped bool) tree {
 	return tree{pids: pids}
 }
 
-// recipients returns the processes that should receive a signal meant for a shell command line. If the shell traps the signal,
+// recipients chooses which processes receive signal s when the command runs in a shell. If the shell traps the signal,
 // the shell is the recipient. Otherwise its children are.
 func recipients(shell int, s syscall.Signal) tree {
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", shell))

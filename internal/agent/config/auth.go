@@ -19,9 +19,9 @@ type Auth struct {
 	ReauthOnChange bool // enable_reauth_on_new_credentials
 }
 
-// Method is the method block of auto_auth. Way holds the settings for its type: a *JWT, *AppRole, *Cert, *Password or *TokenFile.
-// It can also be a *SuppliedJWT, which only code can set. The field names of all these types are part of
-// [Config.LoginFingerprint], so renaming one invalidates disk caches.
+// Method is the method block of auto_auth. The Way field holds the settings that depend on the method's type: a *JWT, *AppRole,
+// *Cert, *Password or *TokenFile. Way can also be a *SuppliedJWT, but a configuration file cannot select that type. The field
+// names of all these types are part of [Config.LoginFingerprint], so renaming one invalidates disk caches.
 type Method struct {
 	Type, Mount, Namespace string
 	WrapTTL                time.Duration // 0 disables response wrapping
@@ -30,7 +30,7 @@ type Method struct {
 	Way                    any
 }
 
-// CredentialFile is a file with a credential that another process writes.
+// CredentialFile is a file to which another process writes a credential.
 type CredentialFile struct {
 	Path        string
 	Remove      bool          // delete the file after a successful login
@@ -63,7 +63,8 @@ type Password struct {
 	File     CredentialFile
 }
 
-// Cert logs in with a TLS client certificate. If a file is not set here, the vault block's file is used.
+// Cert logs in with a TLS client certificate. CACert, ClientCert and ClientKey default to the corresponding settings of the vault
+// block.
 type Cert struct {
 	Role                          string
 	CACert, ClientCert, ClientKey string
@@ -189,7 +190,8 @@ func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func(
 	return nil, nil
 }
 
-// credentialFileSetters returns the setters for c, under the key names that the auth method uses.
+// credentialFileSetters returns the setters for c's fields. The other arguments are the names of the settings, which differ
+// between auth methods.
 func credentialFileSetters(c *CredentialFile, path, remove, links, period string) settings.Setters {
 	return settings.Setters{
 		path: settings.Text(&c.Path), remove: settings.Boolean(&c.Remove), links: settings.Boolean(&c.FollowLinks), period: positiveDuration(&c.Every),
@@ -207,7 +209,8 @@ func (c CredentialFile) Period() time.Duration {
 	return 500 * time.Millisecond
 }
 
-// requireFields takes pairs of a name and a *string. The returned function reports the first empty string as a missing setting.
+// requireFields takes pairs of a name and a *string. The returned function checks that no string is empty. Its error names the
+// first missing setting.
 func requireFields(pairs ...any) func() error {
 	return func() error {
 		for pair := range slices.Chunk(pairs, 2) {

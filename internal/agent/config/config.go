@@ -85,7 +85,7 @@ type Exec struct {
 	RestartSignal  string // such as SIGTERM
 }
 
-// Persist is the persist block of cache: where the agent stores tokens and leases across restarts.
+// Persist is the persist block inside the cache block. It specifies where the agent stores tokens and leases across restarts.
 type Persist struct {
 	Path            string // a directory
 	KeepAfterImport bool   // keep_after_import
@@ -106,8 +106,8 @@ type decoder struct {
 }
 
 // Load reads the configuration from paths. For a directory, it reads the *.hcl and *.json files in name order. Environment
-// variables override the files, and flags override both. flags is keyed by the names of the vault block's settings and the log
-// settings. Load also returns warnings for the user.
+// variables override the files, and flags override both. Each key of the flags map is the name of a log setting or of a setting
+// in the vault block. Load also returns warnings for the user.
 func Load(paths []string, flags map[string]string) (*Config, []string, error) {
 	d := newDecoder()
 	if len(paths) == 0 {
@@ -132,8 +132,8 @@ func newDecoder() *decoder {
 	}}
 }
 
-// Check returns an error for anything in a configuration that an agent would reject or ignore. Unlike Load, it takes the
-// configuration from text, and applies no overrides from the environment. name identifies the configuration in errors.
+// Check returns an error if an agent would reject or ignore any part of a configuration. Unlike Load, it parses the text argument
+// instead of files, and applies no overrides from the environment. The name argument identifies the configuration in errors.
 func Check(name string, text []byte) error {
 	d := newDecoder()
 	tree, err := settings.Parse(name, text)
@@ -168,7 +168,7 @@ func (d *decoder) applyFlags(flags map[string]string) error {
 	return d.override("command line", func(name string) string { return flags[name] }, names)
 }
 
-// override calls value for each key of names. It applies each non-empty result to the setting called names[key].
+// override overrides settings. For each key in the names map, it sets the setting names[key] to value(key), unless that value is empty.
 func (d *decoder) override(origin string, value func(string) string, names map[string]string) error {
 	setters := d.server()
 	for name, set := range d.log() {
@@ -191,8 +191,8 @@ func (d *decoder) override(origin string, value func(string) string, names map[s
 	return errors.Join(errs...)
 }
 
-// resolveNamespaces makes the method's namespace and the server's namespace default to each other. The environment and the
-// command line override both.
+// resolveNamespaces sets the namespaces of the auth method and the vault block. If only one is set, the other gets the same
+// value. The environment and the command line override both.
 func (c *Config) resolveNamespaces(overridden bool) {
 	if c.Auth == nil {
 		return
@@ -211,7 +211,7 @@ func (c *Config) LoginFingerprint() string {
 	if c.Auth == nil {
 		return ""
 	}
-	text, _ := json.Marshal([]any{c.Server.Address, c.Server.Namespace, c.Auth.Method}) // cannot fail for plain values
+	text, _ := json.Marshal([]any{c.Server.Address, c.Server.Namespace, c.Auth.Method}) // cannot fail: all of these values can be encoded as JSON
 	return fmt.Sprintf("%x", sha256.Sum256(text))
 }
 

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/settings/socket"
 )
 
-// Listener is an address on which the agent accepts requests to forward to the server.
+// Listener is a listener block. The agent accepts requests at its address and forwards them to the server.
 type Listener struct {
 	Network, Address       string // "tcp" and host:port, or "unix" and a path
 	CertFile, KeyFile      string // both are empty if TLS is disabled
@@ -82,7 +82,8 @@ func (d *decoder) listener(f settings.Field) error {
 	return nil
 }
 
-// proxy returns the setters of the api_proxy block. The cache block accepts them too, for older configurations.
+// proxy returns the setters of the api_proxy block. The cache block accepts the same settings, for compatibility with older
+// configurations.
 func (d *decoder) proxy() settings.Setters {
 	consistent := d.Ignored("reads are always consistent")
 	return settings.Setters{

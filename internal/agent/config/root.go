@@ -54,7 +54,7 @@ func (d *decoder) server() settings.Setters {
 	}
 }
 
-// parseAddress accepts a URL, or unix://PATH for a socket such as that of another agent.
+// parseAddress accepts a URL, or unix://PATH for a Unix socket, such as another agent's listener.
 func parseAddress(address string) (string, error) {
 	if path, ok := strings.CutPrefix(address, "unix://"); ok && path != "" {
 		return address, nil
@@ -75,8 +75,9 @@ func retries(to *int) settings.Setter {
 
 func (d *decoder) log() settings.Setters { return d.config.Log.Settings() }
 
-// addConnectionSetters adds disable_idle_connections and disable_keep_alives. Both make a feature, such as templating, open a
-// new connection for each request. They differ only in which side closes the connection, so they are treated alike.
+// addConnectionSetters adds disable_idle_connections and disable_keep_alives. Each setting lists features, such as templating,
+// that must open a new connection for every request. The two settings differ only in whether the client or the server closes the
+// connection, so the agent treats them alike.
 func (d *decoder) addConnectionSetters(setters settings.Setters) {
 	set := func(f settings.Field) error {
 		var names []string
@@ -133,8 +134,8 @@ func (d *decoder) exec(f settings.Field) error {
 	return err
 }
 
-// command parses either a list that holds a binary and its arguments, or a string for the shell. If the list has only one
-// string, child.Args decides whether it needs a shell.
+// command parses a command setting: either a shell command line, or a list of a binary and its arguments. For a list with one
+// element, child.Args decides whether to use a shell.
 func command(to *[]string) settings.Setter {
 	return func(f settings.Field) error {
 		switch value := f.Value.(type) {
@@ -163,8 +164,8 @@ func rejectDuplicate(f settings.Field, set bool) error {
 	return nil
 }
 
-// typedBlock returns the type and body of a block. The type is either a label, method "approle" { … }, or a key, method { type =
-// "approle" }.
+// typedBlock returns the type and body of a block. The type can be a label, as in `method "approle" { … }`. It can also be a key,
+// as in `method { type = "approle" }`.
 func typedBlock(f settings.Field, keys ...string) (kind string, body *settings.Block, err error) {
 	b, ok := f.Value.(*settings.Block)
 	if !ok {

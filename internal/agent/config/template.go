@@ -24,7 +24,7 @@ type Template struct {
 	File              files.Options
 	Command           []string // runs after the file changes; may be nil
 	CommandTimeout    time.Duration
-	MinWait, MaxWait  time.Duration // from the wait setting: the quiet period before rendering, and the longest total delay
+	MinWait, MaxWait  time.Duration // the wait setting: render after MinWait without a change, or after MaxWait at most
 }
 
 func (d *decoder) template(f settings.Field) error {
@@ -67,7 +67,7 @@ func (d *decoder) envTemplate(f settings.Field) error {
 	return settings.Labelled("NAME", decode)(f)
 }
 
-// source returns the setters that template and env_template share.
+// source returns the setters that the template and env_template blocks have in common.
 func (d *decoder) source(t *Template) settings.Setters {
 	return settings.Setters{
 		"source":               settings.Text(&t.Source),

@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	fileName          = "agent-cache" // within the configured directory
+	fileName          = "agent-cache" // name of the cache file in the configured directory
 	minSaveDelay      = 200 * time.Millisecond
 	tokenPollInterval = 5 * time.Second // how often to check whether Kubernetes has rotated the token
 	claimWindow       = time.Minute     // how long the previous agent's records are kept, unless they are replaced earlier
@@ -52,9 +52,9 @@ type content struct {
 	Records map[string]json.RawMessage `json:"records"`
 }
 
-// Open reads the records of the previous agent. login is the login fingerprint; records stored under a different fingerprint are
-// ignored. previous is the File from before a reload, or nil. If o is nil, the File stays in memory and only carries records
-// across a reload.
+// Open reads the records of the previous agent. The login argument is the current login fingerprint, and records with a different
+// fingerprint are ignored. The previous argument is the File from before a reload, or nil. If o is nil, the records stay in
+// memory, so they survive a reload but not a restart.
 func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) (*File, error) {
 	if o == nil {
 		o = &config.Persist{}
@@ -105,7 +105,7 @@ func (f *File) readSecret() ([]byte, error) {
 	return bytes.TrimSpace(secret), nil
 }
 
-// restore reads the file. It ignores a file that was written with a different token or login.
+// restore reads the file. It ignores a file that was written with a different service account token or login fingerprint.
 func (f *File) restore() error {
 	sealed, err := os.ReadFile(f.path())
 	if errors.Is(err, fs.ErrNotExist) {
@@ -171,7 +171,7 @@ func (f *File) update(apply func()) {
 	}
 }
 
-// GetInherited decodes a record of the previous agent, and reports whether it exists.
+// GetInherited decodes a record that the previous agent stored, and reports whether that record exists.
 func (f *File) GetInherited(name string, into any) bool {
 	if f == nil {
 		return false
@@ -187,7 +187,7 @@ func (f *File) GetInherited(name string, into any) bool {
 	return decoder.Decode(into) == nil
 }
 
-// InheritedNames returns the names of the previous agent's records that start with prefix.
+// InheritedNames returns the names of the previous agent's records. It omits names that do not start with prefix.
 func (f *File) InheritedNames(prefix string) (names []string) {
 	if f == nil {
 		return nil
@@ -203,7 +203,7 @@ func (f *File) InheritedNames(prefix string) (names []string) {
 }
 
 // Run saves the file shortly after each change, until ctx is done. It also saves when Kubernetes rotates the service account
-// token, because the next agent can decrypt the file only with the new token.
+// token. The encryption key is derived from that token, and a restarted agent will have only the new token.
 func (f *File) Run(ctx context.Context) {
 	ticker := time.NewTicker(tokenPollInterval)
 	defer ticker.Stop()
@@ -222,7 +222,7 @@ func (f *File) Run(ctx context.Context) {
 		}
 		start := time.Now()
 		f.Save()
-		delay = max(minSaveDelay, 20*time.Since(start)) // a large file is written less often
+		delay = max(minSaveDelay, 20*time.Since(start)) // the longer a save takes, the longer we wait before the next one
 	}
 }
 
@@ -236,7 +236,8 @@ func (f *File) Save() {
 	}
 }
 
-// records returns the current records, and also the inherited records until claimWindow has passed. The caller must hold f.mu.
+// records returns the current records. For claimWindow after the file was opened, it also returns the previous agent's records.
+// The caller must hold f.mu.
 func (f *File) records() map[string]json.RawMessage {
 	records := map[string]json.RawMessage{}
 	if time.Since(f.opened) < claimWindow {

@@ -74,7 +74,7 @@ func TestEndsAtOnce(t *testing.T) {
 	f, _ := reopen(t, p, "x")
 	f.Put("a", "first")
 	f.Save()
-	f, _ = reopen(t, p, "x") // this agent reads the record
+	f, _ = reopen(t, p, "x") // simulate an agent that reads the record and exits at once
 	f.Save()
 	f, got := reopen(t, p, "x")
 	if got != "first" {

@@ -24,7 +24,7 @@ var (
 	errDamaged  = errors.New("the file is corrupt or is not an agent cache")
 )
 
-// deriveKey derives the key for one file, and a fingerprint that lets a reader check that it has the right key.
+// deriveKey derives the key for one file, and a fingerprint of that key. A reader uses the fingerprint to detect a wrong key.
 func deriveKey(secret, salt []byte) (aead cipher.AEAD, fingerprint []byte, err error) {
 	key, err := hkdf.Key(sha256.New, secret, salt, "strongroom agent cache", keySize+fingerprintSize)
 	if err != nil {

@@ -18,7 +18,7 @@ import (
 type Options struct {
 	Mode         os.FileMode // 0 keeps the existing file's mode; a new file gets 0644
 	NoAccess     bool        // makes a Mode of 0 mean "no permissions" instead of the default
-	Owner, Group int         // -1 keeps the existing file's ID; a new file gets this process's ID
+	Owner, Group int         // -1 keeps the existing file's UID or GID; a new file gets this process's
 	CreateDirs   bool        // create missing directories
 	Backup       bool        // keep the previous file as PATH.bak
 }
@@ -59,8 +59,8 @@ func lookupID(name string, lookup func() (string, error)) (int, error) {
 	return strconv.Atoi(text)
 }
 
-// Replace writes content to path, unless the file is already up to date, and reports whether it wrote. An existing file keeps its
-// mode and owner unless o sets them.
+// Replace writes content to path, unless the file is already up to date. It reports whether it changed the file. An existing file
+// keeps its mode and owner unless o sets them.
 func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	mode, owner, group := o.Mode, o.Owner, o.Group
 	keepMode := mode == 0 && !o.NoAccess

@@ -11,7 +11,7 @@ import (
 // MaxRetryDelay is the longest delay between retries while the server is unreachable.
 const MaxRetryDelay = 10 * time.Second
 
-// Schedule tracks the TTL that the server grants, across renewals.
+// Schedule tracks when a token or lease expires, and when it is due for renewal or replacement.
 type Schedule struct {
 	expiresAt time.Time // zero if the token or secret never expires
 	due       time.Time
@@ -20,7 +20,7 @@ type Schedule struct {
 	renewable bool
 }
 
-// New returns the schedule for a TTL in seconds. A TTL of 0 never expires. threshold is the fraction of the TTL after which a
+// New returns the schedule for a TTL in seconds. A TTL of 0 means no expiry. threshold is the fraction of the TTL after which a
 // non-renewable token or secret is due for replacement.
 func New(seconds int, renewable bool, threshold float64) *Schedule {
 	l := &Schedule{threshold: threshold}
@@ -28,8 +28,8 @@ func New(seconds int, renewable bool, threshold float64) *Schedule {
 	return l
 }
 
-// Update records a newly granted TTL. A shorter TTL than before means that the max TTL is near, so the next step is a replacement
-// instead of a renewal.
+// Update records a newly granted TTL. If the server grants a shorter TTL than before, the max TTL is near. Update then schedules
+// a replacement instead of a renewal.
 func (l *Schedule) Update(seconds int, renewable bool) {
 	granted := throttle.Seconds(seconds)
 	if granted == 0 && l.granted > 0 { // in a renewal response, a TTL of 0 means that no time is left
@@ -57,8 +57,8 @@ func (l *Schedule) ScheduleRetry() {
 // Expired reports whether the TTL has run out.
 func (l *Schedule) Expired() bool { return !l.expiresAt.IsZero() && time.Now().After(l.expiresAt) }
 
-// Next returns a channel that fires when it is time to renew or, if renewable is false, to replace. Without a TTL, the channel
-// never fires.
+// Next returns a channel that fires when the token or secret is due for renewal. If renewable is false, the token or secret must
+// be replaced instead. Without a TTL, the channel never fires.
 func (l *Schedule) Next() (due <-chan time.Time, renewable bool) {
 	if l.due.IsZero() {
 		return make(chan time.Time), false

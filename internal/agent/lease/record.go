@@ -14,7 +14,7 @@ import (
 // ErrExpired means that a token or lease has expired or was revoked.
 var ErrExpired = errors.New("the token or lease has expired or was revoked")
 
-// ErrEmpty is the error for a successful response that lacks what was requested.
+// ErrEmpty means that a request succeeded, but the response lacks the requested data.
 var ErrEmpty = errors.New("the server's response is empty")
 
 // Record is a token or leased secret as the server returned it, saved for use after a restart.
@@ -24,8 +24,8 @@ type Record struct {
 	At     time.Time   `json:"at"`
 }
 
-// Resume checks with the server that the token or lease is still valid, and updates its remaining TTL. client must use the
-// recorded token, or the token that owns the recorded lease.
+// Resume checks with the server that the token or lease is still valid, and updates its remaining TTL. For a token record, the
+// client argument must use that token. For a lease record, it must use the token that owns the lease.
 func (l *Record) Resume(ctx context.Context, client *api.Client) error {
 	s := l.Secret
 	if s.Auth == nil && s.Renewable {

@@ -25,7 +25,7 @@ const usage = `Usage: pkill [-SIGNAL] [-efnovx] [-P PARENT] [-u USER] [PATTERN]
 
 type options struct {
 	signal       syscall.Signal
-	switches     string         // the letters of options without a value
+	switches     string         // the single-letter flags that were given, except those that take a value
 	parent, user int            // -1 matches any
 	pattern      *regexp.Regexp // nil matches any
 }

@@ -1,6 +1,6 @@
 // Package pkill implements the container image's pkill and pgrep commands. Templates use these commands to signal an
-// application, and Debian's busybox has neither command. Both select processes in the same way as the Alpine versions in
-// Vault's image.
+// application, and Debian's busybox has neither command. The two commands select processes in the same way as Alpine's pkill and
+// pgrep in Vault's image.
 package pkill
 
 import (

@@ -18,11 +18,11 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/trust"
 )
 
-// requestTimeout limits one request, so that a request to a hanging server is retried.
+// requestTimeout is the time limit for one request. If the server hangs, the request times out and can be retried.
 const requestTimeout = 30 * time.Second
 
-// sharedConnections is the connection limit of a shared transport. Its clients are mostly idle, but they all send requests
-// when a secret changes.
+// sharedConnections is the connection limit of a shared transport. The clients that share the transport are idle most of the
+// time, but all send requests at once when a secret changes.
 const sharedConnections = 32
 
 // New returns a client for one feature: auto-auth, templating, proxying or caching. The client has no token.
@@ -44,7 +44,7 @@ func New(s config.Server, feature string) (*api.Client, error) {
 	} else if transport, ok := c.HttpClient.Transport.(*http.Transport); ok {
 		transport.DisableKeepAlives = slices.Contains(s.NoKeepAlive, feature)
 		if socket, ok := strings.CutPrefix(s.Address, "unix://"); ok {
-			// The client library must not handle the socket itself: it would modify the shared transport in every Clone.
+			// Hide the unix:// address from the client library. Otherwise every call to Clone would modify the shared transport.
 			c.Address, transport.Proxy = "http://localhost", nil
 			transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 				return new(net.Dialer).DialContext(ctx, "unix", socket)
@@ -94,7 +94,7 @@ func CloneWith(client *api.Client, namespace, token string) (*api.Client, error)
 	if err != nil {
 		return nil, err
 	}
-	client.ClearToken() // a new client takes its token from the environment
+	client.ClearToken() // discard any token that the new client read from VAULT_TOKEN
 	client.ClearNamespace()
 	if token != "" {
 		client.SetToken(token)
@@ -105,8 +105,8 @@ func CloneWith(client *api.Client, namespace, token string) (*api.Client, error)
 	return client, nil
 }
 
-// IsRejected reports whether the server rejected the request, so that an unchanged retry would fail too. Other errors mean that
-// the server is unreachable, sealed, busy or electing a leader.
+// IsRejected reports whether the server rejected the request. If so, sending the same request again would also fail. Other errors
+// mean that the server is unreachable, sealed, busy or electing a leader.
 func IsRejected(err error) bool {
 	var respErr *api.ResponseError
 	return errors.As(err, &respErr) && respErr.StatusCode >= 400 && respErr.StatusCode < 500 &&

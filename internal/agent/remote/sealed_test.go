@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/reconnect/reconnecttest"
 )
 
-// Each agent, injected or not, has its own connections. The CSI volumes of a node share their connections.
+// Each agent, whether standalone or an injected sidecar, has its own connections. All CSI volumes on a node share one connection pool.
 func TestClientsLeaveASealedPod(t *testing.T) {
 	for _, shared := range []bool{false, true} {
 		reconnecttest.Run(t, 2, reconnecttest.Respond(`{"data":{}}`), func(t *testing.T, service *reconnecttest.Service) {

@@ -20,11 +20,12 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// errUnusable is treated as permanent. Each retry may issue another certificate, so retries use the long backoff.
+// errUnusable is a permanent error, as reported by IsPermanent. Each retry may issue another certificate, so the store must not
+// retry quickly.
 var errUnusable = errors.New("the response is not a usable certificate")
 
-// refreshCertificate publishes a certificate, and blocks until it is due for replacement. The first call reuses the certificate
-// at the destination if it is still valid. A new login does not replace a certificate.
+// refreshCertificate supplies a certificate to the templates, and blocks until the certificate is due for replacement. The first
+// call reuses the certificate at the destination if it is still valid. Logging in again does not cause a new certificate to be issued.
 func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 	pems, due := s.existingCertificate(src)
 	reused := time.Until(due) > 0
@@ -46,12 +47,12 @@ func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 		if pems, leaf, err = parsePEM(pemBundle(secret)); err != nil {
 			return fmt.Errorf("%w: %w", errUnusable, err)
 		}
-		// Count from now. NotBefore is backdated, maybe by more than the certificate's remaining life.
+		// Measure the lifetime from now. NotBefore is backdated, so a due time measured from NotBefore could already be in the past.
 		due = time.Now().Add(s.replaceAfter(min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))))
 	}
 	s.publishIssued(src, issued{value: pems, due: due})
-	// The server revokes the leases of the previous agent's token in the background, so a reused certificate may be revoked
-	// later. Keep checking it.
+	// A reused certificate may have a lease that belongs to the previous agent's token. The server revokes leases in the background,
+	// so keep checking whether the certificate has been revoked.
 	for backoff := (remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}); reused && time.Until(due) > 0; {
 		if !remote.Sleep(src.ctx, min(backoff.Next(), time.Until(due))) || isRevoked(src.ctx, client, src.path, pems) {
 			return nil
@@ -61,7 +62,7 @@ func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 	return nil
 }
 
-// replaceAfter returns the part of lifetime after which a non-renewable secret is replaced.
+// replaceAfter returns how long to use a non-renewable secret with the given lifetime before replacing it.
 func (s *Store) replaceAfter(lifetime time.Duration) time.Duration {
 	return remote.Jitter(time.Duration(s.config.Threshold * float64(max(lifetime, 0))))
 }
@@ -87,15 +88,15 @@ func (s *Store) existingCertificate(src *source) (pems dependency.PemEncoded, du
 	return pems, leaf.NotBefore.Add(s.replaceAfter(leaf.NotAfter.Sub(leaf.NotBefore)))
 }
 
-// isRevoked reports whether the PKI engine has revoked a certificate. path is the API path that issued the certificate. With
-// generate_lease, the certificate is revoked when the previous agent exits. If the status cannot be read, the certificate is
-// assumed to be valid.
+// isRevoked reports whether the PKI engine has revoked a certificate. path is the API path that issued the certificate. If the
+// role sets generate_lease, the previous agent's exit can cause the certificate to be revoked. If the status cannot be read, the
+// certificate is assumed to be valid.
 func isRevoked(ctx context.Context, client *api.Client, path string, pems dependency.PemEncoded) bool {
 	_, leaf, err := parsePEM([]byte(pems.Cert))
 	if err != nil {
 		return false
 	}
-	if client, err = remote.CloneWith(client, client.Namespace(), ""); err != nil { // certificates are public
+	if client, err = remote.CloneWith(client, client.Namespace(), ""); err != nil { // reading a certificate needs no token
 		return false
 	}
 	serial := strings.ReplaceAll(fmt.Sprintf("% x", leaf.SerialNumber.Bytes()), " ", "-")
@@ -107,7 +108,7 @@ func isRevoked(ctx context.Context, client *api.Client, path string, pems depend
 	return at != "" && at != "0"
 }
 
-// issuePath matches the part after the mount in an API path that issues certificates.
+// issuePath matches the path of a PKI issue endpoint. The match excludes the mount path.
 var issuePath = regexp.MustCompile(`(/issuer/[^/]+)?/issue/[^/]+$`)
 
 // pemBundle concatenates all PEM fields of a response.

@@ -10,10 +10,11 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-// readWait is how long commands wait for reads in flight, which may belong to the same change.
+// readWait is how long commands wait for reads in flight. When several secrets change together, this lets a command run once for
+// all of them.
 const readWait = 5 * time.Second
 
-// command is a command that runs when one of its templates has changed a file. Templates with the same command share one instance.
+// command is a template's command. It runs after the template's file has changed. Templates with the same command share one instance.
 type command struct {
 	args      []string
 	env       map[string]string
@@ -22,7 +23,7 @@ type command struct {
 	limiter   throttle.Limiter
 	due       bool
 	postponed bool // the postponement was logged
-	inherited bool // the command was due before a reload; it becomes due again once one of its templates is rendered
+	inherited bool // the command was waiting to run before a reload; run it after any of its templates is rendered
 }
 
 func (r *Renderer) addCommand(p *templateState, server config.Server) {
@@ -40,16 +41,16 @@ func (r *Renderer) addCommand(p *templateState, server config.Server) {
 	p.command.timeout = max(p.command.timeout, p.CommandTimeout)
 }
 
-// Inherit takes over the commands that the previous renderer could not run before a reload. Their files will not change again, so
-// nothing else would trigger them.
+// Inherit takes over the commands that were still waiting to run in the previous renderer at the time of a reload. Their
+// templates are already rendered, so no file change would trigger these commands after the reload.
 func (r *Renderer) Inherit(previous *Renderer) {
 	for _, c := range r.commands {
 		c.inherited = slices.ContainsFunc(previous.commands, func(old *command) bool { return (old.due || old.inherited) && slices.Equal(old.args, c.args) })
 	}
 }
 
-// runCommands runs the commands that are due, in the order of the configuration. A command that has run too often is
-// postponed. Files are still written in the meantime, and one run covers all their changes.
+// runCommands runs the commands that are due, in the order of the configuration. A command that exceeds its rate limit is
+// postponed. Files are still written in the meantime, and the postponed command then runs once for all of those changes.
 func (r *Renderer) runCommands(ctx context.Context) {
 	if !slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {
 		return
@@ -77,8 +78,9 @@ func (r *Renderer) runCommands(ctx context.Context) {
 	}
 }
 
-// awaitedBy returns a template that must be written before c may run, or nil. The template either belongs to c, or shares a
-// secret with one of c's templates. It has not been written yet because of its wait setting or a failed write.
+// awaitedBy returns a template that must be written before c may run. It returns nil if there is none. The template either
+// belongs to c, or shares a secret with one of c's templates. Its file is out of date, because its wait period has not ended or a
+// write failed.
 func (r *Renderer) awaitedBy(c *command) *templateState {
 	for _, p := range r.templates {
 		if (p.stale || p.pending != nil) && slices.ContainsFunc(c.templates, func(own *templateState) bool { return own == p || own.sharesSecret(p) }) {
@@ -88,8 +90,8 @@ func (r *Renderer) awaitedBy(c *command) *templateState {
 	return nil
 }
 
-// flushCommands runs the commands that are still due. The next agent would never run them, because it would find the rendered
-// files unchanged.
+// flushCommands runs the commands that are still due. Otherwise they would be lost: after a restart, the agent finds the files
+// already up to date and runs no command.
 func (r *Renderer) flushCommands() {
 	for _, p := range r.templates {
 		if p.stale && slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {
@@ -111,7 +113,8 @@ func (r *Renderer) flushCommands() {
 	}
 }
 
-// run runs the command and waits for it. A reload or an exit does not interrupt the command, because nothing would run it again.
+// run runs the command and waits for it. A reload or an exit does not interrupt the command, because an interrupted command would
+// never be retried.
 func (r *Renderer) run(c *command) {
 	c.due, c.postponed = false, false
 	defer c.limiter.Record()

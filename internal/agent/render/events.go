@@ -13,12 +13,12 @@ import (
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 
-// eventsRetryInterval is the delay before subscribing again if the server does not support events, or if this token may not
-// subscribe.
+// eventsRetryInterval is the delay between attempts to subscribe. It applies when the server does not support events or the token
+// lacks permission.
 const eventsRetryInterval = 10 * time.Minute
 
-// WatchEvents rereads secrets as soon as the server reports a change. Secrets without a lease are also reread at their interval,
-// so correctness does not depend on events.
+// WatchEvents rereads secrets as soon as the server reports a change. Secrets without a lease are also polled, so a missed event
+// only delays an update.
 func (s *Store) WatchEvents(ctx context.Context) {
 	backoff := remote.Backoff{Min: 200 * time.Millisecond, Max: maxRetryDelay}
 	loggedUnsupported, unreachable := false, false

@@ -22,8 +22,8 @@ func (p *templateState) fail(err error) error {
 	return errAbort
 }
 
-// functions returns replacements for the template library's functions that read data. The replacements read from the
-// store. All other functions come from the library.
+// functions returns our versions of the template functions that read data. Our versions read from the store. All other functions
+// come from the library.
 func (p *templateState) functions() template.FuncMap {
 	secret := func(args []string, adjust func(*query)) (any, error) {
 		if len(args) == 0 {
@@ -94,8 +94,8 @@ func checkSandbox(dir, path string) error {
 	return nil
 }
 
-// writeToFile records a file to write. The file is written only once the template has all its values, so the file never has
-// partial content. The arguments are the path, user, group, mode, an optional "append,newline", and the content.
+// writeToFile queues a write to a file. The write waits until the template has all its values, so the file never has partial
+// content. The arguments are the path, user, group, mode, an optional "append,newline", and the content.
 func (p *templateState) writeToFile(path, user, group, mode string, rest ...string) (string, error) {
 	if len(rest) == 0 || len(rest) > 2 {
 		return "", p.fail(errors.New("writeToFile needs a path, a user, a group, a mode, optionally \"append\" or \"newline\", and the content"))

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// issued is a value that a write request created, such as a certificate or a secret ID. The value has no lease, and survives a
-// reload.
+// issued is a value that a write request created, such as a certificate or a secret ID. The value has no lease. The agent keeps
+// it across a configuration reload.
 type issued struct {
 	value any
-	token string // the token that created it; empty if the value does not depend on the login
+	token string // the token that created the value; empty if the value stays usable after a new login
 	due   time.Time
 }
 
-// Inherit takes over the values that the previous store issued before a reload. It must be called before the first template is
-// parsed.
+// Inherit copies issued values, such as certificates, from the previous store after a reload. Inherit must be called before the
+// first template is parsed.
 func (s *Store) Inherit(previous *Store) {
 	previous.mu.Lock()
 	defer previous.mu.Unlock()
@@ -22,14 +22,14 @@ func (s *Store) Inherit(previous *Store) {
 	for key, src := range previous.sources {
 		if src.issued.value != nil {
 			s.issued[key] = src.issued
-		} else if unclaimed, ok := previous.issued[key]; ok { // two reloads came so close together that the previous store never used this value
+		} else if unclaimed, ok := previous.issued[key]; ok { // the previous store inherited this value, but was replaced before using it
 			s.issued[key] = unclaimed
 		}
 	}
 }
 
-// takeInherited removes and returns the value from before a reload. It reports false if the value is due for replacement
-// or belongs to a different token.
+// takeInherited returns the value that was issued for src before a reload, and removes it from s.issued. It reports false if the
+// value is due for replacement or belongs to a different token.
 func (s *sourceSet) takeInherited(src *source, token string) (issued, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

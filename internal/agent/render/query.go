@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// kind is the type of a query. Its values are part of record names in the disk cache.
+// kind is the type of a query. The disk cache uses the numeric values of these constants in its record names.
 type kind int
 
 const (
@@ -28,7 +28,7 @@ const (
 	file                    // a local file
 )
 
-// query is something that templates read. Equal queries share one read.
+// query describes a value that a template requests. If several templates make the same query, the value is read only once.
 type query struct {
 	kind        kind
 	path        string         // may include a URL query string
@@ -36,7 +36,7 @@ type query struct {
 	destination string         // set for certificates
 }
 
-// key identifies a query without revealing its body.
+// key returns a string that identifies the query. The body appears in the key only as a hash.
 func (q query) key() string {
 	body, _ := json.Marshal(q.body) // cannot fail: the body was parsed from text
 	return fmt.Sprintf("%d %s %x %s", q.kind, q.path, sha256.Sum256(body), q.destination)
@@ -96,7 +96,7 @@ func (m *mountCache) lookup(ctx context.Context, client *api.Client, path string
 		return mountPoint{}, err
 	}
 	if err != nil || secret == nil {
-		return mountPoint{}, nil // do not cache this result: the permission or the mount may be added later
+		return mountPoint{}, nil // do not cache this result: the token may gain access later, or the mount may be created later
 	}
 	mount := mountPoint{}
 	mount.path, _ = secret.Data["path"].(string)
@@ -118,7 +118,8 @@ func (m *mountCache) reset() {
 	m.byPath = map[string]mountPoint{}
 }
 
-// apiPath returns the API path for path. In a KV version 2 mount it inserts section, which is "data" or "metadata".
+// apiPath returns the API path for path. For a KV version 2 mount, it inserts the section argument ("data" or "metadata") after
+// the mount path.
 func (m mountPoint) apiPath(path, section string) string {
 	if !m.versioned {
 		return path

@@ -44,7 +44,7 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 	if leased || src.kind == write || secret != nil && secret.Auth != nil {
 		src.issues.Record()
 	}
-	if leased { // save the lease before publishing it: if the agent exits right away, the next agent must find the lease
+	if leased { // cache the lease first, because the agent may exit as soon as the templates get the secret
 		s.diskCache.Put(recordName(src), lease.Record{Secret: secret, Token: client.Token(), At: time.Now()})
 	}
 	if src.kind == write && !leased {
@@ -68,7 +68,7 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 // recordName returns the name of a leased secret in the disk cache.
 func recordName(src *source) string { return "secret/" + src.key() }
 
-// resume returns the secret that was leased for a source before a restart. It returns nil if there is none or its lease has
+// resume returns the leased secret that the previous agent cached for src. It returns nil if there is none or its lease has
 // expired.
 func (s *Store) resume(client *api.Client, src *source) (*api.Secret, error) {
 	var record lease.Record
@@ -84,13 +84,13 @@ func (s *Store) resume(client *api.Client, src *source) (*api.Secret, error) {
 	case err == nil:
 		return record.Secret, nil
 	case errors.Is(err, lease.ErrExpired):
-		s.diskCache.Delete(name) // the caller reads a new secret
+		s.diskCache.Delete(name) // the nil result makes the caller request a new secret
 		return nil, nil
 	}
 	return nil, err
 }
 
-// refreshDelay returns how long a value without a lease is used before it is read again.
+// refreshDelay returns how long to wait before rereading a value that has no lease.
 func (s *Store) refreshDelay(src *source, secret *api.Secret) time.Duration {
 	interval := remote.Jitter(s.config.Interval)
 	if secret == nil {
@@ -104,7 +104,7 @@ func (s *Store) refreshDelay(src *source, secret *api.Secret) time.Duration {
 	}
 	switch {
 	case src.kind == read && isStaticRole(secret):
-		// The interval applies too: a server without events does not report a manual rotation.
+		// Never wait longer than interval. If the server does not support events, only polling can detect a manual rotation.
 		if number("ttl") <= 0 {
 			return min(interval, overdueRotationInterval)
 		}
@@ -136,7 +136,7 @@ func orNever(lifetime time.Duration) time.Duration {
 	return lifetime
 }
 
-// renew renews a lease until a new secret is needed: the lease cannot be extended, or the token that owns it is replaced.
+// renew renews a lease until the lease cannot be extended or its token is replaced. In both cases a new secret is needed.
 func (s *Store) renew(client *api.Client, src *source, secret *api.Secret, tokenChanged <-chan struct{}) {
 	schedule := lease.New(secret.LeaseDuration, secret.Renewable, s.config.Threshold)
 	for src.ctx.Err() == nil {

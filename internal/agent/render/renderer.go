@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// writeAttempts is the number of failed writes of a file after which exit_on_retry_failure applies.
+// writeAttempts is how many times writing a file must fail before exit_on_retry_failure stops the agent.
 const writeAttempts = 3
 
 // Renderer renders all templates of a configuration in rounds, on one goroutine. A round gives every template the same
@@ -26,7 +26,7 @@ type Renderer struct {
 
 	restoreAt time.Time // when to check that the destinations still have their content
 	heldSince time.Time // when commands started waiting for reads in flight; zero if they are not waiting
-	wakeAt    time.Time // time of the next round, unless a secret changes earlier
+	wakeAt    time.Time // when to render next, unless a secret changes before then
 }
 
 // NewRenderer parses the templates of c. setEnv receives the value of each env_template.

@@ -13,7 +13,7 @@ import (
 // rendering is the result of one execution of a template.
 type rendering struct {
 	content []byte
-	extra   []output // from writeToFile, in order
+	extra   []output // the files that the template's writeToFile calls requested, in call order
 }
 
 // output is a file that a template writes besides its destination.
@@ -23,7 +23,8 @@ type output struct {
 	files.Options
 }
 
-// write writes all files, and reports whether any file has changed. That result is valid even if write also returns an error.
+// write writes all files, and reports whether any file has changed. If it returns an error, the changed result covers the files
+// that were written before the error.
 func (r *rendering) write(t *config.Template) (changed bool, err error) {
 	outputs := r.extra
 	if t.Destination != "" {

@@ -2,7 +2,8 @@ package render
 
 import "maps"
 
-// snapshot freezes the values that templates see until the next call. It returns the readers of the values that have changed.
+// snapshot makes the latest values visible to templates. Templates see those same values until snapshot is called again. The
+// result is the set of templates and subscriptions that use a changed value.
 func (s *sourceSet) snapshot() map[*reader]bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -28,9 +29,9 @@ func (s *sourceSet) unsettled() bool {
 	return false
 }
 
-// release unsubscribes r from the sources that it has not used. After an incomplete execution, it unsubscribes only from
-// failing sources that have no lease. The template may still need the other sources, and dropping one of them would cause its
-// secret to be issued again.
+// release unsubscribes r from the sources whose keys are not in the used map. If the template did not run to completion, it may
+// still need those sources, and dropping one could cause a new secret to be issued. In that case release drops a source only if
+// it is failing and has no lease.
 func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -41,8 +42,8 @@ func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 	}
 }
 
-// stopUnused stops reading and renewing sources that no template uses. Their leases are left to expire, because a process may
-// still be using them.
+// stopUnused stops reading and renewing sources that no template uses. It does not revoke their leases, because a process may
+// still be using the secrets.
 func (s *Store) stopUnused() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,5 +1,5 @@
 // Package render reads the secrets that templates use, keeps them up to date, and renders the templates to files and environment
-// variables. Existing output is kept until a complete newer rendering is available.
+// variables. A template's old output stays in place until the new output is complete.
 package render
 
 import (
@@ -51,25 +51,25 @@ type Store struct {
 
 // sourceSet holds the current value and the readers of every query.
 type sourceSet struct {
-	updated chan struct{} // receives after each attempt to read a source
+	updated chan struct{} // notified after each attempt to read a source
 
 	mu      sync.Mutex
 	sources map[string]*source
-	issued  map[string]issued // inherited from the store before a reload
+	issued  map[string]issued // values inherited from the previous store in a reload
 }
 
-// source is one query with its latest response. The store's mutex guards all fields that follow the wake field.
+// source is one query with its latest response. The store's mutex guards the fields that are declared after the wake channel.
 type source struct {
 	query
 	ctx    context.Context //nolint:containedctx // done when no template uses the source any more
 	stop   context.CancelFunc
-	reads  throttle.Limiter // limits all attempts; only poll's goroutine uses this limiter and the next
-	issues throttle.Limiter // limits attempts that create something on the server
+	reads  throttle.Limiter // limits all attempts; only the poll goroutine uses the two limiters
+	issues throttle.Limiter // limits writes, and reads that issue a lease or a token
 	wake   chan struct{}    // triggers an immediate read
 
 	value       any  // nil until the first successful read
 	visible     any  // the value in the current snapshot
-	changed     bool // value has changed since that snapshot
+	changed     bool // the value field has changed since the current snapshot was taken
 	fetching    bool
 	issued      issued // set if value was created by a write and has no lease
 	lastErr     error  // error of the last attempt, or nil
@@ -80,9 +80,9 @@ type source struct {
 	readers     map[*reader]bool
 }
 
-// reader is a template or a Subscription.
+// reader represents a user of the store's values: a template or a Subscription.
 type reader struct {
-	wake chan struct{} // set for a Subscription; receives after each attempt
+	wake chan struct{} // set only for a Subscription; notified after each attempt to read a secret
 }
 
 func notify(wake chan struct{}) {
@@ -92,7 +92,8 @@ func notify(wake chan struct{}) {
 	}
 }
 
-// NewStore returns a store that runs until ctx is done. fatal is called for errors that are configured to stop the agent.
+// NewStore returns a store that runs until ctx is done. If exit_on_retry_failure is set, the store calls fatal when it gives up
+// on a secret.
 func NewStore(ctx context.Context, c *config.Config, login TokenSource, logger hclog.Logger, fatal func(error)) (*Store, error) {
 	client, err := remote.New(c.Server, "templating")
 	if err != nil {
@@ -114,7 +115,7 @@ func NewStore(ctx context.Context, c *config.Config, login TokenSource, logger h
 // is parsed.
 func (s *Store) SetDiskCache(f *diskcache.File) { s.diskCache = f }
 
-// get subscribes r to q, and returns the value of q in the current snapshot, or nil.
+// get subscribes r to q and returns q's value from the current snapshot. It returns nil if q has no value yet.
 func (s *Store) get(q query, r *reader) any {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -131,8 +132,8 @@ func (s *Store) get(q query, r *reader) any {
 	return src.visible
 }
 
-// publish stores a response. Templates are rendered again only if the response has changed. Without this check, a template that
-// contains a timestamp would run its command after every read.
+// publish stores a response. Templates are rendered again only if the response has changed. Otherwise a template that prints the
+// current time would change its file, and run its command, after every read.
 func (s *sourceSet) publish(src *source, value any, eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -157,8 +158,8 @@ func (s *sourceSet) recordAttempt(src *source, lastErr error) {
 	notify(s.updated)
 }
 
-// recordFailure records a failed attempt. If a secret has just been deleted, it triggers a reread of all lists, so that templates
-// that range over a list stop requesting the secret. It reports whether it triggered a reread.
+// recordFailure records a failed attempt. If a secret has just been deleted, recordFailure triggers a reread of all lists.
+// Templates that range over a list then stop requesting the deleted secret. The result reports whether a reread was triggered.
 func (s *sourceSet) recordFailure(src *source, err error) (relisting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -174,7 +175,8 @@ func (s *sourceSet) recordFailure(src *source, err error) (relisting bool) {
 	return relisting
 }
 
-// fingerprint returns a hash that is equal for responses with the same content. It ignores the TTL countdown of a static role.
+// fingerprint returns a hash that is equal for responses with the same content. The hash omits a static role's ttl field, which
+// counts down between reads.
 func fingerprint(value any) [sha256.Size]byte {
 	if secret, ok := value.(*api.Secret); ok {
 		data := secret.Data
@@ -251,14 +253,14 @@ func (s *Store) waitForLimiters(src *source) bool {
 	return true
 }
 
-// IsPermanent reports whether a retry would fail with the same error until something changes.
+// IsPermanent reports whether retrying alone is unlikely to fix err, as with a missing secret or a denied request.
 func IsPermanent(err error) bool {
 	return remote.IsRejected(err) || errors.As(err, new(notFoundError)) || errors.Is(err, errUnusable) ||
 		errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)
 }
 
-// waitForRefresh waits for the timer, a change event or a new token, or until the source is stopped. It reports whether the token
-// changed.
+// waitForRefresh blocks until the timer fires, a change event arrives, the token is replaced, or the source is stopped. It
+// reports whether the token changed.
 func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer <-chan time.Time) (newToken bool) {
 	select {
 	case <-timer:
@@ -270,8 +272,9 @@ func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer 
 	return false
 }
 
-// Wake rereads the secrets at eventPath that have no lease, and the lists of the paths above eventPath. An empty eventPath
-// matches every path. Missing and denied secrets are always reread, because their event path may not be known yet.
+// Wake rereads the secrets at eventPath, except for leased secrets. It also lists the parent paths of eventPath again. An empty
+// eventPath matches every path. A missing or denied secret is reread on every call, because the store may not know yet which path
+// that secret's events use.
 func (s *Store) Wake(eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 // Request describes a secret to read directly, without a template.
 type Request struct {
 	Path  string // API path, which may include a URL query string
-	Write bool   // the secret is the response to a write
+	Write bool   // get the secret with a write request instead of a read
 	Body  map[string]any
 }
 
@@ -43,7 +43,7 @@ func (s *Store) Subscribe(requests []Request) *Subscription {
 	return r
 }
 
-// Attempted returns a channel that receives after each attempt to read one of the secrets.
+// Attempted returns a channel that is notified after each attempt to read any of the subscription's secrets.
 func (r *Subscription) Attempted() <-chan struct{} { return r.reader.wake }
 
 // Secrets returns the latest responses, in the order of the requests. complete is false until every secret has been read once.

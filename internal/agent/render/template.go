@@ -19,7 +19,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// templateState is a template with its state between rounds. Only the Renderer's goroutine uses it.
+// templateState holds a template and the state that is kept from one rendering to the next. Only the Renderer's goroutine uses it.
 type templateState struct {
 	config.Template
 	store   *Store
@@ -29,7 +29,7 @@ type templateState struct {
 	last    execution
 
 	stale            bool      // the template must be executed again
-	renderAt, latest time.Time // time of the next execution, and the latest time that the wait setting allows for it
+	renderAt, latest time.Time // when to execute the template next, and the deadline that MaxWait sets
 	logged           string    // the last error of an execution
 
 	pending, written *rendering // may be nil
@@ -38,9 +38,9 @@ type templateState struct {
 	backoff          remote.Backoff
 }
 
-// execution is what our template functions record during one execution.
+// execution holds the state that our template functions record while a template runs.
 type execution struct {
-	used    map[string]bool // keys of queries
+	used    map[string]bool // the key of each query that the template made
 	missing bool            // a value has not arrived yet
 	err     error
 	extra   []output
@@ -58,14 +58,14 @@ func newTemplateState(t config.Template, store *Store) (*templateState, error) {
 		return nil, fmt.Errorf("%s: %w", t.At, err)
 	}
 	if _, err := p.execute(); errors.As(err, new(syntaxError)) {
-		return nil, err // a syntax error does not depend on any secret
+		return nil, err // report only syntax errors here: other errors may depend on secrets that have not been read yet
 	}
 	return p, nil
 }
 
-// readSource reads a template file. It converts UTF-16 to UTF-8, because the parser would find no actions in UTF-16. It does
-// not convert other encodings, because the bytes are copied to the destination. For an env_template, a byte-order mark is
-// removed.
+// readSource reads a template file. It converts UTF-16 to UTF-8, because the template parser cannot recognize {{ and }} in
+// UTF-16. It leaves other encodings unchanged, so that the rendered file has the same encoding as the template. For an
+// env_template, a byte-order mark is removed.
 func (p *templateState) readSource(path string) ([]byte, error) {
 	content, err := os.ReadFile(path)
 	if err != nil {
@@ -84,8 +84,8 @@ func (p *templateState) readSource(path string) ([]byte, error) {
 
 func (p *templateState) name() string { return cmp.Or(p.Variable, p.Destination) }
 
-// markStale schedules an execution, either immediately or after the quiet period of the wait setting. The first rendering does
-// not wait.
+// markStale schedules the template to be rendered, either immediately or after the delay that the wait setting specifies. The
+// first rendering does not wait.
 func (p *templateState) markStale(now time.Time) {
 	if p.written == nil {
 		p.stale = true
@@ -133,7 +133,7 @@ func (noLogin) RecheckToken()                    {}
 // syntaxError is an error in the text of a template.
 type syntaxError struct{ error }
 
-// execute renders the template. It returns neither a result nor an error while a value has not arrived.
+// execute renders the template. It returns nil, nil if the template is still waiting for a value.
 func (p *templateState) execute() (*rendering, error) {
 	p.last = execution{used: map[string]bool{}}
 	result, err := p.parsed.Execute(&consul.ExecuteInput{Brain: consul.NewBrain()})
@@ -142,14 +142,14 @@ func (p *templateState) execute() (*rendering, error) {
 	case p.last.err != nil:
 		return nil, fmt.Errorf("%s: %w", p.At, p.last.err)
 	case p.last.missing:
-		return nil, nil // any error may be caused by the missing value
+		return nil, nil // ignore err: it may only be caused by a value that has not been read yet
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", p.At, redactError(err))
 	}
 	return &rendering{result.Output, p.last.extra}, nil
 }
 
-// safeCauses matches the parts of template errors that cannot contain a value.
+// safeCauses matches text that is safe to show from a template error, because the text cannot contain a secret value.
 var safeCauses = regexp.MustCompile(`(map has no entry for key "[^"]*"|nil pointer evaluating .*|can't evaluate field \S+ in type .*|function "[^"]*" not defined|error calling \w+)`)
 
 // redactError removes values from a template error. A function that cannot handle its argument may quote the argument in its
@@ -157,7 +157,7 @@ var safeCauses = regexp.MustCompile(`(map has no entry for key "[^"]*"|nil point
 func redactError(err error) error {
 	text := err.Error()
 	if strings.HasPrefix(text, "parse: ") {
-		return syntaxError{err} // nothing had been read yet
+		return syntaxError{err} // parsing happens before any secret is read, so err cannot contain one
 	}
 	where, _, _ := strings.Cut(text, ">: ")
 	if cause := safeCauses.FindString(strings.TrimPrefix(text, where)); cause != "" {

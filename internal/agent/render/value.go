@@ -22,8 +22,8 @@ func templateValue(value any) any {
 	return value
 }
 
-// A templateSecret has all fields of the client library's type, such as MountType. As in Vault, toJSON and toYAML print only
-// the fields of Consul Template's type.
+// A templateSecret has all fields of api.Secret, including MountType. As in Vault, toJSON and toYAML print only the fields that
+// Consul Template's Secret type has.
 type templateSecret struct{ api.Secret }
 
 func (s *templateSecret) MarshalJSON() ([]byte, error) { return json.Marshal(s.consulForm()) }

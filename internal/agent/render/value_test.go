@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// Existing templates may use these fields, which Consul Template's type lacks.
+// Existing templates may use fields of api.Secret that Consul Template's Secret type lacks, such as MountType.
 func TestTemplatesSeeEveryFieldOfAResponse(t *testing.T) {
 	secret := &api.Secret{
 		MountType: "kv", Auth: &api.SecretAuth{TokenPolicies: []string{"app"}}, WrapInfo: &api.SecretWrapInfo{CreationPath: "secret/a"},

@@ -18,7 +18,8 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// authMethod logs in with one type of credentials. It caches the credentials that it reads, so their files can be deleted.
+// authMethod logs in with one type of credentials. It caches the credentials, so it can log in again after the credential files
+// are deleted.
 type authMethod interface {
 	login(ctx context.Context, client *api.Client) (*api.Secret, error)
 	changed() bool               // reports whether the credentials differ from those of the last login
@@ -52,7 +53,7 @@ func newAuthMethod(c *config.Config, logger hclog.Logger) authMethod {
 	panic("the configuration contains an unimplemented auth method")
 }
 
-// markCredentialsSeen records that the last login used the current credentials. A previous agent performed that login.
+// markCredentialsSeen marks the current credentials as already used. Call it when the session reuses a previous agent's login.
 func markCredentialsSeen(m authMethod) {
 	switch m := m.(type) {
 	case *fileLogin:
@@ -64,7 +65,8 @@ func markCredentialsSeen(m authMethod) {
 	}
 }
 
-// inheritCredentials copies the cached credentials of previous to m. Both must have the same configuration.
+// inheritCredentials copies the cached credentials from the previous auth method to m. The two methods must have the same
+// configuration.
 func inheritCredentials(m, previous authMethod) {
 	switch m := m.(type) {
 	case *fileLogin:
@@ -74,7 +76,7 @@ func inheritCredentials(m, previous authMethod) {
 	case *appRole:
 		*m = *previous.(*appRole)
 	case *cert:
-		m.seen = previous.(*cert).seen // do not copy the client: the server or the files may have changed
+		m.seen = previous.(*cert).seen // do not copy the client: the server address or the TLS files may have changed
 	}
 }
 
@@ -100,7 +102,7 @@ func (c *credential) read() (string, error) {
 	}
 	if text = strings.TrimSpace(text); text == "" {
 		if c.value != "" {
-			return c.value, nil // another process is writing the file
+			return c.value, nil // the file may be empty because it is being rewritten
 		}
 		return "", fmt.Errorf("%s is empty", c.Path)
 	}
@@ -108,8 +110,8 @@ func (c *credential) read() (string, error) {
 	return text, nil
 }
 
-// removeAfterLogin deletes the file, if configured. It is called only after the login, so that an agent that exits earlier does
-// not lose the credential.
+// removeAfterLogin deletes the file, if configured. It is called only after the login. If the agent exits before logging in, the
+// file is still there for the next start.
 func (c *credential) removeAfterLogin() {
 	if !c.Remove {
 		return
@@ -178,7 +180,7 @@ func (m *fileLogin) login(ctx context.Context, client *api.Client) (*api.Secret,
 func (m *fileLogin) changed() bool               { return m.file.changed() }
 func (m *fileLogin) pollInterval() time.Duration { return m.file.Period() }
 
-// suppliedJWT logs in with a JWT that it gets from a function.
+// suppliedJWT calls a function to get a JWT, and logs in with that JWT.
 type suppliedJWT struct {
 	method *config.Method
 	*config.SuppliedJWT
@@ -226,8 +228,8 @@ func (m *appRole) login(ctx context.Context, client *api.Client) (*api.Secret, e
 	return secret, err
 }
 
-// unwrap unwraps a token once and caches the secret ID. A wrong creation path means that someone may have unwrapped the secret ID
-// and wrapped it again.
+// unwrap unwraps a token once and caches the secret ID. If the wrapping token has an unexpected creation path, someone may have
+// unwrapped the secret ID and wrapped it again.
 func (m *appRole) unwrap(ctx context.Context, client *api.Client, token string) (string, error) {
 	if token == m.wrappingToken {
 		return m.secretID, nil
@@ -258,7 +260,8 @@ func (m *appRole) unwrap(ctx context.Context, client *api.Client, token string) 
 	return id, nil
 }
 
-// changed checks only the role ID. A new secret ID is meant for the next login, and may be single-use.
+// changed checks only the role ID. A new secret ID must not trigger a login: it may be single-use, and the agent needs it when
+// the current token expires.
 func (m *appRole) changed() bool               { return m.role.changed() }
 func (m *appRole) pollInterval() time.Duration { return 0 }
 

@@ -36,22 +36,23 @@ type Session struct {
 	logins       throttle.Limiter
 
 	// Only Run uses these fields. After Run has returned, New reads them for the next session.
-	current  *api.Secret     // the last login; nil if there is none or its token must be replaced
+	current  *api.Secret     // the latest login response; nil when a login is needed
 	schedule *lease.Schedule // renewal schedule of the current token
 	reloaded bool            // a reload has already decided whether to keep the token, so skip the disk cache
 	inSinks  bool            // every sink has the current login
-	shared   bool            // a sink of this or an earlier configuration has the token
+	shared   bool            // a sink is configured, or was before a reload, so other processes may be using the token
 
 	mu      sync.Mutex
 	token   string
 	changed chan struct{} // closed when the token is replaced
 
-	sinksWritten chan struct{} // closed when every sink has the first token
+	sinksWritten chan struct{} // closed once a token has been written to every sink
 }
 
-// New returns a session for the auth method of c. previous is the session from before a reload, or nil. If previous has
-// the same auth method settings, its token and credentials are kept, because a new login might fail. For example, a secret ID
-// may be single-use, and its file may have been deleted. Metrics are registered in r, with name as their prefix.
+// New returns a session for the auth method of c. previous is the session from before a reload, or nil. If the auth method
+// settings have not changed, the new session keeps the previous token and credentials, because a new login might fail. For
+// example, a secret ID may be single-use, and its file may have been deleted. Metrics are registered in r, with name as their
+// prefix.
 func New(c *config.Config, previous *Session, r *metrics.Registry, name string, logger hclog.Logger) (*Session, error) {
 	client, err := remote.New(c.Server, "auto-auth")
 	if err != nil {
@@ -82,14 +83,14 @@ func (s *Session) inherit(previous *Session) {
 	}
 	inheritCredentials(s.method, previous.method)
 	s.reloaded = previous.reloaded || previous.schedule != nil
-	if previous.current == nil || m.Type != "kubernetes" && s.method.changed() { // Kubernetes rotates the service account token regularly, so that change needs no new login
+	if previous.current == nil || m.Type != "kubernetes" && s.method.changed() { // a changed service account token is only a routine rotation, and needs no new login
 		return
 	}
 	if previous.current.Auth == nil && !reflect.DeepEqual(previous.auth.Sinks, s.auth.Sinks) {
 		return // a wrapped token can be used once, so a new sink needs a new login
 	}
 	s.current, s.schedule, s.shared = previous.current, previous.schedule, s.shared || previous.shared
-	s.inSinks = s.current.Auth == nil && previous.inSinks // a wrapped token may have been used, so it is not written again
+	s.inSinks = s.current.Auth == nil && previous.inSinks // do not write a wrapped token again: it may already have been unwrapped
 	if previous.address != s.address {
 		s.RecheckToken() // the new address may be a different cluster
 	}
@@ -135,7 +136,7 @@ func (s *Session) Run(ctx context.Context) error {
 			s.setLogin(secret)
 		}
 		secret := s.current
-		if secret.Auth != nil { // save the token before publishing it, because the agent may exit right away
+		if secret.Auth != nil { // cache the token first, because the agent may exit as soon as the token is delivered
 			s.diskCache.Put(tokenRecord, lease.Record{Secret: secret, At: time.Now()})
 		}
 		sinkCtx, cancel := context.WithCancel(ctx)
@@ -179,7 +180,7 @@ func (s *Session) publish(token string) {
 // tokenRecord is the name of the login in the disk cache.
 const tokenRecord = "token"
 
-// resume returns the login from before a restart. It returns nil if there is none or its token has expired.
+// resume returns the login that the previous agent saved in the disk cache. It returns nil if there is none or its token has expired.
 func (s *Session) resume(ctx context.Context) *api.Secret {
 	var record lease.Record
 	if _, external := s.method.(*tokenFile); external || !s.diskCache.GetInherited(tokenRecord, &record) || record.Secret == nil || record.Secret.Auth == nil {
@@ -252,8 +253,8 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 // loginGrace is how long a login in flight may continue after a reload or an exit was requested.
 const loginGrace = 2 * time.Second
 
-// attemptLogin logs in once. Canceling ctx takes effect only after loginGrace, because the server may already have consumed the
-// secret ID.
+// attemptLogin logs in once. If ctx is canceled, the request continues for up to loginGrace. The server may already have consumed
+// the secret ID, so the login may be impossible to repeat.
 func (s *Session) attemptLogin(ctx context.Context) (*api.Secret, error) {
 	request, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -315,8 +316,8 @@ const (
 	wakeRecheck                          // the server rejected a request
 )
 
-// awaitCredentials waits until the channel due fires or the token must be rechecked. With enable_reauth_on_new_credentials, it
-// also returns when the credentials change.
+// awaitCredentials waits for a value on the due channel, or for a request to recheck the token. With
+// enable_reauth_on_new_credentials, it also returns when the credentials change.
 func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) wakeReason {
 	var poll <-chan time.Time
 	if period := s.method.pollInterval(); s.auth.ReauthOnChange && period > 0 {

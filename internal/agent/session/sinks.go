@@ -25,8 +25,8 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// writeSinks writes a login to every sink. It retries failed writes, because a reader's public key may appear later. It reports
-// whether all sinks were written.
+// writeSinks writes the token from a login response to every sink. It retries failed writes, because the public key for an
+// encrypted sink may not exist yet. It reports whether all sinks were written.
 func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
 	backoff := remote.Backoff{Min: time.Second, Max: lease.MaxRetryDelay}
 	waiting := s.auth.Sinks
@@ -50,8 +50,8 @@ func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
 	}
 }
 
-// CheckSinks returns an error if a sink cannot be written. With exit_after_auth, the agent calls CheckSinks before the login
-// consumes the secret ID. A missing directory is accepted if one of the templates creates it.
+// CheckSinks returns an error if a sink cannot be written. With exit_after_auth, the agent calls CheckSinks before logging in, so
+// that a bad sink does not waste the secret ID. A sink's directory may be missing if a template will create that directory.
 func (s *Session) CheckSinks(templates []config.Template) error {
 	for _, sink := range s.auth.Sinks {
 		created := slices.ContainsFunc(templates, func(t config.Template) bool {
@@ -104,8 +104,8 @@ func (s *Session) wrap(ctx context.Context, token string, ttl time.Duration) ([]
 	return json.Marshal(secret.WrapInfo)
 }
 
-// publicKey is what the reader of an encrypted sink writes, and envelope is what that reader receives. Both use Vault's documented
-// formats.
+// publicKey is the key file that the consumer of an encrypted sink provides. envelope is the encrypted content of the sink. Both
+// use Vault's documented formats.
 type publicKey struct {
 	Key []byte `json:"curve25519_public_key"`
 }
@@ -143,7 +143,7 @@ func encrypt(content []byte, sink config.Sink) ([]byte, error) {
 		return nil, err
 	}
 	defer clear(shared)
-	if sink.DeriveKey { // of the two public keys, the one that sorts first is the salt, and the other is the context
+	if sink.DeriveKey { // sort the two public keys: the first is the HKDF salt, and the second is the HKDF info
 		keys := []string{string(public.Bytes()), string(private.PublicKey().Bytes())}
 		slices.Sort(keys)
 		if shared, err = hkdf.Key(sha256.New, shared, []byte(keys[0]), keys[1], len(shared)); err != nil {

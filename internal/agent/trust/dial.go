@@ -8,9 +8,9 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// deadPeerTimeout is how long a server may go without acknowledging data before the connection is closed and the request
-// retried. The timeout is longer than a failover takes. Without this timeout, a request to a machine that lost power would wait
-// for the full client timeout.
+// deadPeerTimeout is how long the client waits for a server to acknowledge data. After that, the connection is closed and the
+// request is retried. The timeout is longer than a failover takes. Without this timeout, a request to a machine that lost power
+// would wait for the full client timeout.
 const deadPeerTimeout = 15 * time.Second
 
 // detectDeadPeers makes c close connections to servers that have stopped responding.

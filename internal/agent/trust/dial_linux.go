@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// limitSilence makes the kernel close a connection whose data is not acknowledged. Keep-alives cover only idle connections.
+// limitSilence makes the kernel close a connection if the server does not acknowledge sent data within deadPeerTimeout.
+// Keep-alives cover only idle connections.
 func limitSilence(_ context.Context, _, _ string, c syscall.RawConn) error {
 	var sockoptErr error
 	err := c.Control(func(fd uintptr) {

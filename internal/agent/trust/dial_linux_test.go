@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A connection to a machine that lost power is closed before the client times out.
+// If the server's machine loses power, the connection is closed before the client's request times out.
 func TestSilentConnectionsEnd(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()

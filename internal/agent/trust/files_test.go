@@ -39,7 +39,7 @@ func TestFilesWithByteOrderMarks(t *testing.T) {
 			api.EnvVaultClientKey: env.ClientKey, api.EnvVaultCACertBytes: "", movedCert: "", movedKey: ""} {
 			t.Setenv(name, value)
 		}
-		DefaultConfig() // a second client must work too
+		DefaultConfig() // call it twice: the first call may change the environment
 		c := DefaultConfig()
 		if c.Error != nil {
 			return c.Error
@@ -68,7 +68,7 @@ func TestFilesWithByteOrderMarks(t *testing.T) {
 	}
 }
 
-// The library reads the first part of this bundle, but not the server's CA at the end of the bundle.
+// The server's CA is last in this bundle and follows a byte order mark, so the client library cannot parse that CA by itself.
 func TestLargeBundleStaysOutOfTheEnvironment(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"data":{}}`) }))
 	defer server.Close()

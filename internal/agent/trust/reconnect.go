@@ -10,9 +10,10 @@ import (
 	"github.com/strongroom/strongroom/internal/reconnect"
 )
 
-// Reconnect makes the clients of c drop their connections to a sealed server. Call it after setting the address and TLS, because
-// the client library can only configure a plain http.Transport. Reconnect does nothing if c prints curl commands or uses a Unix
-// socket, because the library needs a plain transport for both. A Unix socket has only one server anyway.
+// Reconnect makes clients that use c drop their connections when the server is sealed. Call it after setting the address and TLS
+// options: Reconnect wraps the http.Transport, and the client library cannot configure a wrapped transport. Reconnect does
+// nothing if c prints curl commands or uses a Unix socket, because the library needs an unwrapped transport for both. With a Unix
+// socket, reconnecting would reach the same server anyway.
 func Reconnect(c *api.Config) {
 	base, plain := c.HttpClient.Transport.(*http.Transport)
 	if plain && !c.OutputCurlString && !strings.HasPrefix(cmp.Or(c.AgentAddress, c.Address), "unix://") {

@@ -18,11 +18,12 @@ import (
 )
 
 // The client library fails if its environment variables name files that it cannot parse. If the library cannot parse the client
-// key pair, DefaultConfig moves the two paths to these variables instead.
+// key pair, DefaultConfig moves the certificate and key paths from the library's variables to the two variables below.
 const movedCert, movedKey = "STRONGROOM_CLIENT_CERT", "STRONGROOM_CLIENT_KEY"
 
-// DefaultConfig wraps api.DefaultConfig, which reads the environment and the files named there. If the library cannot parse a
-// file, DefaultConfig also changes the environment, because NewClient reads the environment again.
+// DefaultConfig wraps api.DefaultConfig, which reads the environment and the files named there. If the client library cannot
+// parse one of those files, DefaultConfig also rewrites the environment variables. Otherwise api.NewClient would read them again
+// and fail on the same file.
 func DefaultConfig() *api.Config {
 	cert, key := os.Getenv(api.EnvVaultClientCert), os.Getenv(api.EnvVaultClientKey)
 	if pair, err := convertedPair(cert, key); pair != nil || err != nil {
@@ -65,7 +66,7 @@ func ConfigureTLS(c *api.Config, t api.TLSConfig) error {
 	return c.ConfigureTLS(&t)
 }
 
-// convertedPair loads the key pair from two files. It returns nil if the client library can read the whole pair itself.
+// convertedPair loads the key pair from two files. It returns nil if the client library can load both files without conversion.
 func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
 	if certFile == "" || keyFile == "" {
 		return nil, nil
@@ -80,9 +81,9 @@ func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
 	return &pair, nil
 }
 
-// convertedCAs returns the CAs of t as plain PEM. It returns nil if the client library can read all the CAs itself, or if the
-// CAs are unusable, in which case the library reports the error. As in the library, the file takes precedence over the bytes,
-// and the bytes over the directory.
+// convertedCAs returns the CAs of t as plain PEM. It returns nil if the client library can read all the CAs itself. It also
+// returns nil if the CAs are unusable, and leaves the library to report that error. As in the library, the file takes precedence
+// over the bytes, and the bytes over the directory.
 func convertedCAs(t api.TLSConfig) []byte {
 	var all []byte
 	usable, converted := true, false
@@ -97,7 +98,7 @@ func convertedCAs(t api.TLSConfig) []byte {
 		usable, converted = usable && len(certs) > 0, converted || !plain.Equal(ours)
 	}
 	addFile := func(path string) {
-		content, _ := os.ReadFile(path) // a file that cannot be read is not usable
+		content, _ := os.ReadFile(path) // a read error leaves no certificates, so add sets usable to false
 		text, _ := usertext.ReadPEM(path)
 		add(content, text)
 	}
