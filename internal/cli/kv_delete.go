@@ -79,7 +79,7 @@ func versionsCommand(name, synopsis, what, usage, help string) *command {
 					return err
 				}
 				if len(numbers) == 0 {
-					return usagef("Name the versions to %s, such as -versions=1,2. \"vault kv metadata get\" lists them.", name)
+					return usagef("Name the versions to %s, such as -versions=1,2. To list the versions, run \"vault kv metadata get\".", name)
 				}
 				if err := target.requireV2(what); err != nil {
 					return err

@@ -16,8 +16,8 @@ func kvStaleCommand() *command {
 		name: "stale", synopsis: "List secrets that are unused or due for rotation",
 		usage: "[options] [PATH]", max: 1, output: formatted,
 		help: `
-Lists stale secrets. A secret is stale if it is past its rotate_after or expires_at, or has not been read for a
-long time. It is also stale if it contains a certificate that expires soon. PATH is a mount, folder or secret.
+Lists stale secrets. A secret is stale if its rotate_after or expires_at has passed. It is also stale if it has not
+been read for a long time, or if it contains a certificate that expires soon. PATH is a mount, folder or secret.
 Without PATH, the command checks all KV mounts.
 
     $ {cmd}
@@ -26,9 +26,9 @@ Without PATH, the command checks all KV mounts.
 			var mount string
 			var expiresWithin ttl
 			mountFlag(f, &mount)
-			unreadDays := f.Int("unread-days", 90, "List secrets that have not been read for this many days. 0 disables this check.")
+			unreadDays := f.Int("unread-days", 90, "List secrets that have not been read for this many days. Pass 0 to disable this check.")
 			limit := f.Int("limit", 1000, "Maximum number of rows, up to 10000. A secret has one row for each reason why it is stale.")
-			f.Var(&expiresWithin, "expires-within", "List secrets with a certificate that expires within this time. The default is 30d.")
+			f.Var(&expiresWithin, "expires-within", "List a secret if it contains a certificate that expires within this time. The default is 30d.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				query := url.Values{"unread_days": {strconv.Itoa(*unreadDays)}, "limit": {strconv.Itoa(*limit)}}
 				if path := cleanPath(cleanPath(mount) + "/" + cleanPath(strings.Join(c.args, ""))); path != "" {
@@ -64,7 +64,7 @@ func staleTable(data map[string]any) string {
 		rows = append(rows, row(e["path"], e["reason"], e["date"], e["message"]))
 	}
 	if data["truncated"] == true {
-		return fmt.Sprintf("%s\n\nShowing %d of %v. Name a folder, or raise -limit.", table(rows), len(entries), data["total"])
+		return fmt.Sprintf("%s\n\nShowing %d of %v. To see the rest, raise -limit or check one folder at a time.", table(rows), len(entries), data["total"])
 	}
 	return table(rows)
 }

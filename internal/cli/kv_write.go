@@ -19,8 +19,8 @@ func kvPutCommand() *command {
 		help: `
 Replaces a secret with the given values. KV version 2 keeps the previous values as an older version. Pass data as
 key=value. "key=@file" reads the value from a file, and "key=-" reads it from stdin. "@file.json" and "-" read a
-whole JSON object. A value from a file is stored byte for byte. The command rejects files that are not UTF-8, so
-encode those files as base64 first.
+whole JSON object. A value from a file is stored byte for byte. The command rejects a file that is not UTF-8. To
+store binary data, encode it as base64 first.
 
     $ {cmd} -mount=secret app username=ada password=s3cret
     $ {cmd} -mount=secret app @app.json`,
@@ -54,7 +54,7 @@ encode those files as base64 first.
 }
 
 func casFlag(f *flag.FlagSet, cas *int) {
-	f.IntVar(cas, "cas", -1, "Write only if the secret's current version is this number. 0 writes only if the secret does not exist. "+
+	f.IntVar(cas, "cas", -1, "Write only if the secret's current version is this number. With 0, write only if the secret does not exist. "+
 		"This check stops clients from overwriting each other's changes. KV version 2 only.")
 }
 
@@ -99,8 +99,8 @@ Changes the given values of a secret and keeps its other values. The result is a
 			var p kvPatch
 			mountFlag(f, &mount)
 			casFlag(f, &p.cas)
-			f.StringVar(&p.method, "method", "", "Update method: \"patch\" sends only the change, and \"rw\" reads the secret and writes all of it back. "+
-				"By default, the command tries patch first, and uses rw if the server does not allow the patch.")
+			f.StringVar(&p.method, "method", "", "Update method: \"patch\" sends only the change, and \"rw\" reads the secret, applies the change and writes the whole secret back. "+
+				"By default, the command tries \"patch\" first, and uses \"rw\" if the server does not allow the patch.")
 			f.Var(&p.remove, "remove-data", "`Key` to remove from the secret. May be given more than once.")
 			return kvRequest(p.run).on(&mount)
 		},
@@ -219,7 +219,7 @@ Writes the data of an older version as a new version. KV version 2 only.
 			f.IntVar(&version, "version", 0, "Version to roll back to.")
 			return kvRequest(func(ctx context.Context, c *call, client *api.Client, target kvTarget) error {
 				if version < 1 {
-					return usagef("Name the version to restore, such as -version=2. \"vault kv metadata get\" lists them.")
+					return usagef("Name the version to restore, such as -version=2. To list the versions, run \"vault kv metadata get\".")
 				}
 				if err := target.requireV2("Rollback"); err != nil {
 					return err

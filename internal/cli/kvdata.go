@@ -69,7 +69,7 @@ func (p *kvParser) add(position int, arg string) error {
 	}
 	key, value, ok := strings.Cut(arg, "=")
 	if !ok || key == "" {
-		return fmt.Errorf("data argument %d is not key=value: quote a value that has spaces", position) // the argument may be a secret
+		return fmt.Errorf("data argument %d is not key=value: if a value contains spaces, put it in quotes", position) // the argument may be a secret
 	}
 	value, err := p.value(key, value)
 	if err != nil {

@@ -39,7 +39,7 @@ func leaseRenewCommand() *command {
 		help: "Extends a lease, up to its maximum TTL. The secret itself does not change.",
 		setup: func(f *flag.FlagSet) action {
 			var increment ttl
-			f.Var(&increment, "increment", "TTL to request, counted from now. The server may grant less. The short form is -i.")
+			f.Var(&increment, "increment", "TTL to request, counted from now. The server may grant a shorter TTL. The short form is -i.")
 			f.Var(&increment, "i", "")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				id := strings.TrimSpace(c.args[0])
@@ -58,7 +58,7 @@ func leaseRevokeCommand() *command {
 		name: "revoke", synopsis: "Revoke a lease, or all leases under a prefix",
 		usage: "[options] ID", min: 1, max: 1, output: plain,
 		help: `
-Revokes a lease and the secret that it covers. With -prefix, ID is a path, and all leases under it are revoked.
+Revokes a lease and its secret. With -prefix, ID is a path, and all leases under it are revoked.
 
     $ {cmd} -prefix database/creds/app`,
 		setup: func(f *flag.FlagSet) action {
@@ -73,7 +73,7 @@ Revokes a lease and the secret that it covers. With -prefix, ID is a path, and a
 					return usagef("-force works only on a prefix: add -prefix")
 				}
 				if opts.Force {
-					c.complain(ansiYellow, "WARNING! -force drops a lease even if its credential cannot be revoked. Check for leftovers, such as database users, and remove them yourself.")
+					c.complain(ansiYellow, "WARNING! -force deletes a lease even if its credential cannot be revoked. Check for credentials that still exist, such as database users, and remove them yourself.")
 				}
 				if err := client.Sys().RevokeWithOptionsWithContext(ctx, &opts); err != nil {
 					return apiError(fmt.Sprintf("Error revoking lease %s", opts.LeaseID), err)

@@ -255,8 +255,8 @@ func scanCommand() *command {
 		name: "scan", synopsis: "List the keys below a path recursively",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
-Lists the keys below a path and in all its folders, if the engine supports recursive listing. The token needs the
-scan capability.
+Lists the keys below a path, including those in subfolders. The engine must support recursive listing. The token
+needs the scan capability.
 
     $ {cmd} secret/metadata/apps`,
 		setup: func(f *flag.FlagSet) action {

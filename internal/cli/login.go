@@ -15,8 +15,8 @@ func loginCommand() *command {
 		name: "login", synopsis: "Log in and save the token",
 		usage: "[options] [AUTH K=V...]", max: -1, output: fielded,
 		help: `
-Logs in, and saves the token in ~/.vault-token for later commands. The default method takes an existing token: as
-the argument, from stdin ("-"), or at a prompt.
+Logs in, and saves the token in ~/.vault-token for later commands. By default, you log in with an existing token.
+Pass the token as the argument, pass "-" to read it from stdin, or enter it at the prompt.
 
     $ {cmd}
     Token (will be hidden):
@@ -249,7 +249,7 @@ func (l *login) finish(c *call, secret *api.Secret) error {
 		}
 		stored = true
 		if c.env(api.EnvVaultToken) != "" {
-			c.complain(ansiYellow, "WARNING! Commands will keep using VAULT_TOKEN, not this login. To switch, run \"unset VAULT_TOKEN\".\n")
+			c.complain(ansiYellow, "WARNING! Commands will keep using VAULT_TOKEN, not the token from this login. To use the new token, run \"unset VAULT_TOKEN\".\n")
 		}
 	}
 	if l.noPrint {

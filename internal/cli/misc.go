@@ -33,7 +33,7 @@ func tlsCommand() *command {
 }
 
 func kubectlCommand() *command {
-	return &command{name: "kubectl", synopsis: "Manage the operator's resources (also: kubectl strongroom)", program: true}
+	return &command{name: "kubectl", synopsis: "Manage the operator's resources (same as \"kubectl strongroom\")", program: true}
 }
 
 func versionCommand(build Build) *command {
@@ -52,7 +52,7 @@ func versionCommand(build Build) *command {
 
 func printGroup() *command {
 	return &command{
-		name: "print", synopsis: "Print settings in use",
+		name: "print", synopsis: "Print the CLI's current settings",
 		help: "Prints the settings that other commands use.",
 		sub: []*command{{
 			name: "token", synopsis: "Print the token in use", output: local,
@@ -76,8 +76,8 @@ func pathHelpCommand() *command {
 		name: "path-help", synopsis: "Print the help for an API path",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
-Prints the help that a secrets engine or auth method has for a path. The path must be valid, but no data has to be
-stored there:
+Prints the built-in help for a path in a secrets engine or auth method. The engine or method must support the path,
+but the path does not need to hold any data:
 
     $ {cmd} secret/`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {

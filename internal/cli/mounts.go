@@ -37,9 +37,9 @@ func (m *mountFlags) declareTune(f *flag.FlagSet, what string) {
 	f.Var(&m.options, "options", "Option for the "+what+", as `key=value`. May be given more than once.")
 	f.IntVar(&m.version, "version", 0, "Version of the "+what+": for kv, 1 or 2.")
 	f.StringVar(&m.pluginVersion, "plugin-version", "", "Version of the plugin to run.")
-	f.BoolVar(&m.overridePinned, "override-pinned-version", false, noEffect+" A mount cannot override a pinned version.")
-	f.Var(&m.managedKeys, "allowed-managed-keys", "Name of a managed `key`. "+noEffect)
-	f.Var(&m.delegated, "delegated-auth-accessors", "`Accessor` of an auth method for delegated logins. "+noEffect)
+	f.BoolVar(&m.overridePinned, "override-pinned-version", false, noEffect+" A mount cannot override a plugin's pinned version.")
+	f.Var(&m.managedKeys, "allowed-managed-keys", "Name of a managed `key` that the mount may use. "+noEffect)
+	f.Var(&m.delegated, "delegated-auth-accessors", "`Accessor` of an auth method that the mount may delegate logins to. "+noEffect)
 	f.StringVar(&m.identityKey, "identity-token-key", "", "Key that signs a plugin's identity tokens. "+noEffect)
 	f.BoolVar(&m.trimSlashes, "trim-request-trailing-slashes", false, "Ignore a trailing slash in the path of a write request.")
 }
@@ -48,7 +48,7 @@ func (m *mountFlags) declareTune(f *flag.FlagSet, what string) {
 func (m *mountFlags) declareEnable(f *flag.FlagSet, what string) {
 	m.declareTune(f, what)
 	f.StringVar(&m.path, "path", "", "Path of the "+what+". The default is the TYPE argument. If TYPE is \"plugin\", the default is the value of -plugin-name.")
-	f.BoolVar(&m.forceNoCache, "force-no-cache", false, "Disable caching in a plugin. This flag has no effect on built-in types.")
+	f.BoolVar(&m.forceNoCache, "force-no-cache", false, "Disable caching in a plugin. This flag has no effect on built-in secrets engines and auth methods.")
 	f.BoolVar(&m.local, "local", false, noEffect)
 	f.BoolVar(&m.sealWrap, "seal-wrap", false, noEffect)
 	f.BoolVar(&m.externalEntropy, "external-entropy-access", false, noEffect)

@@ -12,8 +12,8 @@ func namespaceGroup() *command {
 	return &command{
 		name: "namespace", synopsis: "Manage namespaces",
 		help: `
-A namespace has its own mounts, policies, identities and tokens. These commands manage the children of the
-current namespace, which you set with -namespace or VAULT_NAMESPACE.`,
+A namespace has its own mounts, policies, identities and tokens. These commands manage the children of the current
+namespace. Set the current namespace with -namespace or VAULT_NAMESPACE.`,
 		sub: []*command{
 			namespaceCreateCommand(), namespaceDeleteCommand(), namespaceListCommand(), namespaceLockCommand(), namespaceLookupCommand(),
 			namespacePatchCommand(), namespaceUnlockCommand(),
@@ -159,9 +159,9 @@ func namespaceLockCommand() *command {
 		name: "lock", synopsis: "Block all requests to a namespace",
 		usage: "[options] [PATH]", max: 1, output: fielded,
 		help: `
-Blocks all requests to a namespace and to every namespace below it. Without PATH, the command locks the current
-namespace. PATH names a namespace below the current one. Save the key that the command prints: you need it to unlock
-the namespace.`,
+Blocks all requests to a namespace and to every namespace below it. By default, the command locks the current
+namespace. To lock a namespace below the current one, pass its PATH. Save the key that the command prints: you need
+it to unlock the namespace.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().WriteWithContext(ctx, lockPath(c, "lock"), nil)
 			if err != nil {

@@ -198,7 +198,7 @@ func (f *oidcLogin) callback(w http.ResponseWriter, r *http.Request) {
 	}
 	if f.state == "" || q.Get("state") != f.state {
 		w.WriteHeader(http.StatusBadRequest)
-		io.WriteString(w, "This page belongs to a different login. Use the link that the terminal shows.\n")
+		io.WriteString(w, "This page is not part of the login that is running in your terminal. Use the link that the terminal shows.\n")
 		return
 	}
 	data := map[string][]string{"client_nonce": {f.clientNonce}}

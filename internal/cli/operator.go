@@ -64,7 +64,8 @@ func keyStatusCommand() *command {
 		name: "key-status", synopsis: "Print the state of the encryption key",
 		usage: "[options]", output: formatted,
 		help: `
-Describes the key that encrypts new data: its term, its creation time, and how many values it has encrypted.`,
+Describes the key that encrypts new data. The output shows the key's term (its version number), its creation time,
+and how many values it has encrypted.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			return printKeyStatus(ctx, c, client, "")
 		}),
@@ -75,7 +76,7 @@ func membersCommand() *command {
 	return &command{
 		name: "members", synopsis: "List the nodes of the cluster",
 		usage: "[options]", output: formatted,
-		help: "Lists the active node, and the standby nodes that have contacted it since it became active.",
+		help: "Lists the active node and the standby nodes. A standby node appears once it has contacted the current active node.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			status, err := client.Sys().HAStatusWithContext(ctx)
 			if err != nil {

@@ -17,7 +17,8 @@ func exportCommand() *command {
 		usage: "[options] FILE", min: 1, max: 1, output: plain,
 		help: `
 Exports all of the cluster's data as JSON lines: every version of every secret, and all policies, users, tokens,
-keys and leases. The data is decrypted, and the file is then encrypted for the age or PGP keys that you pass.
+keys and leases. The export is not protected by the cluster's own encryption. Instead, the file is encrypted with
+the age or PGP public keys that you pass.
 
     $ {cmd} -age age1… all.age
     $ {cmd} -pgp-key me.asc all.gpg
@@ -26,8 +27,8 @@ keys and leases. The data is decrypted, and the file is then encrypted for the a
 sudo on sys/storage/export.`,
 		setup: func(f *flag.FlagSet) action {
 			var recipients, keyFiles list
-			f.Var(&recipients, "age", "Encrypt the file for this age public `key` (age1…). May be repeated.")
-			f.Var(&keyFiles, "pgp-key", "`File` with a PGP public key to encrypt the export for. May be repeated.")
+			f.Var(&recipients, "age", "Encrypt the export with this age public `key` (age1…). May be repeated.")
+			f.Var(&keyFiles, "pgp-key", "Encrypt the export with the PGP public key in this `file`. May be repeated.")
 			unencrypted := f.Bool("unencrypted", false, "Do not encrypt the export. Anyone who can read the file can then read every secret.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if len(recipients)+len(keyFiles) == 0 && !*unencrypted {

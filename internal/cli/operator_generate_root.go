@@ -22,9 +22,10 @@ func generateRootCommand() *command {
 		name: "generate-root", synopsis: "Create a root token from unseal keys",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
-Creates a root token. One person runs the command with -init, and keeps the one-time password that it prints. Key
+Creates a root token. One person runs the command with -init, and saves the one-time password from the output. Key
 holders then enter their unseal or recovery keys until the threshold is reached. The person who enters the last key
-sees the token, encoded with that password. By default, each person needs a token with sudo on sys/generate-root/*.
+sees the token, encoded with the one-time password. By default, each person needs a token with sudo on
+sys/generate-root/*.
 
     $ {cmd} -init
     $ {cmd}
@@ -138,7 +139,7 @@ func (g *generateRoot) provide(ctx context.Context, c *call, client *api.Client)
 	nonce := g.nonce
 	if nonce == "" && err == nil {
 		if !st.Started {
-			return usagef("No root token generation is in progress: start one with -init. A failover or a restart cancels an attempt.")
+			return usagef("No root token generation is in progress: start one with -init. If one was started earlier, a failover or a restart may have canceled it.")
 		}
 		nonce = st.Nonce
 		if c.isTable() {

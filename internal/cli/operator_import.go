@@ -24,8 +24,9 @@ import (
 
 const importHelp = `
 Imports the data of a Vault or OpenBao cluster: secrets (with all versions), policies, mounts, users, tokens, keys
-and certificates. The target cluster must be new. Clients keep their credentials. PATH is a Raft snapshot, a stopped
-server's data directory (storage "raft" or "file"), a tar archive of that directory, or an 'operator export' file.
+and certificates. The target cluster must be new. Clients can keep using their existing credentials. PATH is a Raft
+snapshot, an 'operator export' file, or the data directory of a stopped server. The directory must hold "raft" or
+"file" storage, and may be packed as a tar archive.
 
     $ {cmd} -dry-run old.snap
     $ {cmd} old.snap
@@ -38,21 +39,21 @@ server's data directory (storage "raft" or "file"), a tar archive of that direct
     $ {cmd} -namespace=team old.snap
 
 -from copies a running server through its API, and keeps syncing changes until you interrupt the command. The
-command copies the data that the token in VAULT_FROM_TOKEN can read, and reports the data that the API does not
-expose.
+command reads the old server with the token in VAULT_FROM_TOKEN, and copies everything that this token can read. The
+report lists the data that the API does not expose.
 
     $ {cmd} -from=https://old:8200
 
--in-place imports the data that Vault has left in the server's own storage directory. If another node has newer
-data, that data is imported instead. The command needs no token, and prompts for Vault's unseal or recovery keys.
-Those keys stay valid after the import.
+-in-place imports the data that Vault has left in the server's own storage directory. If another node of the Vault
+cluster has newer data, that node's data is imported instead. The command needs no token, and prompts for Vault's
+unseal or recovery keys. Those keys stay valid after the import.
 
     $ {cmd} -in-place
 
-For a snapshot or directory, the command prompts for the old cluster's unseal keys. You can also pipe them in, one
-per line or as the output of 'operator init -format=json'. If the old cluster used an auto seal, pass -seal-config.
-Without that flag, the command explains how to unwrap the old cluster's key yourself, and prompts for the unwrapped
-key.
+For a snapshot or directory, the command prompts for the old cluster's unseal keys. You can also pipe the keys to
+stdin. Give one key per line, or the output of 'operator init -format=json'. If the old cluster used an auto seal,
+pass -seal-config. Without that flag, you must unwrap the old cluster's key yourself. The command prints
+instructions, and then prompts for the unwrapped key.
 
     $ {cmd} -seal-config=vault.hcl old.snap
 
@@ -78,9 +79,9 @@ func importCommand() *command {
 				case inPlace.given():
 					return c.importInPlace(ctx, client, &inPlace, *dryRun, *failOnLoss)
 				case (len(c.args) == 0) == (old.address == ""):
-					return usagef("Pass either the path of a snapshot, data directory or export, or -from with the address of a running server")
+					return usagef("Pass either a PATH or -from. PATH is a snapshot, data directory or export. -from takes the address of a running server")
 				case old.address != "" && (*dryRun || *failOnLoss):
-					return usagef("-dry-run and -fail-on-loss apply only to files: to test -from, copy to a throwaway server")
+					return usagef("-dry-run and -fail-on-loss do not work with -from: to test the copy, run it against a throwaway target server")
 				case old.address != "" && *sealConfig != "":
 					return usagef("-seal-config applies only to a snapshot or a data directory, not to -from")
 				case old.address != "":
@@ -99,9 +100,9 @@ func importCommand() *command {
 
 // importFile imports the snapshot, data directory or export that the argument names.
 func (c *call) importFile(ctx context.Context, client *api.Client, identity, sealConfig string, fields url.Values) error {
-	if !signal.Ignored(syscall.SIGHUP) { // under nohup, SIGHUP must stay ignored
+	if !signal.Ignored(syscall.SIGHUP) { // if the command runs under nohup, keep ignoring SIGHUP
 		var stop func()
-		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP) // a closed terminal must not leave an unpacked archive behind
+		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP) // so that an unpacked archive is removed if the terminal closes
 		defer stop()
 	}
 	file, err := c.openImport(c.args[0], identity)
@@ -156,7 +157,7 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 	if err != nil {
 		return nil, err
 	}
-	client.ClearNamespace()    // the endpoint is in the root namespace
+	client.ClearNamespace()    // send the request to the root namespace; a form field names the target namespace
 	client.SetClientTimeout(0) // a large import can take any amount of time
 	client.SetMaxRetries(0)
 	req := client.NewRequest("POST", "/v1/sys/storage/raft/snapshot-import")

@@ -23,7 +23,7 @@ func (c *call) openDataDir(name string) (*importFile, error) {
 	if dir.TakenOver {
 		dir.Close()
 		return nil, usagef("Strongroom has taken over %s, so Vault's files there lack all writes since the takeover. To copy the current data, "+
-			"use 'vault operator raft snapshot save' and 'restore'. To import Vault's files anyway, pass the path of vault.db (Raft) or core (file backend) in that directory", name)
+			"use 'vault operator raft snapshot save' and 'restore'. To import Vault's files anyway, pass the path of that directory's vault.db file (Raft) or its \"core\" subdirectory (file backend)", name)
 	}
 	records := &dirSnapshot{dir: dir}
 	if _, err := records.Seek(0, io.SeekStart); err != nil {
@@ -50,7 +50,7 @@ func readDataDir(name string) (*foreign.Dir, error) {
 	}
 	defer file.Close()
 	head := make([]byte, 20)
-	_, _ = file.ReadAt(head, 0) // ignore a short read: a file that small is not a database
+	_, _ = file.ReadAt(head, 0) // ignore a short read, because a file smaller than head cannot be a database
 	switch {
 	case filepath.Base(name) == "vault.db" || bytes.HasSuffix(head, []byte(boltMagic)):
 		return foreign.ReadDir(name)
@@ -63,19 +63,19 @@ func readDataDir(name string) (*foreign.Dir, error) {
 // boltMagic is the magic number of a bbolt database. It comes after the first page's header.
 const boltMagic = "\xed\xda\x0c\xed"
 
-// dirWarnings returns the reasons why a directory may be missing writes that its cluster acknowledged.
+// dirWarnings returns warnings if the data directory may lack some of the cluster's committed writes.
 func dirWarnings(info foreign.Info) (warnings []string) {
 	if info.Kind == foreign.Raft && !info.HasLog {
 		warnings = append(warnings, "raft/raft.db was not found next to vault.db, so the node's last writes may be missing. Copy the whole data directory.")
 	}
 	if len(info.Servers) > 1 {
-		warnings = append(warnings, fmt.Sprintf("This is the data of one of %d nodes, up to term %d, index %d. Another node may have later writes: "+
-			"run -dry-run with each node's directory, and import the directory with the highest term. If the terms are equal, choose the highest index.", len(info.Servers), info.Last.Term, info.Last.Index))
+		warnings = append(warnings, fmt.Sprintf("This directory belongs to one of %d nodes, and its data ends at Raft term %d, index %d. Another node may have later writes: "+
+			"run this command with -dry-run on each node's directory, and import the directory that has the highest term. If the terms are equal, choose the highest index.", len(info.Servers), info.Last.Term, info.Last.Index))
 	}
 	return warnings
 }
 
-// dirSnapshot reads a data directory as a snapshot.
+// dirSnapshot streams the contents of a data directory in the format of a snapshot.
 type dirSnapshot struct {
 	dir     *foreign.Dir
 	stream  io.ReadCloser

@@ -62,7 +62,7 @@ func (c *call) openImport(name, identity string) (*importFile, error) {
 func (f *importFile) setUpDecryption(identity string) error {
 	armored := bytes.HasPrefix(f.head, []byte(ageArmorHeader))
 	switch {
-	case bytes.HasPrefix(f.head, []byte(pgpArmorHeader)), len(f.head) > 0 && f.head[0]&0x80 != 0: // every OpenPGP packet starts with this bit set
+	case bytes.HasPrefix(f.head, []byte(pgpArmorHeader)), len(f.head) > 0 && f.head[0]&0x80 != 0: // the high bit is set in the first byte of every OpenPGP packet
 		return usagef("The file is encrypted with PGP: decrypt it in a pipe, such as 'gpg -d FILE | vault operator import -'")
 	case !armored && !bytes.HasPrefix(f.head, []byte(ageHeader)):
 		return nil

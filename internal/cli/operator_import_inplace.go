@@ -24,17 +24,17 @@ func (o *inPlaceOptions) declare(f *flag.FlagSet) {
 // given reports whether the user has set any of the flags.
 func (o *inPlaceOptions) given() bool { return o.enabled || len(o.lostNodes) > 0 }
 
-// importInPlace asks the server to create a cluster from the Vault data in its storage directory.
+// importInPlace asks the server to create a cluster from the data that Vault left in the server's storage directory.
 func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlaceOptions, dryRun, failOnLoss bool) error {
 	switch {
 	case !o.enabled:
 		return usagef("-lost-node needs -in-place")
 	case len(c.args) > 0 || c.given("from", "identity", "seal-config"):
-		return usagef("-in-place reads the server's own storage directory: leave out the file, -from, -identity and -seal-config")
+		return usagef("-in-place reads the server's own storage directory: leave out PATH, -from, -identity and -seal-config")
 	case client.Namespace() != "":
 		return usagef("-in-place imports a whole cluster: leave -namespace and VAULT_NAMESPACE empty")
 	case c.options.curl || c.options.policy:
-		return usagef("-in-place does not support -output-curl-string and -output-policy")
+		return usagef("-in-place does not support -output-curl-string or -output-policy")
 	}
 	status, err := fetchStatus(ctx, client)
 	switch {
@@ -44,7 +44,7 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 		return usagef("The server at %s is not Strongroom. Replace Vault with Strongroom on every node first", client.Address())
 	}
 	var keys []string
-	if status.VaultData != "" && status.T > 0 { // otherwise ask for no keys: the server rejects the request and gives the reason
+	if status.VaultData != "" && status.T > 0 { // otherwise skip the prompt, because the server will reject the import and explain why
 		if keys, err = c.readVaultKeys(ctx, status); err != nil {
 			return err
 		}
@@ -56,7 +56,7 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	return c.print(report, func() string { return describeImport(report) + inPlaceNextSteps(report, status) })
 }
 
-// readVaultKeys reads as many of Vault's unseal or recovery keys as the server needs.
+// readVaultKeys reads Vault's unseal or recovery keys from the user. status gives the number of keys needed.
 func (c *call) readVaultKeys(ctx context.Context, status *sealStatus) ([]string, error) {
 	label := "Unseal Key"
 	if status.RecoverySeal {
@@ -96,5 +96,5 @@ func inPlaceNextSteps(report *takeover.Report, status *sealStatus) string {
 	case status.RecoverySeal:
 		return text + "\nThe other nodes join and unseal automatically."
 	}
-	return text + "\nRun \"vault operator unseal\" with the same keys on each of the other nodes to join them to the cluster."
+	return text + "\nTo join the other nodes to the cluster, run \"vault operator unseal\" on each of them. Use the same keys."
 }

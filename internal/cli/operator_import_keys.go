@@ -13,11 +13,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// collectKeyFields returns the form fields that the server needs to decrypt file. They contain either the unseal keys, or the
-// key that the auto seal has unwrapped.
+// collectKeyFields returns the form fields that the server needs to decrypt file. The fields contain the unseal keys or, for an
+// auto seal, the unwrapped key.
 func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
 	if file.closer == nil {
-		return nil, usagef("The data on stdin is not an export. Pass a snapshot as a file, because stdin is reserved for the snapshot's keys")
+		return nil, usagef("The data on stdin is not an export. Pass a snapshot as a file, because stdin is reserved for the old cluster's keys")
 	}
 	sealing, err := file.readSealing()
 	if err != nil {
@@ -38,8 +38,8 @@ func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfi
 	return url.Values{"unwrapped_key": {base64.StdEncoding.EncodeToString(key)}}, nil
 }
 
-// unwrapOldSealKey returns the plaintext of root.Sealed. It decrypts with the seal in the file sealConfig. If sealConfig is empty
-// or the seal is not supported, it asks the user for the plaintext.
+// unwrapOldSealKey returns the plaintext of root.Sealed. It decrypts with the seal that is configured in the file named by
+// sealConfig. If sealConfig is empty or the seal is not supported, it asks the user for the plaintext.
 func (c *call) unwrapOldSealKey(ctx context.Context, sealConfig string, root foreign.Wrapped) ([]byte, error) {
 	if sealConfig == "" {
 		return c.readUnwrappedKey(ctx, root)
@@ -54,7 +54,8 @@ func (c *call) unwrapOldSealKey(ctx context.Context, sealConfig string, root for
 	return key, nil
 }
 
-// readShares prompts for as many key shares as threshold requires, or reads them from stdin. label is "Unseal Key" or "Recovery Key".
+// readShares prompts for key shares, or reads them from stdin. threshold is the number of shares needed. label is "Unseal Key" or
+// "Recovery Key".
 func (c *call) readShares(ctx context.Context, label string, threshold int) ([]string, error) {
 	if c.ReadPassword == nil {
 		text, err := c.pipedSecret(label)
@@ -66,8 +67,8 @@ func (c *call) readShares(ctx context.Context, label string, threshold int) ([]s
 	return promptShares(ctx, c, label+" %d of %d of the old cluster", threshold)
 }
 
-// promptShares prompts on the terminal for as many key shares as threshold requires. label is a format string that takes the
-// share's number and the threshold.
+// promptShares prompts on the terminal for key shares. threshold is the number of shares needed. label is a format string that
+// takes the share's number and the threshold.
 func promptShares(ctx context.Context, c *call, label string, threshold int) ([]string, error) {
 	var keys []string
 	for n := range threshold {
@@ -83,9 +84,9 @@ func promptShares(ctx context.Context, c *call, label string, threshold int) ([]
 // parsePipedKeys returns the keys in text, which was read from stdin.
 func parsePipedKeys(text string) ([]string, error) { return parseKeys(text, "on stdin") }
 
-// parseKeys returns the keys in text, which has one key per line or is the output of an init or rekey in any format.
-// location describes the source of text in errors.
-// Recovery keys are accepted too, because a migration away from an auto seal turns them into unseal keys.
+// parseKeys returns the keys in text. The text has one key per line, or is the output of "operator init" or "operator rekey" in
+// any format. Error messages use location to say where the text came from. Recovery keys are accepted too, because a migration
+// away from an auto seal turns them into unseal keys.
 func parseKeys(text, location string) ([]string, error) {
 	var response map[string]json.RawMessage
 	if json.Unmarshal([]byte(text), &response) == nil {
@@ -96,8 +97,8 @@ func parseKeys(text, location string) ([]string, error) {
 			}
 		}
 	}
-	// Labels, comments and tokens are skipped. A key that lacks a few characters still matches, so that it is reported as invalid
-	// rather than skipped.
+	// Labels, comments and tokens are skipped. The pattern also matches a key that is a few characters too short. The user then
+	// gets an error about that key, instead of having it skipped.
 	var keys []string
 	for _, match := range regexp.MustCompile(`(?:^|[^\w+/.-])([A-Za-z0-9+/]{36,}={0,2})`).FindAllStringSubmatch(text, -1) {
 		keys = append(keys, match[1])
@@ -133,7 +134,7 @@ func (c *call) readUnwrappedKey(ctx context.Context, root foreign.Wrapped) ([]by
 		return key, nil
 	}
 	clear(key)
-	const wrongKey = "That is not the unwrapped key for this data. Recovery keys and unseal keys cannot open an auto seal."
+	const wrongKey = "That is not the unwrapped key for this data. Recovery keys and unseal keys cannot decrypt data that an auto seal protects."
 	if interactive {
 		return nil, usagef("%s", wrongKey)
 	}

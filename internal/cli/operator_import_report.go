@@ -10,7 +10,8 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// countLabels maps keys of the report's counts to display labels. The keys themselves are part of the JSON output and cannot change.
+// countLabels maps keys of the report's counts to display labels. The keys cannot be renamed, because they are part of the JSON
+// output.
 var countLabels = map[string]string{"tokens that had ended": "expired or revoked tokens, skipped"}
 
 // describeImport formats an import report as text. Losses that affect security come first.

@@ -8,8 +8,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// Users paste the printed command into a shell, and the imported data has not been authenticated yet. To prevent shell injection,
-// the command includes only values that match these patterns.
+// kmsCommand builds a shell command from unauthenticated values in the old data, and users paste that command into a shell. To
+// prevent shell injection, the command includes only values that match these patterns.
 var (
 	awsKeyARN     = regexp.MustCompile(`^arn:[\w-]+:kms:(\w[\w-]*):`)
 	gcpKeyName    = regexp.MustCompile(`^projects/([\w.:-]+)/locations/([\w-]+)/keyRings/([\w-]+)/cryptoKeys/([\w-]+)(/|$)`)
@@ -33,12 +33,12 @@ func unwrapHelp(root foreign.Wrapped) string {
 		if root.SealType == "pkcs11" {
 			intro += withConfig + "\nOr unwrap the key yourself. "
 		}
-		return fmt.Sprintf("%sIn the seal's key service, use the key %q to decrypt the value below (shown in base64). Then encode the result in base64:\n\n    %s%s",
+		return fmt.Sprintf("%sIn the seal's KMS or HSM, use the key %q to decrypt the value below (shown in base64). Then encode the result in base64:\n\n    %s%s",
 			intro, root.KeyID, base64.StdEncoding.EncodeToString(root.Sealed()), nextStep)
 	case root.SealType == "transit":
 		intro += withConfig + "\nOr unwrap the key on the transit server"
 	default:
-		intro += withConfig + "\nOr unwrap the key with credentials that can use the seal's key"
+		intro += withConfig + "\nOr unwrap the key yourself, using credentials that have access to the seal's KMS key"
 	}
 	if placeholders != "" {
 		intro += ". Replace " + placeholders + " with the values from the seal stanza"
@@ -63,7 +63,7 @@ func kmsCommand(root foreign.Wrapped) (command, placeholders string) {
 			m, placeholders = []string{"", "PROJECT", "REGION", "KEY_RING", "CRYPTO_KEY"}, "PROJECT, REGION, KEY_RING and CRYPTO_KEY"
 		}
 		command = decode + fmt.Sprintf("gcloud kms decrypt --project=%s --location=%s --keyring=%s --key=%s --ciphertext-file=- --plaintext-file=- | base64", m[1], m[2], m[3], m[4])
-	case "azurekeyvault": // uses az rest, because Vault's Azure identity has the unwrapKey permission and az has no unwrap command
+	case "azurekeyvault": // Vault's Azure identity has the unwrapKey permission; the az CLI can call unwrapKey only through "az rest"
 		if azureVersion.MatchString(root.KeyID) && azureValue.Match(sealed) {
 			command = fmt.Sprintf(`az rest --method post --resource https://vault.azure.net --url 'https://VAULT_NAME.vault.azure.net/keys/KEY_NAME/%s/unwrapkey?api-version=7.4' `+
 				`--body '{"alg":"RSA-OAEP-256","value":"%s"}' --query value --output tsv`, root.KeyID, sealed)

@@ -24,8 +24,8 @@ func TestUnwrapCommands(t *testing.T) {
 	}
 }
 
-// An altered snapshot must not inject shell code into the command that users paste. It also must not send control characters to
-// their terminal.
+// An altered snapshot must not inject shell code into the command that users paste. The snapshot also must not be able to send
+// control characters to the user's terminal.
 func TestUnwrapCommandsTakeNoShellCode(t *testing.T) {
 	for seal, valid := range map[string][2]string{
 		"awskms":        {"arn:aws:kms:eu-west-1:1:key/2", "v"},

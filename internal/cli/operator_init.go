@@ -226,9 +226,9 @@ const recoveryAdvice = `Success! Vault is initialized
 
 Save these now: they are shown only once. Give each share to a different person.
 
-The server unseals itself with its auto seal. The shares cannot decrypt the
-data, so never delete the seal's key. It takes %d of the %d shares to approve
-"vault operator generate-root", a rekey or a change of seal.
+The server unseals itself with its auto seal. Never delete the seal's key: without
+it, even the shares cannot decrypt the data. You need %d of the %d shares to
+run "vault operator generate-root", to rekey, or to change the seal.
 
 Next, run "vault login".`
 
@@ -236,10 +236,10 @@ const bothKindsAdvice = `Success! Vault is initialized
 
 Save these now: they are shown only once. Give each share to a different person.
 
-The server unseals itself. If its auto seals fail, %d of the %d shares unseal it
-with "vault operator unseal". The shares also decrypt the server's disks and
-snapshots, so protect the shares as you protect the data. You also need them to
-approve "vault operator generate-root", a rekey or a change of seals.
+The server unseals itself. If its auto seals fail, run "vault operator unseal"
+with %d of the %d shares. The shares also decrypt the server's disks and
+snapshots, so protect the shares as you protect the data. You also need the
+shares to run "vault operator generate-root", to rekey, or to change the seals.
 
 Next, run "vault login".`
 
@@ -257,7 +257,7 @@ func encryptedNote(request *api.InitRequest) string {
 	if len(what) == 0 {
 		return ""
 	}
-	return "\n\nPGP protects " + strings.Join(what, " and ") + ". To decrypt a value, its holder runs:\n\n    " + decryptCommand
+	return "\n\nPGP protects " + strings.Join(what, " and ") + ". To decrypt a value, the owner of the matching PGP key runs:\n\n    " + decryptCommand
 }
 
 func pgpKeys(files []string) ([]string, error) {

@@ -14,7 +14,7 @@ import (
 func raftGroup() *command {
 	return &command{
 		name: "raft", synopsis: "Manage the Raft cluster",
-		help: "Manages the members of the Raft cluster, and its snapshots.",
+		help: "Manages the Raft cluster's members and snapshots.",
 		sub: []*command{
 			autopilotGroup(), joinCommand(), listPeersCommand(), removePeerCommand(), rotateCACommand(), snapshotGroup(),
 		},
@@ -26,8 +26,8 @@ func joinCommand() *command {
 		name: "join", synopsis: "Join a node to a cluster",
 		usage: "[options] [LEADER_API_ADDR | AUTO_JOIN]", max: 1, output: formatted,
 		help: `
-Joins the node at -address to the cluster of another node. The joining node must not have any data yet. If the
-cluster uses unseal keys, the node becomes a member once you unseal it with those keys.
+Adds a node to an existing cluster. -address names the node to add. The joining node must not have any data yet. If
+the cluster uses unseal keys, the node becomes a member once you unseal it with those keys.
 
     $ {cmd} -leader-ca-cert=@ca.pem https://vault-0.example.com:8200
     $ {cmd} 'provider=k8s namespace=vault label_selector="app.kubernetes.io/name=vault"'`,
@@ -38,8 +38,8 @@ cluster uses unseal keys, the node becomes a member once you unseal it with thos
 			f.StringVar(&request.LeaderClientKey, "leader-client-key", "", "`PEM` private key of the client certificate. Pass the PEM text or @FILE.")
 			f.BoolVar(&request.Retry, "retry", false, "Keep retrying if the node cannot join immediately.")
 			f.BoolVar(&request.NonVoter, "non-voter", false, "Join as a permanent non-voter, which replicates all data and serves reads.")
-			f.StringVar(&request.AutoJoinScheme, "auto-join-scheme", "", "Scheme of the addresses that the AUTO_JOIN argument discovers: https or http.")
-			f.UintVar(&request.AutoJoinPort, "auto-join-port", 0, "Port of the addresses that the AUTO_JOIN argument discovers. 0 uses 8200.")
+			f.StringVar(&request.AutoJoinScheme, "auto-join-scheme", "", "URL scheme for connecting to the nodes that AUTO_JOIN finds: https or http.")
+			f.UintVar(&request.AutoJoinPort, "auto-join-port", 0, "Port for connecting to the nodes that AUTO_JOIN finds. 0 uses 8200.")
 			return joinAction(&request)
 		},
 	}
@@ -89,9 +89,9 @@ func removePeerCommand() *command {
 		name: "remove-peer", synopsis: "Remove a node from the cluster",
 		usage: "[options] SERVER_ID", min: 1, max: 1, output: formatted,
 		help: `
-Removes a running or dead node, and blocks it from the cluster. Before the node can join again as a new node, you
-must delete its data. If its storage directory has a "strongroom" subdirectory, delete that subdirectory. Otherwise
-delete the whole storage directory.
+Removes a node from the cluster, whether the node is running or dead. The removed node cannot reconnect. To join it
+again as a new node, first delete its data. If its storage directory has a "strongroom" subdirectory, delete that
+subdirectory. Otherwise delete the whole storage directory.
 
     $ {cmd} vault-2`,
 		setup: func(f *flag.FlagSet) action {
@@ -112,10 +112,10 @@ func rotateCACommand() *command {
 		name: "rotate-ca", synopsis: "Rotate the CA of the cluster port",
 		usage: "[options]", output: formatted,
 		help: `
-Rotates the CA that the nodes use to authenticate each other, without downtime. This takes a few seconds if all
-nodes are up. Otherwise the rotation waits for the nodes that are down. -status shows the progress.`,
+Rotates the CA that the nodes use to authenticate each other. The rotation causes no downtime, and takes a few
+seconds if all nodes are up. Otherwise the rotation waits for the nodes that are down. -status shows the progress.`,
 		setup: func(f *flag.FlagSet) action {
-			status := f.Bool("status", false, "Show the progress of the CA rotation without starting a new one.")
+			status := f.Bool("status", false, "Only show the progress of the CA rotation. Do not start a new rotation.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				var secret *api.Secret
 				var err error
@@ -235,7 +235,7 @@ Changes the given autopilot settings. The other settings do not change.
 			f.Uint64("max-trailing-logs", 0, "Maximum number of log entries that a healthy node can lag behind the leader.")
 			f.Uint("min-quorum", 0, "Minimum number of voters to keep when removing dead nodes.")
 			f.String("server-stabilization-time", "", "A new node must be healthy for this `duration` before it becomes a voter.")
-			f.Bool("disable-upgrade-migration", false, "Ignored. This flag applies only to Vault Enterprise upgrades.")
+			f.Bool("disable-upgrade-migration", false, "Ignored. Only Vault Enterprise uses this flag, for its automated upgrades.")
 			drTokenFlag(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				data := map[string]any{}

@@ -43,8 +43,8 @@ func summarizeError(err error) string {
 	return strings.Join(strings.Fields(fmt.Sprintf("HTTP %d %s", respErr.StatusCode, strings.Join(respErr.Errors, "; "))), " ")
 }
 
-// isFatal reports whether err stops the sync. A connection failure, a server error or a rate limit stops it. The rejection of one
-// request does not.
+// isFatal reports whether err stops the sync. Connection failures, 5xx responses and 429 responses stop the sync. Other error
+// responses do not.
 func isFatal(err error) bool {
 	var respErr *api.ResponseError
 	return err != nil && (!errors.As(err, &respErr) || respErr.StatusCode >= http.StatusInternalServerError || respErr.StatusCode == http.StatusTooManyRequests)

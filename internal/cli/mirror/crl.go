@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// copyCRL copies a CRL of a cert auth method. It reports whether the new server rejects every certificate that the old server
-// rejects.
+// copyCRL copies a CRL of a cert auth method. It returns true only if the copy revokes the same certificates as the original, and
+// the original is not fetched from a URL.
 func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
@@ -36,14 +36,14 @@ func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 	}
 	m.saveState(apiPath, stateOf(serials))
 	if asString(asMap(data["cdp"])["url"]) != "" {
-		m.alert(apiPath, "the new server does not fetch CRLs from a URL. Upload the CRL's content to the old server and copy again. Upload the CRL again whenever it changes")
+		m.alert(apiPath, "the new server does not fetch CRLs from a URL. On the old server, replace the URL with the CRL itself, and then copy again. Repeat this whenever the CRL changes")
 		return false, nil
 	}
 	return true, nil
 }
 
-// buildCRL returns a PEM CRL with these decimal serial numbers. The old server keeps only the numbers, and the new server does not
-// check the signature, so a throwaway key signs the CRL.
+// buildCRL returns a PEM CRL with these decimal serial numbers. The CRL must be rebuilt because the old server stores only the
+// serial numbers. A throwaway key signs it, because the new server does not check the signature.
 func buildCRL(serials map[string]any) (string, error) {
 	now := time.Now()
 	list := &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: now, NextUpdate: now}

@@ -11,19 +11,19 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// mountLayout lists the API paths of a mount type, in the order in which they are copied. A path that ends in a slash is listed,
-// and each of its objects is copied.
+// mountLayout lists the API paths of a mount type, in the order in which they are copied. A path that ends in a slash is a
+// folder, and every object in the folder is copied.
 type mountLayout struct {
-	restrictions []string          // paths that restrict the whole mount; if any of them fails to copy, the paths in objects are skipped
-	objects      []string          // all other paths that can be read and written
-	writeOnly    map[string]string // maps a parameter to advice about an unreadable secret; the advice applies if the parameter is set
-	uncopyable   map[string]string // maps the path of a list to the reason why its objects cannot be copied
+	restrictions []string          // paths of mount-wide restrictions; unless all are copied, the rest of the mount is skipped
+	objects      []string          // the mount's other paths; each is read on the old server and written to the new server
+	writeOnly    map[string]string // messages about unreadable secrets, keyed by the parameter that shows that the secret is in use
+	uncopyable   map[string]string // why certain objects cannot be copied, keyed by the path that lists them
 }
 
 var jwtLayout = mountLayout{objects: []string{"config", "role/"}, writeOnly: map[string]string{"oidc_client_id": "oidc_client_secret cannot be read; set it on the new server"}}
 
 var ldapLayout = mountLayout{objects: []string{"config"}, uncopyable: map[string]string{
-	"static-role": "not copied, because both servers would rotate the password; create the role after you switch over",
+	"static-role": "not copied, because both servers would then rotate the same password; create the role after you switch to the new server",
 	"role":        "dynamic roles are not supported",
 	"library":     "service account libraries are not supported",
 }}
@@ -39,7 +39,7 @@ var mountLayouts = map[string]mountLayout{
 	"auth/ldap":       {restrictions: []string{"groups/", "users/"}, objects: []string{"config"}, writeOnly: map[string]string{"binddn": "bindpass cannot be read; set it on the new server"}},
 	"auth/token":      {objects: []string{"roles/"}},
 	"auth/userpass":   {objects: []string{"users/"}},
-	"database":        {objects: []string{"config/", "roles/"}, uncopyable: map[string]string{"static-roles": "not copied, because the new server would rotate the password immediately; create the role after you switch over"}},
+	"database":        {objects: []string{"config/", "roles/"}, uncopyable: map[string]string{"static-roles": "not copied, because the new server would rotate the password immediately; create the role after you switch to the new server"}},
 	"generic":         {},
 	"kubernetes":      {objects: []string{"config", "roles/"}, writeOnly: map[string]string{"kubernetes_host": "service_account_jwt cannot be read; if the old server has one, set it on the new server"}},
 	"kv":              {},
@@ -47,7 +47,7 @@ var mountLayouts = map[string]mountLayout{
 	"openldap":        ldapLayout,
 	"pki": {objects: []string{"config/urls", "config/crl", "config/cluster", "config/auto-tidy", "roles/", "config/acme"}, uncopyable: map[string]string{
 		"keys":                    "private keys cannot be read; import a snapshot, or create a new issuer",
-		"issuers":                 "issuers are not copied without their keys; import a snapshot, or create a new issuer",
+		"issuers":                 "issuers are not copied, because their private keys cannot be read; import a snapshot, or create a new issuer",
 		"certs":                   "certificates and their revocations are not copied",
 		"eab":                     "the EAB key cannot be read; create a new one",
 		"acme/mgmt/account/keyid": "ACME accounts are not copied; the client must register again",
@@ -104,27 +104,27 @@ func (m *mount) copy(ctx context.Context) error {
 	return nil
 }
 
-// reportIfUnreadable raises an alert and returns true if the token cannot read a secrets engine's configuration. The mount's content
-// is still copied, because a secrets engine grants no extra access without its configuration.
+// reportIfUnreadable raises an alert and returns true if the token cannot read a secrets engine's configuration. The mount's
+// content is still copied, because the missing configuration gives nobody extra access to a secrets engine.
 func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 	_, err := read(ctx, m.from, m.path+name)
 	if err == nil || isNotConfigured(err) || isFatal(err) {
 		return false
 	}
-	m.alert(m.path+name, "the token cannot read this path, so the mount is copied without the settings and limits at this path. Grant the token read access and copy again")
+	m.alert(m.path+name, "the token cannot read this configuration, so the mount is copied without these settings and limits. Grant the token read access and copy again")
 	return true
 }
 
-// withholdContent reports that the mount stays empty. In an auth method, it also deletes the roles and users that an earlier sync
-// copied.
+// withholdContent raises an alert that the mount's content is not copied. If the mount is an auth method, withholdContent also
+// deletes previously copied roles and users from the new server.
 func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string) error {
 	m.alert(m.path, "its content is not copied, because "+cause)
 	if m.qualifiedType() == m.mountType { // a secrets engine
 		return nil
 	}
-	if m.mountType == "ldap" || m.mountType == "github" { // these methods allow logins with only their configuration, which cannot be deleted
+	if m.mountType == "ldap" || m.mountType == "github" { // these methods need no role or user to allow a login, and their configuration cannot be deleted
 		if dstData, _ := read(ctx, m.to, m.path+"config"); !isZero(dstData["userdn"]) || !isZero(dstData["upndomain"]) || !isZero(dstData["organization"]) {
-			m.alert(m.path+"config", "this configuration exists on the new server and allows logins without the old server's restriction; disable the auth method on the new server")
+			m.alert(m.path+"config", "this configuration allows logins on the new server, although a restriction from the old server is missing there; disable the auth method on the new server")
 		}
 		return nil
 	}
@@ -137,14 +137,14 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 	return forEachParallel(ctx, names, func(ctx context.Context, name string) error {
 		data, err := m.readSource(ctx, list+name)
 		if err == nil && !m.deleteEarlierCopy(ctx, list+name, data) {
-			m.alert(list+name, "the new server has its own version, which allows logins without the old server's restriction; review that version")
+			m.alert(list+name, "the new server has its own version of this object. That version allows logins although a restriction from the old server is missing. Review that version")
 		}
 		return err
 	})
 }
 
-// copyAll copies one path of a mountLayout, and reports whether all of it was copied. It deletes objects that the old server no
-// longer lists.
+// copyAll copies one path of a mountLayout, and reports whether all of it was copied. If the old server no longer lists an
+// object, copyAll deletes the object's copy.
 func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err error) {
 	if !strings.HasSuffix(name, "/") {
 		return m.copySingleton(ctx, name)
@@ -167,13 +167,13 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 		return false, err
 	}
 	m.prune(ctx, listedAll, m.path+name, names)
-	if m.qualifiedType() != m.mountType && name != "crls/" { // only for auth methods; an extra CRL grants no access
+	if m.qualifiedType() != m.mountType && name != "crls/" { // report extra objects only in auth methods, and skip CRLs because they grant no access
 		reportTargetOnly(ctx, m.namespaceCopy, listedAll, m.path+name, names)
 	}
 	return listedAll && !failed.Load(), nil
 }
 
-// copier returns the function that copies one object of a list.
+// copier returns the copy function for the objects in a folder, such as "role/".
 func (m *mount) copier(list string) func(ctx context.Context, apiPath string) (bool, error) {
 	switch m.mountType + " " + list {
 	case "approle role/":
@@ -203,8 +203,8 @@ func (m *mount) copyObject(ctx context.Context, apiPath string) (bool, error) {
 	return m.putRestricted(ctx, apiPath, data)
 }
 
-// copySingleton copies a path that holds a single object, and reports the object's secret fields that cannot be read. An object
-// that is not configured is treated as copied.
+// copySingleton copies a path that holds a single object. It reports write-only fields, such as passwords, as lost. If the old
+// server has no object at the path, copySingleton reports success.
 func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 	apiPath := m.path + name
 	data, err := read(ctx, m.from, apiPath)
@@ -232,7 +232,7 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 		if isZero(data["roles"]) {
 			return true, nil
 		}
-	case "config/auto-tidy": // on the new server, only certificates and issuers need tidying; the two deleted fields affect only Vault's metrics
+	case "config/auto-tidy": // the new server tidies only certificates and issuers; the two fields removed below configure only Vault's metrics
 		data["enabled"] = asBool(data["enabled"]) && (asBool(data["tidy_cert_store"]) || asBool(data["tidy_revoked_certs"]) || asBool(data["tidy_expired_issuers"]))
 		delete(data, "maintain_stored_certificate_counts")
 		delete(data, "publish_stored_certificate_count_metrics")
@@ -266,13 +266,13 @@ func (m *mount) copyUser(ctx context.Context, apiPath string) (bool, error) {
 	}
 	copied, err := m.putRestricted(ctx, apiPath, data)
 	if copied {
-		m.reportLoss(apiPath, "its password cannot be read; set a new one at the user's password path")
+		m.reportLoss(apiPath, "its password cannot be read; set a new password for this user on the new server")
 	}
 	return copied, err
 }
 
-// copyGitHubMapping copies the policies of a team or user. Vault stores the whole request, but uses only the value field. Vault
-// ignores that field unless it is a string.
+// copyGitHubMapping copies the policies of a team or user. Vault stores every field that was written to the mapping, but uses
+// only the field named "value". Vault ignores that field unless it is a string.
 func (m *mount) copyGitHubMapping(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
@@ -313,7 +313,7 @@ func (m *mount) copyConnection(ctx context.Context, apiPath string) (bool, error
 	}
 	copied, err := m.putRestricted(ctx, apiPath, data)
 	if copied {
-		m.reportLoss(apiPath, "its password cannot be read; set it on the new server")
+		m.reportLoss(apiPath, "the database password cannot be read; set the password on the new server")
 	}
 	return copied, err
 }
@@ -325,7 +325,7 @@ func (m *mount) copyDatabaseRole(ctx context.Context, apiPath string) (bool, err
 		return false, err
 	}
 	if m.lastState(m.path+"config/"+asString(data["db_name"])) == (syncState{}) {
-		m.reportLoss(apiPath, "not copied, because its connection is not copied")
+		m.reportLoss(apiPath, "not copied, because the role's database connection is not copied")
 		return false, nil
 	}
 	return m.putRestricted(ctx, apiPath, data)

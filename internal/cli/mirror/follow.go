@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 
-// eventQueue holds the paths from the old server's events until the queue is drained.
+// eventQueue collects the paths that the old server's events report as changed.
 type eventQueue struct {
 	mu         sync.Mutex
 	paths      map[string]bool
@@ -48,9 +48,9 @@ func (n *eventQueue) setSubscribed(subscribed bool) (was bool) {
 	return was
 }
 
-// subscribe subscribes to the old server's events, unless it is already subscribed. It runs before a full sync, so that no change
-// is missed between the sync and the subscription. If the server does not support events or the token cannot subscribe, only the
-// full syncs find changes.
+// subscribe subscribes to the old server's events, unless it is already subscribed. Run calls it before each full sync, so that
+// changes made during the sync are not missed. If the server does not support events or the token cannot subscribe, only the full
+// syncs find changes.
 func (m *Mirror) subscribe(ctx context.Context) {
 	if m.events.setSubscribed(true) {
 		return
@@ -73,7 +73,7 @@ func (m *Mirror) subscribe(ctx context.Context) {
 		return
 	}
 	go func() {
-		defer m.events.setSubscribed(false) // the next full sync subscribes again
+		defer m.events.setSubscribed(false) // makes Run subscribe again before the next full sync
 		defer stream.Close()
 		_, _ = stream.Run(ctx, m.events.add)
 	}()
@@ -96,7 +96,7 @@ func (m *Mirror) followEvents(ctx context.Context) {
 	}
 }
 
-// handleEvent copies the secret at an event's path. The path is relative to the top-level namespace of the copy.
+// handleEvent copies the secret at an event's path. The path is relative to the namespace of the client m.From.
 func (m *Mirror) handleEvent(ctx context.Context, apiPath string) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
@@ -118,7 +118,7 @@ func (m *Mirror) handleEvent(ctx context.Context, apiPath string) {
 	}
 }
 
-// syncSecret copies a secret, or deletes it on the new server if it was deleted on the old server.
+// syncSecret copies a secret to the new server. If the old server no longer has the secret, syncSecret deletes the copy.
 func (m *mount) syncSecret(ctx context.Context, relPath string) error {
 	copySecret, apiPath, name := m.copySecretV1, m.path+relPath, relPath
 	if m.v2 {
@@ -132,7 +132,7 @@ func (m *mount) syncSecret(ctx context.Context, relPath string) error {
 	if srcData != nil {
 		return copySecret(ctx, name)
 	}
-	if copied := m.lastState(apiPath); copied != (syncState{}) { // a secret without a saved state is kept, because this process did not copy it
+	if copied := m.lastState(apiPath); copied != (syncState{}) { // without a saved state, this process did not copy the secret, so it must not delete it
 		m.clearState(apiPath)
 		m.removeSecret(ctx, apiPath, copied)
 	}

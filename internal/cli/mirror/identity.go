@@ -41,8 +41,9 @@ func (r identityCopy) copyIdentities(ctx context.Context) error {
 	return nil
 }
 
-// eachIdentity calls fn for each entity or group, and deletes those that the old server no longer has. If an entity or group cannot
-// be read, it might be disabled or have a deny policy. In that case, the content of auth methods is not copied, to prevent logins.
+// eachIdentity calls fn for each entity or group on the old server. It also deletes copies whose originals no longer exist. An
+// entity or group that cannot be read might be disabled or have a deny policy. So if any read fails, the content of auth methods
+// is not copied, which prevents logins.
 func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id string, data map[string]any) error) error {
 	ids, listedAll, err := r.listSource(ctx, "identity/"+kind+"/id")
 	if err != nil {
@@ -69,12 +70,13 @@ func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id 
 	return nil
 }
 
-// pruneIdentities is like prune, for entities and groups. It deletes them by ID, because not every name can be used in a path.
+// pruneIdentities deletes the copied entities or groups that no longer exist on the old server. It deletes by ID, because some
+// names cannot be used in a URL path.
 func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []string) {
 	prefix := "identity/" + kind + "/name/"
 	for apiPath := range r.takeDeleted(prefix, names) {
 		name := strings.TrimPrefix(apiPath, prefix)
-		if slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) }) { // the old and new names differ only in letter case
+		if slices.ContainsFunc(names, func(n string) bool { return strings.EqualFold(n, name) }) { // not deleted, but renamed: only the letter case changed
 			continue
 		}
 		if dstData, err := r.lookup(ctx, kind, name); err != nil {
@@ -85,7 +87,7 @@ func (r identityCopy) pruneIdentities(ctx context.Context, kind string, names []
 	}
 }
 
-// lookup returns the new server's entity or group of that name, or nil.
+// lookup finds an entity or group by name on the new server. It returns nil if there is none.
 func (r identityCopy) lookup(ctx context.Context, kind, name string) (map[string]any, error) {
 	secret, err := r.to.Logical().WriteWithContext(ctx, "identity/lookup/"+kind, map[string]any{"name": name})
 	if err != nil || secret == nil {
@@ -94,8 +96,9 @@ func (r identityCopy) lookup(ctx context.Context, kind, name string) (map[string
 	return secret.Data, nil
 }
 
-// restrictGroup records that a restriction on a group was not copied, and marks the group's members too. For an external group, it
-// also withholds the auth method of the group's alias. Any login through that method may join the group.
+// restrictGroup records that a restriction on a group was not copied. It records the same for each member of the group. If the
+// group is external, its alias names an auth method, and that method's content is not copied. Any user who logs in through that
+// method might become a member of the group.
 func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause string) {
 	if cause == "" || r.missing.identities[id] != "" {
 		return
@@ -107,7 +110,7 @@ func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause 
 	}
 }
 
-// restrictMethod marks the auth method of an alias as withheld, so that the method's content is not copied.
+// restrictMethod prevents the content of an alias's auth method from being copied.
 func (r identityCopy) restrictMethod(alias map[string]any, cause string) {
 	if accessor := asString(alias["mount_accessor"]); accessor != "" {
 		r.missing.methods[accessor] = cause
@@ -132,13 +135,14 @@ func (r identityCopy) copyEntity(ctx context.Context, id string, data map[string
 	aliases, _ := data["aliases"].([]any)
 	for _, alias := range aliases {
 		if dstData == nil || !r.copyAlias(ctx, "identity/entity-alias", dstData["id"], dstData["aliases"], asMap(alias)) {
-			r.restrictMethod(asMap(alias), "the entity "+asString(data["name"])+" is not copied with its alias")
+			r.restrictMethod(asMap(alias), "the entity "+asString(data["name"])+" or one of its aliases is not copied")
 		}
 	}
 	return nil
 }
 
-// putIdentity writes an entity or a group, and reads it back from the new server. It returns nil if that fails.
+// putIdentity writes an entity or a group, and reads it back from the new server. It returns a nil map if the write or the read
+// fails.
 func (r identityCopy) putIdentity(ctx context.Context, kind, name, id string, want map[string]any) (map[string]any, error) {
 	if err := r.writeIdentity(ctx, kind, name, want); err != nil {
 		r.reportLoss("identity/"+kind+"/name/"+name, "the new server rejected it: "+summarizeError(err))
@@ -170,12 +174,12 @@ func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want
 	return nil
 }
 
-// copyAlias adds an alias to its entity or group, unless the entity or group already has the alias with the same custom_metadata.
-// It reports whether the alias exists afterwards.
+// copyAlias adds an alias to its entity or group. It skips the write if the alias already exists there and its custom_metadata is
+// unchanged. It reports whether the alias exists afterwards.
 func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, existing any, srcAlias map[string]any) bool {
 	accessor := r.accessors[asString(srcAlias["mount_accessor"])]
 	if accessor == "" {
-		r.reportLoss(apiPath+"/id/"+asString(srcAlias["id"]), "its auth method is not on the new server")
+		r.reportLoss(apiPath+"/id/"+asString(srcAlias["id"]), "the alias's auth method does not exist on the new server")
 		return false
 	}
 	want := map[string]any{"name": srcAlias["name"], "mount_accessor": accessor, "canonical_id": owner, "custom_metadata": srcAlias["custom_metadata"]}
@@ -188,10 +192,10 @@ func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, exis
 		return true
 	case i >= 0 && srcAlias["custom_metadata"] == nil:
 		want["custom_metadata"] = map[string]any{}
-	case i < 0 && apiPath == "identity/entity-alias": // external_id and issuer are returned only at the alias's own path, and can be set only on creation
+	case i < 0 && apiPath == "identity/entity-alias": // read the alias itself, because the entity's response omits external_id and issuer; both can be set only on creation
 		full, err := read(ctx, r.from, apiPath+"/id/"+asString(srcAlias["id"]))
 		if err != nil {
-			r.note(apiPath+"/id/"+asString(srcAlias["id"]), "copied without any external_id or issuer, because the alias cannot be read: "+summarizeError(err))
+			r.note(apiPath+"/id/"+asString(srcAlias["id"]), "copied without any external_id or issuer, because reading those fields on the old server failed: "+summarizeError(err))
 		}
 		want["external_id"], want["issuer"] = full["external_id"], full["issuer"]
 	}

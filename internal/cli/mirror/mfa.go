@@ -11,9 +11,10 @@ type mfaCopy struct {
 	mounts []*mount
 }
 
-// checkEnforcements reports the login MFA enforcements that the new server lacks, and withholds the logins that they apply to.
-// Enforcements cannot be copied, because the API does not return second factors. If an enforcement were copied without the second
-// factors, a user could enrol a new factor with only a password.
+// checkEnforcements reports each login MFA enforcement that the new server lacks. It marks the auth methods, entities and groups
+// of that enforcement as withheld, to prevent logins that skip MFA. Enforcements cannot be copied, because the API does not
+// return the users' second factors. If an enforcement were copied without the second factors, a user's password would be enough
+// to enrol a new factor.
 func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 	const apiPath = "identity/mfa/login-enforcement"
 	names, listedAll, err := r.listSource(ctx, apiPath)
@@ -40,16 +41,16 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 		case err != nil:
 			r.alert(apiPath+"/"+name, "not copied: the token cannot read it on the old server")
 		case uncovered && dstData == nil:
-			r.alert(apiPath+"/"+name, "not copied, because second factors cannot be read. On the new server, create an enforcement with this name for the same logins and copy again. Or import a snapshot")
+			r.alert(apiPath+"/"+name, "not copied, because the users' second factors cannot be read. On the new server, create an enforcement that has this name and covers the same logins. Then copy again. Or import a snapshot")
 		case uncovered:
-			r.alert(apiPath+"/"+name, "the new server's enforcement with this name covers fewer logins. Give it the same auth method types, auth methods, entities and groups as on the old server, and copy again")
+			r.alert(apiPath+"/"+name, "this enforcement covers fewer logins on the new server than on the old server. On the new server, add the missing auth method types, auth methods, entities and groups to the enforcement. Then copy again")
 		}
 	}
 	return nil
 }
 
-// restrictUncovered finds the logins that only the old server's enforcement covers, and withholds them. It reports whether it
-// withheld any logins.
+// restrictUncovered compares an MFA enforcement on both servers. It marks an auth method, entity or group as withheld if only the
+// old server's enforcement covers it. The result is true if anything was marked.
 func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]any, cause string) (found bool) {
 	has := func(field, value string) bool {
 		return value != "" && slices.Contains(asStrings(dstData[field]), value)
@@ -76,8 +77,8 @@ func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]
 	return found
 }
 
-// newID returns the ID that an entity or a group has on the new server. If the object cannot be read, it
-// returns "", and the object's logins stay withheld.
+// newID returns the ID that an entity or a group has on the new server. If the entity or group cannot be read, newID returns "".
+// The caller then treats it as not covered by the new server's enforcement.
 func (r mfaCopy) newID(ctx context.Context, kind, id string) string {
 	old, _ := read(ctx, r.from, "identity/"+kind+"/id/"+id)
 	if old == nil {

@@ -1,8 +1,8 @@
-// Package mirror copies one server to another through the API, and then keeps copying changes. It copies everything that the token
-// can read on the old server, and reports each path whose data the API does not return.
+// Package mirror copies one server to another through the API, and then keeps copying changes. It copies everything that the
+// token can read on the old server. If the API does not return an object's data, the object's path is listed in the report.
 //
-// The package stores no state outside the process. It compares the two servers and copies the differences, so a restarted copy
-// resumes where it stopped.
+// The package stores no state outside the process. It compares the two servers and copies the differences, so an interrupted run
+// can be resumed by starting it again.
 package mirror
 
 import (
@@ -31,7 +31,7 @@ type Config struct {
 	Progress func(text string) // prints a progress message
 }
 
-// Mirror is a running copy from one server to another.
+// Mirror copies data from one server to another, and tracks the progress.
 type Mirror struct {
 	Config
 
@@ -46,7 +46,7 @@ type Mirror struct {
 	replaced       sync.Map // paths of the policies that this process has overwritten on the new server
 }
 
-// syncState is what the last sync found at a path on the old server.
+// syncState records the data that the last sync read from one path on the old server.
 type syncState struct {
 	sum     [sha256.Size]byte
 	created string // created and version are set only for a KV v2 secret
@@ -118,9 +118,10 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 	return m.report, nil
 }
 
-// syncNamespace copies the namespace at nsPath and its descendants. The path is relative to each client's namespace. The mfa
-// argument holds the restrictions inherited from parent namespaces. Restrictions are copied before the objects that they restrict,
-// so that nobody can log in before the restrictions apply.
+// syncNamespace copies the namespace at nsPath and its descendants. nsPath is relative to the namespace of m.From on the old
+// server, and to that of m.To on the new server. The mfa argument holds the parent namespaces' MFA enforcements that the new
+// server lacks. Restrictions are copied before the objects that they restrict, so that nobody can log in before the restrictions
+// apply.
 func (m *Mirror) syncNamespace(ctx context.Context, nsPath string, mfa *restrictions) error {
 	r := &namespaceCopy{
 		Mirror: m, path: nsPath, from: clientInNamespace(m.From, nsPath), to: clientInNamespace(m.To, nsPath), accessors: map[string]string{}, identityIDs: map[string]string{},
@@ -177,15 +178,15 @@ func clientInNamespace(client *api.Client, nsPath string) *api.Client {
 // namespaceCopy holds the state for copying one namespace from the old server to the new server.
 type namespaceCopy struct {
 	*Mirror
-	path        string // relative to the top-level namespace of the copy; "" or ends in a slash
+	path        string // relative to the namespace of Config.From; ends in a slash unless it is empty
 	from, to    *api.Client
 	accessors   map[string]string // maps old mount accessors to new ones
 	identityIDs map[string]string // maps old entity and group IDs to new ones
-	missing     *restrictions     // restrictions of this namespace that were not copied
-	mfa         *restrictions     // missing MFA enforcements, which also apply to child namespaces
+	missing     *restrictions     // this namespace's restrictions that could not be copied
+	mfa         *restrictions     // MFA enforcements that the new server lacks; child namespaces inherit them
 }
 
-// reportOnce adds an entry to the report, unless the report already has one with the same path and text.
+// reportOnce adds an entry to the report, unless an entry with the same path and text exists.
 func (m *Mirror) reportOnce(add func(r *takeover.Report, apiPath, text string), apiPath, text string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -221,7 +222,7 @@ func (m *Mirror) countObject(what string) {
 	m.report.Counts[what]++
 }
 
-// stateOf returns the state of a value, which must be encodable as JSON.
+// stateOf returns a syncState that holds the hash of value. The value must be encodable as JSON.
 func stateOf(value any) syncState {
 	encoded, _ := json.Marshal(value)
 	return syncState{sum: sha256.Sum256(encoded)}
@@ -234,7 +235,7 @@ func (r *namespaceCopy) updateState(apiPath string, current syncState) (changed 
 	return previous.sum != current.sum, previous
 }
 
-// lastState returns what the last sync found at a path, or the zero state if it found nothing.
+// lastState returns the state that the last sync saved for a path. It returns the zero value if no state was saved.
 func (r *namespaceCopy) lastState(apiPath string) syncState {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -262,8 +263,8 @@ func (r *namespaceCopy) clearState(apiPath string) {
 // slashNames matches the path prefixes of objects whose names may contain a slash.
 var slashNames = regexp.MustCompile(`^(identity/(entity|group)/name|auth/.+/(groups|users))/$`)
 
-// takeDeleted finds the previously copied paths below prefix that are missing from names. It removes those paths from the saved
-// states, and returns each path with its last state.
+// takeDeleted finds the objects below prefix that were copied earlier but are not in names, the old server's current list. It
+// removes their saved states, and returns those states by path.
 func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]syncState {
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {
@@ -275,7 +276,7 @@ func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]sy
 	for apiPath, copied := range r.states {
 		rest, ok := strings.CutPrefix(apiPath, r.path+prefix)
 		owner, _, nested := strings.Cut(rest, "/")
-		if !ok || exists[rest] || nested && exists[owner] && !slashNames.MatchString(prefix) { // the subpaths of an existing role are not deleted
+		if !ok || exists[rest] || nested && exists[owner] && !slashNames.MatchString(prefix) { // keep a subpath such as role-id while its role exists
 			continue
 		}
 		found[prefix+rest] = copied

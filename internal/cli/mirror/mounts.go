@@ -20,8 +20,8 @@ type mount struct {
 	records    atomic.Int64
 }
 
-// builtinTypes are the mount types that are not copied. The new server already has all of them except Vault's agent registry,
-// which Strongroom does not support.
+// builtinTypes are the mount types that are not copied. Strongroom does not support Vault's agent_registry, and the new server
+// already has a mount of each other type.
 var builtinTypes = []string{"system", "cubbyhole", "identity", "token", "agent_registry"}
 
 // enableMounts enables and tunes the old server's mounts on the new server. It returns the mounts whose content must be copied.
@@ -88,7 +88,7 @@ func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[
 		return false
 	}
 	config := withoutNils(asMap(entry["config"]))
-	delete(config, "user_lockout_config") // only the tune path accepts these settings, and under different field names
+	delete(config, "user_lockout_config") // lockout settings can be set only at the tune path, which uses different field names
 	if existing == nil {
 		body := map[string]any{"type": m.mountType, "description": entry["description"], "options": entry["options"], "local": entry["local"], "seal_wrap": entry["seal_wrap"],
 			"external_entropy_access": entry["external_entropy_access"], "config": config}
@@ -139,11 +139,11 @@ func (m *mount) qualifiedType() string {
 	return m.mountType
 }
 
-// withholdReason returns why the mount's content must be withheld, or "".
+// withholdReason returns the reason not to copy the mount's content. It returns "" if the content can be copied.
 func (m *mount) withholdReason() string {
 	switch {
 	case m.tuneFailed:
-		return "the mount's tuning is not copied"
+		return "the mount's tune settings could not be copied"
 	case m.qualifiedType() == m.mountType || m.mountType == "token": // secrets engines and the token auth method have no logins
 		return ""
 	}

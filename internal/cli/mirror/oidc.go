@@ -8,7 +8,8 @@ import (
 // oidcCopy copies a namespace's objects below identity/oidc.
 type oidcCopy struct{ *namespaceCopy }
 
-// copyOIDC copies the settings of identity tokens and OIDC providers. Signing keys and client secrets cannot be set through the API.
+// copyOIDC copies the settings of identity tokens and OIDC providers. It does not copy private signing keys or client secrets,
+// because the API cannot set them.
 func (r oidcCopy) copyOIDC(ctx context.Context) error {
 	const prefix = "identity/oidc/"
 	config, err := r.readSource(ctx, prefix+"config")
@@ -39,22 +40,22 @@ func (r oidcCopy) copyOIDC(ctx context.Context) error {
 		}
 		r.prune(ctx, listedAll, prefix+kind+"/", names)
 	}
-	return r.reportAll(ctx, prefix+"client", "not copied, because its client ID and secret cannot be set; create it again, or import a snapshot")
+	return r.reportAll(ctx, prefix+"client", "not copied, because the API cannot set a client ID or client secret; create the client again, or import a snapshot")
 }
 
-// translateOIDC replaces the old server's IDs, accessors and issuer in data with values for the new server.
+// translateOIDC modifies data for the new server. It translates the IDs, the mount accessors and the issuer.
 func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 	switch kind {
 	case "role":
-		r.note(apiPath, "its tokens have a different signing key and subject on the new server; verifiers must fetch the keys again")
+		r.note(apiPath, "on the new server, this role's tokens have a different signing key and subject; services that verify the tokens must fetch the public keys again")
 		fallthrough
 	case "scope":
 		data["template"] = r.translateAccessors(asString(data["template"]))
 	case "assignment":
 		data["entity_ids"], data["group_ids"] = r.translateIDs(data["entity_ids"]), r.translateIDs(data["group_ids"])
 	case "provider":
-		// A read returns the full issuer URL, even if no issuer is configured and the URL is derived from the server's address. A write
-		// accepts only the scheme and host.
+		// A read always returns the full issuer URL. If no issuer is configured, the server derives that URL from its own
+		// address. A write accepts only the scheme and host.
 		issuer, err := url.Parse(asString(data["issuer"]))
 		delete(data, "issuer")
 		if err != nil || issuer.Host == "" || apiPath == "identity/oidc/provider/default" {
@@ -62,7 +63,7 @@ func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 		}
 		if origin := issuer.Scheme + "://" + issuer.Host; origin != r.from.Address() {
 			data["issuer"] = origin
-			r.note(apiPath, "it keeps the issuer "+origin+", which must point to the new server")
+			r.note(apiPath, "the copy keeps the issuer URL "+origin+", so that URL must point to the new server")
 		}
 	}
 }

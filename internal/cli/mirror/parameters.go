@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// isInformational reports whether a response field is not a setting, or is a setting that the new server does not need.
+// isInformational reports whether a response field can be left out of the copy without a warning. This is true for fields that
+// are not settings, and for settings that the new server does not need.
 func isInformational(name string, value any) bool {
 	return name == "schema" && value == "openldap" || slices.Contains([]string{
 		"name", "status", "token_reviewer_jwt_set", "running_plugin_version", "next_vault_rotation", "last_vault_rotation",
@@ -16,7 +17,8 @@ func isInformational(name string, value any) bool {
 	}, name)
 }
 
-// isSafeToDrop reports whether dropping this parameter grants no additional access. Any other parameter may be a restriction.
+// isSafeToDrop reports whether a parameter can be left out without granting more access. A parameter that is not in this list
+// might restrict access.
 func isSafeToDrop(name string) bool {
 	return slices.Contains([]string{
 		"password_policy", "schema", "allow_token_displayname",
@@ -27,8 +29,9 @@ func isSafeToDrop(name string) bool {
 // helpParameter matches a parameter in the help text of a path.
 var helpParameter = regexp.MustCompile(`(?m)^    (\w+) \(`)
 
-// supportedParameters returns the parameters that the new server accepts at a path. The caller must check them before a write,
-// because the server does not reject unknown parameters. It stores the known parameters and only warns about the unknown ones.
+// supportedParameters returns the parameters that the new server accepts at a path. The caller must check its data against this
+// list before a write, because the server does not reject unknown parameters. The server would store the object without those
+// parameters, and return only a warning.
 func (r *namespaceCopy) supportedParameters(ctx context.Context, apiPath string) ([]string, error) {
 	if names, ok := r.parameterCache.Load(r.path + apiPath); ok {
 		return names.([]string), nil
@@ -45,7 +48,8 @@ func (r *namespaceCopy) supportedParameters(ctx context.Context, apiPath string)
 	return names, nil
 }
 
-// putRestricted copies an object only if all its restrictions can be copied too. It reports whether the new server has the object.
+// putRestricted copies an object, unless the copy would lack one of the object's restrictions. It reports whether the object was
+// copied.
 func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data map[string]any) (bool, error) {
 	if cause := r.missing.policyCause(data); cause != "" {
 		r.withhold(ctx, apiPath, data, cause)
@@ -53,7 +57,7 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 	}
 	known, err := r.supportedParameters(ctx, apiPath)
 	if err != nil {
-		r.reportLoss(apiPath, "not copied: cannot get this path's parameters from the new server: "+summarizeError(err))
+		r.reportLoss(apiPath, "not copied: cannot find out which parameters the new server accepts at this path: "+summarizeError(err))
 		return false, fatalOnly(err)
 	}
 	want := withoutNils(data)
@@ -71,7 +75,7 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 		delete(want, name)
 	}
 	if len(unknown) > 0 {
-		r.withhold(ctx, apiPath, data, "it sets "+strings.Join(unknown, ", ")+", which the new server does not support and which may restrict access")
+		r.withhold(ctx, apiPath, data, "it sets "+strings.Join(unknown, ", ")+", which the new server does not support. Without those settings, the copy might grant more access")
 		return false, nil
 	}
 	if err := r.writeIfChanged(ctx, apiPath, want); isFatal(err) {
@@ -86,8 +90,8 @@ func (r *namespaceCopy) putRestricted(ctx context.Context, apiPath string, data 
 	return true, nil
 }
 
-// reportRejected reports that the new server rejected an object. It also deletes any earlier copy of the object, because that copy
-// may lack a restriction that was added later.
+// reportRejected reports that the new server rejected an object. It also deletes any earlier copy of the object, because the
+// original may have gained a restriction since it was copied.
 func (r *namespaceCopy) reportRejected(ctx context.Context, apiPath string, data map[string]any, err error) {
 	if r.lastState(apiPath) != (syncState{}) {
 		r.withhold(ctx, apiPath, data, "the new server rejected it: "+summarizeError(err))

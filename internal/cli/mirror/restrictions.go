@@ -11,21 +11,23 @@ import (
 	"github.com/ryanuber/go-glob"
 )
 
-// restrictions records the old server's restrictions that the new server lacks. The objects that these restrictions apply to are
-// withheld, which means that they are not copied. Each string gives the reason, worded to follow "because" in a message.
+// restrictions records access controls, such as policies, that could not be copied to the new server. The objects that these
+// controls apply to are withheld, which means that they are not copied. Each value is the reason for withholding, which messages
+// print after the word "because".
 type restrictions struct {
-	all        string            // set if a restriction applies to every login in the namespace
-	policies   map[string]string // by name
-	methods    map[string]string // by type or old accessor of an auth method
-	identities map[string]string // by old ID of an entity or a group
+	all        string            // set if a missing restriction affects every login in the namespace
+	policies   map[string]string // keyed by policy name
+	methods    map[string]string // keyed by an auth method's type, or by its accessor on the old server
+	identities map[string]string // keyed by the entity's or group's ID on the old server
 }
 
 func newRestrictions() *restrictions {
 	return &restrictions{policies: map[string]string{}, methods: map[string]string{}, identities: map[string]string{}}
 }
 
-// policyCause returns a reason to withhold an object if the object assigns a policy that was not copied. Otherwise it returns "".
-// Any policy can restrict access, because an exact path in one policy takes precedence over a wildcard in another.
+// policyCause checks whether the object in data assigns a policy that was not copied. If so, it returns the reason to withhold
+// the object. Otherwise it returns "". Even a policy without deny rules can restrict access, because its exact path overrides a
+// wildcard in another policy.
 func (s *restrictions) policyCause(data map[string]any) string {
 	for _, field := range []string{"policies", "token_policies", "allowed_policies"} {
 		for _, name := range asStrings(data[field]) {
@@ -47,7 +49,8 @@ func (s *restrictions) policyCause(data map[string]any) string {
 // accessCopy copies the policies of a namespace, and finds the restrictions that cannot be copied.
 type accessCopy struct{ *namespaceCopy }
 
-// checkSentinel withholds all logins if the old server has Sentinel policies, which only Vault Enterprise supports.
+// checkSentinel looks for Sentinel policies, which only Vault Enterprise supports. If the old server has any, the auth methods'
+// content is not copied, to prevent logins.
 func (r accessCopy) checkSentinel(ctx context.Context) error {
 	for _, apiPath := range []string{"sys/policies/egp", "sys/policies/rgp"} {
 		names, err := list(ctx, r.from, apiPath)
@@ -65,7 +68,7 @@ func (r accessCopy) checkSentinel(ctx context.Context) error {
 // identityID matches a reference to an entity or a group by its ID.
 var identityID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|identity\.(entity\.id\b|groups\.names\.[^}]*\.id\b)`)
 
-// builtinPolicies cannot be written.
+// builtinPolicies are not copied, because the API does not allow writing them.
 var builtinPolicies = []string{"root", "response-wrapping", "control-group"}
 
 // copyPolicies copies policies and password policies.
@@ -98,7 +101,7 @@ func (r accessCopy) copyPolicies(ctx context.Context) error {
 	return r.copyListed(ctx, "sys/policies/password", "password policies", "policy")
 }
 
-// copyPolicy copies a policy. It replaces the mount accessors in the policy's templates with those of the new server.
+// copyPolicy copies a policy. In the policy's templates, it replaces each old mount accessor with the new server's accessor.
 func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool, err error) {
 	data, err := r.readSource(ctx, apiPath)
 	if data == nil {
@@ -107,7 +110,7 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	rules := r.translateAccessors(asString(data["policy"]))
 	for rule := range strings.SplitSeq(rules, "path ") {
 		if strings.Contains(rule, `"deny"`) && strings.Contains(rule, "identity") && identityID.MatchString(rule) {
-			r.alert(apiPath, "not copied: it denies access by entity or group ID, and those IDs change. Use names in the policy instead, or import a snapshot")
+			r.alert(apiPath, "not copied: the policy denies access by entity or group ID, and those IDs are different on the new server. Use names in the policy instead, or import a snapshot")
 			return false, nil
 		}
 	}
@@ -120,18 +123,18 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 		r.replaced.Store(r.path+apiPath, true)
 	}
 	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // every sync repeats this alert, because only the last sync's report is printed
-		r.alert(apiPath, "it replaced a different policy with the same name on the new server. Unless the replaced policy was an earlier copy, check who uses this policy name")
+		r.alert(apiPath, "it replaced a different policy with the same name on the new server. Check who uses this policy name, unless the replaced policy came from an earlier run of this command")
 	}
 	r.countObject("policies")
 	return true, nil
 }
 
-// defaultPolicySum is the SHA-256 of a new server's default policy. TestMirrorReportsReplacedPolicies fails if that policy
-// changes.
+// defaultPolicySum is the SHA-256 of the default policy on a freshly initialized server. TestMirrorReportsReplacedPolicies fails
+// if that policy changes.
 const defaultPolicySum = "3aa14cfb795be566ee38c6b845f2285412a33997353ab35b13824d1b5346cae2"
 
-// replacesOtherPolicy reports whether the new server's policy at apiPath differs from rules. It returns false for a policy that
-// this process wrote, and for the unchanged default policy.
+// replacesOtherPolicy reports whether writing rules to apiPath would overwrite a different policy on the new server. It returns
+// false if this process wrote the existing policy, or if the existing policy is the unmodified default policy.
 func (r accessCopy) replacesOtherPolicy(ctx context.Context, apiPath, rules string) bool {
 	written := r.lastState(apiPath)
 	if written == stateOf(map[string]any{"policy": rules}) {
@@ -145,7 +148,7 @@ func (r accessCopy) replacesOtherPolicy(ctx context.Context, apiPath, rules stri
 	return apiPath != "sys/policies/acl/default" || fmt.Sprintf("%x", sha256.Sum256([]byte(existing))) != defaultPolicySum
 }
 
-// translateAccessors replaces the old accessors of mounts in a template with the new ones.
+// translateAccessors replaces each old mount accessor in template with the new server's accessor.
 func (r *namespaceCopy) translateAccessors(template string) string {
 	for old, accessor := range r.accessors {
 		if old != "" && accessor != "" {
@@ -155,18 +158,18 @@ func (r *namespaceCopy) translateAccessors(template string) string {
 	return template
 }
 
-// withhold reports that the object at a path is not copied, and deletes any earlier copy. The data argument is the object on the
-// old server. An object on the new server is treated as a copy if it matches data, or if this process wrote it. Any other object is
-// kept, because someone created it on the new server.
+// withhold raises an alert that the object at apiPath is not copied. It also deletes any earlier copy from the new server. The
+// data argument is the object on the old server. An object on the new server is treated as a copy if it matches data, or if this
+// process wrote it. If neither is true, someone else created the object on the new server, and it is kept.
 func (r *namespaceCopy) withhold(ctx context.Context, apiPath string, data map[string]any, cause string) {
 	reason := "not copied, because " + cause
 	if !r.deleteEarlierCopy(ctx, apiPath, data) {
-		reason += ". The new server has a different version of it; review that version"
+		reason += ". The new server has a different version of this object; review that version"
 	}
 	r.alert(apiPath, reason)
 }
 
-// deleteEarlierCopy deletes an earlier copy of an object. It reports whether the path is empty on the new server afterwards.
+// deleteEarlierCopy deletes an earlier copy of an object. It returns true if the new server has no object at apiPath afterwards.
 func (r *namespaceCopy) deleteEarlierCopy(ctx context.Context, apiPath string, data map[string]any) bool {
 	dstData, err := read(ctx, r.to, apiPath)
 	if err != nil || dstData == nil {

@@ -25,8 +25,8 @@ func (m *mount) copySecrets(ctx context.Context) error {
 	return nil
 }
 
-// removeSecret deletes the new server's copy of a secret that was deleted on the old server. It keeps a secret that was modified
-// on the new server after it was copied.
+// removeSecret deletes a secret on the new server, after the original was deleted on the old server. If someone has modified the
+// copy, the copy is kept.
 func (m *mount) removeSecret(ctx context.Context, apiPath string, copied syncState) {
 	dstData, err := read(ctx, m.to, apiPath)
 	switch {
@@ -50,8 +50,8 @@ func (m *mount) modifiedSinceCopy(dstData map[string]any, copied syncState) bool
 	return stateOf(dstData).sum != copied.sum
 }
 
-// walk lists folder recursively under the API prefix, and calls copySecret for each secret. It returns the secrets' names, and
-// whether every folder could be listed.
+// walk calls copySecret for each secret in folder and its subfolders. prefix is "metadata/" for KV v2, and empty for KV v1. It
+// returns the secrets' names, and whether every folder could be listed.
 func (m *mount) walk(ctx context.Context, prefix, folder string, copySecret func(context.Context, string) error) (all []string, listedAll bool, err error) {
 	names, listedAll, err := m.listSource(ctx, m.path+prefix+folder)
 	if err != nil {
@@ -95,7 +95,7 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 	if copied := m.lastState(m.path + name); copied != (syncState{}) && copied != stateOf(data) {
 		dstData, err := read(ctx, m.to, m.path+name)
 		if err == nil && dstData != nil && m.modifiedSinceCopy(dstData, copied) {
-			m.reportLoss(m.path+name, "not copied, because it was modified on the new server; to copy it, delete it on the new server")
+			m.reportLoss(m.path+name, "not copied, because the secret was modified on the new server; to get the old server's data, delete the secret on the new server")
 			return nil
 		}
 	}
@@ -131,7 +131,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	case dstData == nil:
 	case copied && m.modifiedSinceCopy(dstData, previous), !copied && asInt(dstData["current_version"]) > current.version:
 		m.saveState(apiPath, previous)
-		m.reportLoss(apiPath, "not copied, because it was modified on the new server; to copy it, delete it on the new server")
+		m.reportLoss(apiPath, "not copied, because the secret was modified on the new server; to get the old server's data, delete the secret on the new server")
 		return nil
 	case copied && (previous.created != current.created || s.wasUndeleted()):
 		if _, err := m.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
@@ -161,7 +161,8 @@ type versionedSecret struct {
 // secretSettings are the metadata fields that are copied with a secret.
 var secretSettings = []string{"cas_required", "custom_metadata", "delete_version_after", "max_versions"}
 
-// copy writes the settings, versions and deletions that the new server lacks.
+// copy updates the secret on the new server. It writes the settings and any missing versions, and then deletes or destroys
+// versions to match the old server.
 func (s *versionedSecret) copy(ctx context.Context) error {
 	want := map[string]any{}
 	for _, name := range secretSettings {
@@ -240,8 +241,8 @@ func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 	return nil
 }
 
-// wasUndeleted reports whether a version is deleted on the new server but not on the old server. In that case, the version was
-// undeleted on the old server, and its data was never copied.
+// wasUndeleted reports whether a version is deleted on the new server but not on the old server. This happens when someone
+// undeletes the version on the old server after a sync. The new server may then lack that version's data.
 func (s *versionedSecret) wasUndeleted() bool {
 	for n, v := range asMap(s.dstData["versions"]) {
 		if other := asMap(asMap(s.srcData["versions"])[n]); other != nil && isDeleted(asMap(v)) && !isDeleted(other) {

@@ -17,7 +17,7 @@ func (r *namespaceCopy) readSource(ctx context.Context, apiPath string) (map[str
 	return data, fatalOnly(err)
 }
 
-// copyFields copies the given fields of the object at a path, and reports whether the new server has the object.
+// copyFields copies the given fields of the object at apiPath. It reports whether the copy succeeded.
 func (r *namespaceCopy) copyFields(ctx context.Context, apiPath string, fields ...string) (bool, error) {
 	data, err := r.readSource(ctx, apiPath)
 	if data == nil {
@@ -47,15 +47,16 @@ func (r *namespaceCopy) copyListed(ctx context.Context, apiPath, countKey string
 	return nil
 }
 
-// maxListedLosses limits how many objects of one list the report names. A PKI mount can have a very large number of certificates.
+// maxListedLosses is the maximum number of lost objects that the report names for one path. A PKI mount can have a very large
+// number of certificates.
 const maxListedLosses = 100
 
-// reportAll reports every object that is listed at a path as lost.
+// reportAll lists a path on the old server, and reports each listed object as lost.
 func (r *namespaceCopy) reportAll(ctx context.Context, apiPath, reason string) error {
 	names, _, err := r.listSource(ctx, apiPath)
 	for i, name := range names {
 		if i == maxListedLosses {
-			r.reportLoss(apiPath, fmt.Sprintf("%d more objects at this path are not copied, for the same reason", len(names)-i))
+			r.reportLoss(apiPath, fmt.Sprintf("%d more objects at this path are not copied, for the same reason as the listed objects", len(names)-i))
 			break
 		}
 		r.reportLoss(apiPath+"/"+name, reason)
@@ -63,8 +64,8 @@ func (r *namespaceCopy) reportAll(ctx context.Context, apiPath, reason string) e
 	return err
 }
 
-// prune deletes the copied objects below prefix that the old server no longer has. It does nothing unless names is the old
-// server's complete list.
+// prune deletes each copied object below prefix if its original no longer exists on the old server. It does nothing if listedAll
+// is false, because names may then be incomplete.
 func (r *namespaceCopy) prune(ctx context.Context, listedAll bool, prefix string, names []string) {
 	if !listedAll {
 		return
@@ -74,7 +75,7 @@ func (r *namespaceCopy) prune(ctx context.Context, listedAll bool, prefix string
 	}
 }
 
-// remove deletes the new server's copy of an object that was deleted on the old server.
+// remove deletes an object on the new server, after the original was deleted on the old server.
 func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
 	if _, err := r.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
 		r.reportLoss(apiPath, "deleted on the old server, but cannot be deleted on the new server: "+summarizeError(err))
@@ -85,7 +86,7 @@ func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
 
 // reportMFAMethods reports the login MFA methods as lost.
 func (r accessCopy) reportMFAMethods(ctx context.Context) error {
-	return r.reportAll(ctx, "identity/mfa/method", "not copied, because second factors cannot be read; create it again, or import a snapshot")
+	return r.reportAll(ctx, "identity/mfa/method", "not copied, because the users' second factors cannot be read; create the MFA method again, or import a snapshot")
 }
 
 // clusterCopy copies the settings that exist only in the root namespace.
@@ -125,7 +126,7 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 
 // reportClusterSettings reports the old server's cluster-wide settings as lost, because they cannot be copied into a namespace.
 func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
-	const reason = "not copied into a namespace, because it applies to the whole cluster; set it in the root namespace if you need it"
+	const reason = "not copied, because this setting applies to the whole cluster and the target is a namespace; set it in the root namespace if you need it"
 	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count", "sys/config/ui/headers"} {
 		if err := r.reportAll(ctx, apiPath, reason); err != nil {
 			return err
@@ -145,7 +146,7 @@ func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
 	}
 	devices, err := r.readSource(ctx, "sys/audit")
 	for name := range devices {
-		r.alert("sys/audit/"+name, "audit devices are not copied; check that the root namespace of the new server has one")
+		r.alert("sys/audit/"+name, "audit devices are not copied; check that the new server has an audit device in its root namespace")
 	}
 	return err
 }
@@ -157,14 +158,14 @@ func (r clusterCopy) copyAuditSettings(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	existing, _ := read(ctx, r.to, apiPath) // if this read is denied, the writes are denied too, and are reported
+	existing, _ := read(ctx, r.to, apiPath) // ignore the error: if access is denied, the writes below fail too and report it
 	for name, settings := range asMap(config["headers"]) {
 		if !equalJSON(settings, asMap(existing["headers"])[name]) {
 			r.writeOrReport(ctx, apiPath+"/"+name, asMap(settings))
 		}
 	}
 	devices, err := r.readSource(ctx, "sys/audit")
-	existing, _ = read(ctx, r.to, "sys/audit") // if this read is denied, all devices are reported
+	existing, _ = read(ctx, r.to, "sys/audit") // if this read fails, every old audit device is reported as missing
 	for name := range devices {
 		if existing[name] == nil {
 			r.alert("sys/audit/"+name, "audit devices are not copied; enable one on the new server")

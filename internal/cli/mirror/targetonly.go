@@ -6,20 +6,21 @@ import (
 	"strings"
 )
 
-// onlyOnTarget is the alert for an object that only the new server has. The text does not name the object, so that the report can
-// combine these alerts into one line.
-const onlyOnTarget = "only the new server has it, and it may grant access. If it was deleted on the old server, delete it on the new server too"
+// onlyOnTarget is the alert for an object that only the new server has. The text is the same for every object, so that the report
+// can combine these alerts into one line.
+const onlyOnTarget = "exists only on the new server, and may grant access. If this object was deleted on the old server, delete it on the new server too"
 
-// reportTargetOnly raises an alert for each object below prefix that exists only on the new server. It does nothing unless names
-// is the old server's complete list. It never deletes these objects. After a restart, an earlier copy looks the same as an object
-// that someone created on the new server.
+// reportTargetOnly lists the objects below prefix on the new server, and raises an alert for each one that the old server lacks.
+// It does nothing if listedAll is false, because names may then be incomplete. It never deletes the objects that it reports.
+// After this command is restarted, it cannot distinguish its own earlier copies from objects that someone created on the new
+// server.
 func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, prefix string, names []string) {
 	if !listedAll {
 		return
 	}
 	dstData, err := list(ctx, r.to, strings.TrimSuffix(prefix, "/"))
 	if err != nil && !isNotConfigured(err) {
-		r.alert(strings.TrimSuffix(prefix, "/"), "check this path for objects that were deleted on the old server, because listing the path on the new server failed: "+summarizeError(err))
+		r.alert(strings.TrimSuffix(prefix, "/"), "the new server may still have objects that were deleted on the old server; check this path yourself. Listing it on the new server failed: "+summarizeError(err))
 	}
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {
@@ -32,11 +33,11 @@ func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, pre
 	}
 }
 
-// generatedEntity matches the path of an entity that a first login has created.
+// generatedEntity matches the path of an entity that the server created automatically at a user's first login.
 var generatedEntity = regexp.MustCompile(`^identity/entity/name/entity[_-][0-9a-f]{8}`)
 
-// isLoginEntity reports whether a path on the new server is an entity that a login created. It returns false if the entity has
-// policies.
+// isLoginEntity reports whether apiPath names an entity that the new server created automatically at a login. It returns false if
+// the entity has policies.
 func isLoginEntity(ctx context.Context, r *namespaceCopy, apiPath string) bool {
 	if !generatedEntity.MatchString(apiPath) {
 		return false

@@ -14,21 +14,21 @@ import (
 // transitCopy copies the keys of a transit mount.
 type transitCopy struct{ *mount }
 
-// copyKey copies a key with all its versions and settings, if the old server allows a backup. It replaces a key on the new server
-// only if that key is an earlier state of the old server's key.
+// copyKey copies a key with all its versions and settings. The key must allow backups on the old server. An existing key on the
+// new server is replaced only if it is an earlier copy of the same key.
 func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
 		return false, err
 	}
-	delete(data, "backup_info") // each backup changes this field
+	delete(data, "backup_info") // ignore this field in comparisons, because every backup changes it
 	dstData, err := read(ctx, m.to, apiPath)
 	if err == nil && m.lastState(apiPath) == stateOf([]any{data, dstData}) {
 		return true, nil
 	}
 	m.clearState(apiPath)
 	if !asBool(data["exportable"]) || !asBool(data["allow_plaintext_backup"]) {
-		m.reportLoss(apiPath, "the key does not allow backups; write exportable=true allow_plaintext_backup=true to its config path on the old server, or import a snapshot")
+		m.reportLoss(apiPath, "the key does not allow backups; set exportable=true allow_plaintext_backup=true in the key's config on the old server, or import a snapshot")
 		return false, nil
 	}
 	copied := false
@@ -44,8 +44,8 @@ func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) 
 	return copied, fatalOnly(err)
 }
 
-// restoreKey restores the old server's backup of a key, unless that would destroy key material. data and dstData describe the key
-// on the old and the new server.
+// restoreKey restores the old server's backup of a key, unless that would destroy key material. data describes the old server's
+// key, and dstData describes the new server's key.
 func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstData map[string]any) (bool, error) {
 	name := path.Base(apiPath)
 	backup, err := read(ctx, m.from, m.path+"backup/"+name)
@@ -60,7 +60,7 @@ func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstDa
 			}
 		}
 		if !extendsBackup(asString(backup["backup"]), asString(dstBackup["backup"])) {
-			m.alert(apiPath, "not copied: the new server has a key with this name. The two keys have different versions, or cannot be compared without a backup. The new server's key is kept, and might not decrypt the old server's data. Restore a backup of the old key under another name")
+			m.alert(apiPath, "not copied: the new server has a key with this name. Either the two keys differ, or the new server's key could not be backed up for comparison. The new server's key is kept, and might not decrypt the old server's data. Back up the old server's key, and restore it on the new server under another name")
 			return false, nil
 		}
 		compared := map[string]any{}
@@ -78,8 +78,8 @@ func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstDa
 	return true, nil
 }
 
-// extendsBackup reports whether backup has every key version that the earlier backup has. The oldest versions may be missing,
-// because a key can be trimmed.
+// extendsBackup reports whether backup contains all the key versions in the earlier backup. As an exception, backup may lack the
+// oldest versions, because a key can be trimmed.
 func extendsBackup(backup, earlier string) bool {
 	versions, _, err := keyMaterial(backup)
 	earlierVersions, latest, ownErr := keyMaterial(earlier)
@@ -103,7 +103,8 @@ type keyVersion struct {
 	PublicKey string                `json:"public_key"`
 }
 
-// fingerprint identifies the version. Some fields of keyVersion are redundant, and not every server fills the same ones.
+// fingerprint returns a hash that identifies the key version. It hashes only one field, because the fields overlap and different
+// servers set different ones.
 func (v keyVersion) fingerprint() [sha256.Size]byte {
 	switch {
 	case v.RSA != nil:
@@ -118,7 +119,7 @@ func (v keyVersion) fingerprint() [sha256.Size]byte {
 	return stateOf(v.PublicKey).sum
 }
 
-// keyMaterial returns the fingerprints of a backup's versions, by number.
+// keyMaterial returns the fingerprint of each key version in a backup, indexed by version number.
 func keyMaterial(backup string) (versions map[int][sha256.Size]byte, latest int, err error) {
 	var in struct {
 		Policy struct {
@@ -127,7 +128,7 @@ func keyMaterial(backup string) (versions map[int][sha256.Size]byte, latest int,
 			Latest int                   `json:"latest_version"`
 		} `json:"policy"`
 		Archive struct {
-			Keys []keyVersion `json:"keys"` // the first element is version Oldest; version 0 is an empty placeholder
+			Keys []keyVersion `json:"keys"` // element i holds version Policy.Oldest+i; version 0 is an empty placeholder
 		} `json:"archived_keys"`
 	}
 	raw, err := base64.StdEncoding.DecodeString(backup)
