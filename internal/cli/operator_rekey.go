@@ -36,8 +36,8 @@ With -verify, the new keys take effect only after their holders have entered eno
 
     $ {cmd} -verify -nonce=VERIFICATION_NONCE
 
-A cluster that initialized itself has no recovery keys. Use a token with sudo to create the first recovery keys.
-You must always verify these first keys:
+A cluster that initialized itself has no recovery keys. To create them, use -first and a token with sudo.
+Keys created with -first always need verification:
 
     $ {cmd} -init -first -target=recovery`,
 		setup: func(f *flag.FlagSet) action {
@@ -45,7 +45,7 @@ You must always verify these first keys:
 			f.BoolVar(&r.start, "init", false, "Begin a rekey.")
 			f.BoolVar(&r.first, "first", false, "With -init -target=recovery, create the first recovery keys of a cluster that initialized itself.")
 			f.BoolVar(&r.status, "status", false, "Only print how many keys have been entered. With -verify, print the progress of the verification.")
-			f.BoolVar(&r.cancel, "cancel", false, "Cancel the rekey and discard the keys entered so far. With -verify, start the verification again.")
+			f.BoolVar(&r.cancel, "cancel", false, "Cancel the rekey and discard the keys entered so far. With -verify, restart only the verification of the new keys.")
 			f.BoolVar(&r.verify, "verify", false, "With -init, require verification of the new keys. Without -init, submit one of the new keys for verification.")
 			f.BoolVar(&r.retrieve, "backup-retrieve", false, "Print the encrypted keys that -backup stored.")
 			f.BoolVar(&r.remove, "backup-delete", false, "Delete the encrypted keys that -backup stored.")
@@ -151,8 +151,8 @@ func (r *rekey) begin(ctx context.Context, c *call, do rekeyAPI) error {
 	}
 	if c.isTable() && len(r.keys) == 0 {
 		c.complain(ansiYellow, "WARNING! The person who enters the last key sees all new keys in plain text, and only once.\n"+
-			"To encrypt each key for its holder, run -cancel and start over with -pgp-keys.\n"+
-			"Add -backup to keep an encrypted copy on the server.\n")
+			"To encrypt each key for its holder, cancel this rekey with -cancel, and start over with -pgp-keys.\n"+
+			"Also add -backup to keep a copy of the encrypted keys on the server.\n")
 	}
 	return c.print(st, func() string { return rekeyText(st) })
 }

@@ -51,8 +51,8 @@ func sealsStatusCommand() *command {
 		name: "status", synopsis: "Print the seals of every node and their health",
 		usage: "[options]", output: formatted,
 		help: `
-Prints which seals are configured and which are enrolled on each node, with the result of each seal's last health
-check. Only an enrolled seal can unseal the cluster. The token needs the read capability on sys/seals/status.`,
+For each node, prints the configured seals, the enrolled seals, and the result of each seal's last health check.
+Only an enrolled seal can unseal the cluster. The token needs the read capability on sys/seals/status.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			var st clusterSeals
 			if err := requestJSON(ctx, client, http.MethodGet, "sys/seals/status", nil, &st); err != nil {

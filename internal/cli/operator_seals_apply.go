@@ -44,7 +44,7 @@ type sealStep struct {
 
 func sealsApplyCommand() *command {
 	return &command{
-		name: "apply", synopsis: "Approve the configured seals with a key share",
+		name: "apply", synopsis: "Approve a change of seals with a key share",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
 Enrolls the seals that the active node's configuration lists, and removes all other seals. The cluster keeps
@@ -64,7 +64,7 @@ In a script, start with -init, check the plan, and pass its nonce with each key:
 			f.BoolVar(&a.start, "init", false, "Start the change of seals and print its plan, without entering a key.")
 			f.BoolVar(&a.status, "status", false, "Print the plan of the pending change of seals, and how many keys have been entered.")
 			f.BoolVar(&a.cancel, "cancel", false, "Cancel the change of seals and discard the keys entered so far.")
-			f.StringVar(&a.nonce, "nonce", "", "Approve or cancel the change of seals only if its plan has this nonce.")
+			f.StringVar(&a.nonce, "nonce", "", "Nonce of the plan to approve or cancel. The command fails if the pending plan has a different nonce.")
 			return request(a.run).action()
 		},
 	}
@@ -76,7 +76,7 @@ func (a *sealsApply) run(ctx context.Context, c *call, client *api.Client) error
 		return usagef("Give only one of -init, -status, -cancel and KEY.")
 	}
 	if len(c.args) > 0 && a.nonce == "" {
-		return usagef("KEY needs -nonce, so that the key approves only a plan that you have seen. Print the plan with -init or -status, or leave out KEY to be prompted.")
+		return usagef("KEY needs -nonce, so that the key approves only a plan that you have seen. Use -init or -status to print the plan and its nonce. Or leave out KEY, and enter the key at the prompt.")
 	}
 	var st sealChange
 	switch {
@@ -190,10 +190,10 @@ func (st *sealChange) outcome() string {
 	lines := []string{"Success! The cluster's seals are now: " + strings.Join(names, ", ") + "."}
 	switch {
 	case len(st.Waiting) > 0:
-		lines = append(lines, "These nodes have not stored their copy of the new seals yet: "+strings.Join(st.Waiting, ", ")+". Each node stores its copy automatically, but only while it is unsealed.\n"+
+		lines = append(lines, "These nodes have not stored their copy of the new seals yet: "+strings.Join(st.Waiting, ", ")+". A node stores its copy automatically, but the node must be unsealed to do so.\n"+
 			"Check \"vault operator seals status\" before you restart these nodes.")
 	case perNode:
 		lines = append(lines, "Every node has stored its copy of the new seals.")
 	}
-	return strings.Join(append(lines, "Take a new snapshot: earlier snapshots still need the seals that were enrolled when they were taken."), "\n")
+	return strings.Join(append(lines, "Take a new snapshot. To restore an earlier snapshot, you still need the seals that were enrolled at that time."), "\n")
 }

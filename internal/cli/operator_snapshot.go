@@ -34,8 +34,8 @@ func snapshotSaveCommand() *command {
 		usage: "[options] FILE", min: 1, max: 1, output: formatted,
 		help: `
 Saves all of the cluster's data to a file. The data stays encrypted, exactly as in storage. The file appears only
-after the whole snapshot has been downloaded and checked. An existing file with that name is replaced. If the file
-is a pipe, such as /dev/stdout, the snapshot is also checked before it is written to the pipe.
+after the whole snapshot has been downloaded and checked. An existing file with that name is replaced. If FILE is
+a pipe, such as /dev/stdout, nothing is written to it until the whole snapshot has been checked.
 
     $ {cmd} backup.snap`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {

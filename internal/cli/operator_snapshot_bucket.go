@@ -66,7 +66,7 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 	}
 	// A wrong zone would otherwise select the newest snapshot, which has the very damage that the user wants to undo.
 	if at.After(now.Add(time.Minute)) {
-		return q, usagef("-at is in the future: %s. It is %s now. Add your time zone, such as +01:00, or leave out -at for the newest snapshot", understood, formatTime(now))
+		return q, usagef("-at is in the future: %s. It is %s now. Add your time zone, such as +01:00, or leave out -at to use the newest snapshot", understood, formatTime(now))
 	}
 	if at.Unix() <= 0 { // the zero time would mean no limit
 		return q, usagef("Invalid -at %q: no snapshot is that old", s.at)
@@ -88,7 +88,7 @@ func (b *snapshotBucket) failure(attempt string, err error) error {
 		return usagef("%s: %s\n\nSet TMPDIR to a directory with room for the snapshot.", attempt, text)
 	case is(offsite.ErrEmpty), is(offsite.ErrNoMatch), is(offsite.ErrAmbiguous), is(offsite.ErrDamaged):
 	case b.endpoint == "":
-		text += "\n\nAWS_ENDPOINT_URL is not set, so the command assumed Amazon S3. Set it for R2 or any other provider."
+		text += "\n\nAWS_ENDPOINT_URL is not set, so the command assumed Amazon S3. Set this variable if you use Cloudflare R2 or another provider."
 	}
 	return answerf("%s: %s", attempt, text)
 }
@@ -109,7 +109,7 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 		fmt.Fprintf(c.Stderr, "Cluster %s took this snapshot at %s, %s ago.\n", chosen.ClusterID, formatTime(chosen.Created), formatAge(time.Since(chosen.Created)))
 	}
 	if chosen.Receipt == nil {
-		fmt.Fprintln(c.Stderr, "No server has recorded an upload receipt for this snapshot, so the snapshot is checked only against its own checksums.")
+		fmt.Fprintln(c.Stderr, "The bucket has no record that a server verified this upload, so the snapshot is checked only against its own checksums.")
 	}
 	file, err := unnamedTempFile()
 	if err != nil {

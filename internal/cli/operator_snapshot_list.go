@@ -111,7 +111,7 @@ func printSnapshots(c *call, list *snapshotList) error {
 		return nil
 	}
 	if n := len(list.Unverified); n > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nNot listed: %s that the server has not verified. The verification failed or is still in progress.\n"+
+		c.complain(ansiYellow, fmt.Sprintf("\nThe list leaves out %s that the server has not verified. The verification failed or is still in progress.\n"+
 			"To restore an unverified upload, pass its full URL. The newest is %s", countOf(n, "upload"), printable(list.Unverified[0].URL)))
 	}
 	if n := len(list.Missing); n > 0 {

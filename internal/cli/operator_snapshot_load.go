@@ -24,8 +24,8 @@ An s3:// argument works as it does in 'snapshot restore'. With -auto-snapshot-co
 snapshot itself, using the credentials of the snapshot schedule that you name. The server loads that schedule's
 newest snapshot unless you pass -url.
 
-Only one snapshot can be loaded at a time. It is unloaded after 72 hours, or when the active node changes
-or is sealed.`
+Only one snapshot can be loaded at a time. The server unloads it after 72 hours, or earlier if the active node is
+sealed or another node becomes active.`
 
 func snapshotLoadCommand() *command {
 	return &command{
@@ -42,7 +42,7 @@ func snapshotLoadCommand() *command {
 				case (*schedule == "") == (len(c.args) == 0):
 					return usagef("Pass either a snapshot, or a schedule with -auto-snapshot-config")
 				case *schedule == "" && c.given("url"):
-					return usagef("-url needs -auto-snapshot-config. Without a schedule, pass the URL as the argument")
+					return usagef("-url needs -auto-snapshot-config. To load a snapshot without a snapshot schedule, pass its URL as the command's argument")
 				case *schedule != "" && c.given("at", "cluster-id"):
 					return usagef("-at and -cluster-id apply only to s3://BUCKET/PREFIX. With -auto-snapshot-config, select the snapshot with -url")
 				case *schedule != "":
@@ -97,7 +97,7 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 			url, _ = status.Data["last_snapshot_url"].(string)
 		}
 		if url == "" {
-			return nil, fmt.Errorf("the schedule %q does not exist or has not taken a snapshot. Check its name, or select a snapshot with -url", schedule)
+			return nil, fmt.Errorf("the schedule %q does not exist or has not taken a snapshot. Check the schedule's name, or select a snapshot with -url", schedule)
 		}
 	}
 	status, err = client.Logical().WriteWithContext(ctx, auto+"snapshot-load/"+schedule, map[string]any{"url": url})
@@ -109,7 +109,7 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 	case err != nil:
 		return nil, err
 	case status == nil:
-		return nil, fmt.Errorf("the snapshot was unloaded, or the active node changed: load it again")
+		return nil, fmt.Errorf("the snapshot was unloaded, or the active node changed: load the snapshot again")
 	case status.Data["status"] == "error":
 		return nil, fmt.Errorf("%v", status.Data["error"])
 	}
@@ -124,10 +124,10 @@ func snapshotUnloadCommand() *command {
 Removes a loaded snapshot from the server. The command succeeds even if that snapshot is not loaded.
 "{program} list sys/storage/raft/snapshot-load" prints the ID of the loaded snapshot.`,
 		setup: func(f *flag.FlagSet) action {
-			f.Bool("force", false, "Accepted for compatibility: an unload always succeeds.")
+			f.Bool("force", false, "Accepted for compatibility: unloading never needs to be forced.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if cleanPath(c.args[0]) == "" {
-					return usagef("The ID is empty: \"vault list %s\" prints it", snapshotLoadPath)
+					return usagef("The ID is empty: \"vault list %s\" prints the ID of the loaded snapshot", snapshotLoadPath)
 				}
 				if _, err := client.Sys().RaftUnloadSnapshotWithContext(ctx, c.args[0]); err != nil {
 					return apiError("Error unloading the snapshot", err)

@@ -61,7 +61,7 @@ func describeRestore(ctx context.Context, c *call, client *api.Client, path stri
 			return err
 		}
 	} else if c.options.curl {
-		return usagef("-output-curl-string needs a file: the server does not read the bucket. Download the snapshot first")
+		return usagef("-output-curl-string needs a local snapshot file, because the request must contain the snapshot. Download the snapshot first")
 	}
 	c.upload = c.args[0]
 	_, err := client.Logical().WriteWithContext(ctx, path, nil)
@@ -97,7 +97,7 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 	case status.Sealed:
 		c.complain(ansiYellow, stepsAfterRestore(status))
 	case source.downloaded || len(warnings) > 0:
-		fmt.Fprintln(c.Stderr, "The cluster is unsealed. Its tokens were restored from the snapshot: log in again if your token is newer than the snapshot.")
+		fmt.Fprintln(c.Stderr, "The cluster is unsealed. Tokens were restored from the snapshot too: log in again if your token is newer than the snapshot.")
 	}
 	return nil
 }
@@ -111,10 +111,10 @@ func stepsAfterRestore(status *sealStatus) string {
 	}
 	switch {
 	case status.Type == multiSeal && status.Restore == nil:
-		return sealed + " It unseals itself if it has one of the seals of the\n" +
+		return sealed + " It unseals itself if it can use one of the seals of the\n" +
 			"cluster that took the snapshot. If that cluster had a \"shamir\" seal, you can also unseal the server with that cluster's key shares. Check with \"vault status\"."
 	case status.RecoverySeal && status.Restore == nil:
-		return fmt.Sprintf("%s It unseals itself if it has the %s seal of the\n"+
+		return fmt.Sprintf("%s It unseals itself if it can use the %s seal of the\n"+
 			"cluster that took the snapshot. Check with \"vault status\". If the server stays sealed, check its log.", sealed, status.Type)
 	case status.RecoverySeal:
 		kind, where = "recovery", "this node"
@@ -123,7 +123,7 @@ func stepsAfterRestore(status *sealStatus) string {
 	if status.N == 1 {
 		keys = "the " + kind + " key"
 	}
-	return fmt.Sprintf("%s Next, unseal %s\nwith %s of the cluster that took the snapshot. Then use that cluster's tokens.\n\n    vault operator unseal", sealed, where, keys)
+	return fmt.Sprintf("%s Next, unseal %s\nwith %s of the cluster that took the snapshot. Then log in with a token from that cluster.\n\n    vault operator unseal", sealed, where, keys)
 }
 
 // postSnapshot streams the snapshot to the server, without a timeout and without retries. complete reports whether all of it was sent.
@@ -152,7 +152,7 @@ func uploadSnapshot(ctx context.Context, c *call, client *api.Client, path strin
 	}
 	defer resp.Body.Close()
 	if resp.StatusCode >= http.StatusMultipleChoices {
-		return nil, answerf("Error installing the snapshot: the server redirects to %s, and nothing was restored. Use that address", resp.Header.Get("Location"))
+		return nil, answerf("Error installing the snapshot: the server redirects to %s, and nothing was restored. Run the command again with that address", resp.Header.Get("Location"))
 	}
 	var response struct{ Warnings []string }
 	_ = resp.DecodeJSON(&response) // a 204 has no body
@@ -168,10 +168,10 @@ func uploadError(err error, complete bool) error {
 	var advice string
 	switch {
 	case responded && resp.StatusCode == http.StatusRequestEntityTooLarge:
-		advice = "\n\nA proxy limits the size of requests. Connect to the server directly, such as with kubectl port-forward."
+		advice = "\n\nA proxy in front of the server limits the size of requests. Connect to the server directly, for example with kubectl port-forward."
 	case responded && slices.Contains(resp.Errors, "Vault is sealed"):
 		advice = "\n\nThis server already has data: see \"vault status\". To replace that data, unseal the server first and restore with a token.\n" +
-			"Or restore on a server with an empty data directory. That restore needs no unsealing and no token."
+			"Or restore on a server with an empty data directory. An empty server accepts a restore without being unsealed, and without a token."
 	case responded && resp.StatusCode != http.StatusBadGateway && resp.StatusCode != http.StatusGatewayTimeout:
 	case complete:
 		advice = "\n\nThe whole snapshot was sent, so the server may still restore it. Check \"vault status\" and the server's log before you try again."

@@ -37,7 +37,7 @@ func declareSelection(f *flag.FlagSet) *snapshotSelection {
 func (*snapshotSelection) refuse(c *call) error {
 	for _, name := range []string{"at", "cluster-id"} {
 		if c.given(name) {
-			return usagef("-%s chooses among the snapshots below s3://BUCKET/PREFIX, but %s is a single snapshot. Leave out -%[1]s, or pass the prefix", name, c.args[0])
+			return usagef("-%s chooses among the snapshots below s3://BUCKET/PREFIX, but %s is a single snapshot. Leave out -%[1]s, or pass s3://BUCKET/PREFIX instead", name, c.args[0])
 		}
 	}
 	return nil
@@ -57,7 +57,7 @@ func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*
 	}
 	file, err := os.Open(name)
 	if errors.Is(err, fs.ErrNotExist) && strings.Contains(name, "://") {
-		return nil, usagef("Error opening the snapshot: pass a file, or s3://BUCKET/PREFIX. Set the provider's address in AWS_ENDPOINT_URL")
+		return nil, usagef("Error opening the snapshot: pass a file, or s3://BUCKET/PREFIX. The address of the S3 provider belongs in AWS_ENDPOINT_URL")
 	}
 	if err != nil {
 		return nil, usagef("Error opening the snapshot: %w", err)
@@ -65,7 +65,7 @@ func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*
 	source := &snapshotSource{name: name, file: file}
 	if info, err := file.Stat(); err == nil && info.IsDir() {
 		file.Close()
-		return nil, usagef("Error opening the snapshot: %s is a directory. Name a file in it", name)
+		return nil, usagef("Error opening the snapshot: %s is a directory. Pass the path of a snapshot file", name)
 	} else if err == nil && info.Mode().IsRegular() {
 		source.size, source.seekable = info.Size(), true
 	}

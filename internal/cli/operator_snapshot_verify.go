@@ -21,16 +21,16 @@ const snapshotVerifyHelp = `
 Checks that a snapshot is intact and that your keys can decrypt it. The command decrypts every record in memory,
 and reports what the snapshot contains. It needs no server and prints no secrets.
 
-The command prompts for the unseal keys. You can also pass them with -key-file or on stdin, one per line or as the
-output of 'operator init'. The command checks every key that you pass.
+The command prompts for the unseal keys. You can also pass them with -key-file or on stdin. That input is either
+one key per line, or the output of 'operator init'. The command checks every key that you pass.
 
     $ {cmd} backup.snap
     $ {cmd} -key-file=init.json s3://backups/vault
 
 With an auto seal, pass the server's configuration file instead of unseal keys. If a transit seal's token is not in
 that file, set the token in VAULT_FROM_SEAL_TOKEN. Add -key-file to check the recovery keys too. If the cluster has
-several seals, any one of them except a TPM can decrypt the snapshot. If one of the seals is "shamir", the key
-shares alone can decrypt the snapshot.
+several seals, any one of them is enough, but this command cannot use a TPM seal. If one of the seals is "shamir",
+the key shares alone can decrypt the snapshot.
 
     $ {cmd} -config=vault.hcl backup.snap
 
@@ -132,11 +132,11 @@ func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys s
 		return err
 	}
 	if len(rejected) > 0 {
-		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Some of the given keys are not valid for this snapshot: %s. The other keys were enough.", keyPositions(rejected)))
+		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! Some of the given keys are not valid for this snapshot: %s. The remaining keys were enough to decrypt it.", keyPositions(rejected)))
 	}
 	if report.DamagedRecords > 0 {
 		return answerf("\nThe snapshot is damaged: %d of its %d records cannot be decrypted. Those records were already damaged in the cluster that took the snapshot.\n"+
-			"A restore would bring them back damaged. Verify an older snapshot, which may have them intact.", report.DamagedRecords, report.Records)
+			"They would still be damaged after a restore. Verify an older snapshot, which may contain intact copies.", report.DamagedRecords, report.Records)
 	}
 	if c.isTable() {
 		c.printf("\nSuccess! The snapshot opens, and all %d records are intact.", report.Records)
@@ -149,7 +149,7 @@ func verifyError(err error) error {
 	case errors.Is(err, context.Canceled):
 		return usagef("Interrupted: the snapshot was not verified")
 	case errors.Is(err, verify.ErrForeign):
-		return answerf("This snapshot was taken by Vault or OpenBao. To check it, run \"vault operator import -dry-run\" against a new cluster")
+		return answerf("This snapshot was taken by Vault or OpenBao. To check the snapshot, run \"vault operator import -dry-run\" against a new cluster")
 	case errors.Is(err, snapshot.ErrDamaged), errors.Is(err, verify.ErrAltered):
 		return answerf("Error verifying the snapshot: %w. Use another copy, or an older snapshot", err)
 	}
@@ -166,13 +166,13 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 	case c.ReadPassword == nil:
 		text, err := c.pipedSecret("Unseal Key")
 		if err != nil {
-			return nil, usagef("No keys on stdin. The snapshot needs %s: pipe them in, pass -key-file, or run the command in a terminal (kubectl exec -it)", keysNeeded(snap, "unseal"))
+			return nil, usagef("No keys on stdin. The snapshot needs %s. Pipe the keys in, pass -key-file, or run the command in a terminal (kubectl exec -it)", keysNeeded(snap, "unseal"))
 		}
 		if shares, err = parsePipedKeys(text); err != nil {
 			return nil, err
 		}
 	case c.options.nonInteractive:
-		return nil, usagef("The snapshot needs %s, and -non-interactive disables the prompt: pipe them in, or pass -key-file", keysNeeded(snap, "unseal"))
+		return nil, usagef("The snapshot needs %s, but -non-interactive disables the prompt. Pipe the keys in, or pass -key-file", keysNeeded(snap, "unseal"))
 	default:
 		fmt.Fprintf(c.Stderr, "The snapshot needs %s.\n", keysNeeded(snap, "unseal"))
 		if shares, err = promptShares(ctx, c, "Unseal Key %d of %d", snap.Seal.Threshold); err != nil {
@@ -185,11 +185,11 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 
 func unsealWithConfig(ctx context.Context, c *call, snap *verify.Snapshot, keys snapshotKeys) (rejected []int, err error) {
 	if keys.config == "" && snap.Seal.Type == multiSeal {
-		return nil, usagef("This snapshot's seals are %s. Recovery keys cannot open the snapshot: only a seal can.\n"+
+		return nil, usagef("This snapshot's seals are %s. Recovery keys cannot decrypt the snapshot: only a seal can.\n"+
 			"Pass the server's configuration with -config=FILE. A file with one seal stanza is enough.", snap.Seal.Describe())
 	}
 	if keys.config == "" {
-		return nil, usagef("This snapshot is protected by a %s seal. Recovery keys cannot open the snapshot: only the seal can.\n"+
+		return nil, usagef("This snapshot is protected by a %s seal. Recovery keys cannot decrypt the snapshot: only the seal can.\n"+
 			"Pass the server's configuration with -config=FILE. A file with only the seal stanza is enough.", snap.Seal.Type)
 	}
 	if err := unsealWithAnySeal(ctx, c, snap, keys.config); err != nil {
@@ -216,7 +216,7 @@ func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, conf
 		clear(key)
 		if err == nil {
 			for _, failure := range failures {
-				c.complain(ansiYellow, fmt.Sprintf("WARNING! Could not open %s\nThe seal %q opened the snapshot instead.\n", failure, p.Name))
+				c.complain(ansiYellow, fmt.Sprintf("WARNING! Could not use %s\nThe snapshot was decrypted with seal %q instead.\n", failure, p.Name))
 			}
 			return nil
 		}
@@ -254,7 +254,7 @@ func keysError(snap *verify.Snapshot, kind string, err error) error {
 	case err == nil:
 		return nil
 	case errors.Is(err, verify.ErrWrongKeys):
-		return answerf("These %s keys do not match the snapshot. It needs %s.\n"+
+		return answerf("These %s keys do not match the snapshot. The snapshot needs %s.\n"+
 			"Check for a mistyped key. A snapshot from before a rekey needs the keys from before that rekey.", kind, keysNeeded(snap, kind))
 	case !tooFew:
 		return answerf("Error verifying the snapshot: %w", err)
@@ -262,9 +262,9 @@ func keysError(snap *verify.Snapshot, kind string, err error) error {
 	text := fmt.Sprintf("Too few keys: got %d, and the snapshot needs %s.", few.Usable, keysNeeded(snap, kind))
 	switch {
 	case few.Encrypted:
-		text += "\nSome keys are encrypted for a PGP key. Decrypt each one first: base64 -d | gpg -d"
+		text += "\nSome of the given keys are PGP-encrypted. Decrypt each one first: base64 -d | gpg -d"
 	case len(few.Malformed) > 0:
-		text += fmt.Sprintf("\nThese keys are incomplete or belong to a different seal: %s. A key has 44 characters in base64.", keyPositions(few.Malformed))
+		text += fmt.Sprintf("\nThese keys are incomplete or belong to a different seal: %s. A complete key is 44 characters long in base64.", keyPositions(few.Malformed))
 	case few.Repeated:
 		text += "\nA key that is given twice is counted only once."
 	}

@@ -77,13 +77,13 @@ func (o *options) declare(f *flag.FlagSet, kind output) {
 	f.StringVar(&o.namespace, "namespace", o.namespace, "Namespace to work in (VAULT_NAMESPACE). The short form is -ns.")
 	f.StringVar(&o.namespace, "ns", o.namespace, "")
 	f.Var(&o.headers, "header", "Header to add to the requests, as `key=value`. May be given more than once. Names that start with X-Vault- are refused.")
-	f.Var(&o.mfa, "mfa", "MFA credential, as `method:passcode` (VAULT_MFA). It is sent in the X-Vault-MFA header. May be given more than once.")
+	f.Var(&o.mfa, "mfa", "MFA credential, as `method:passcode` (VAULT_MFA). The credential is sent in the X-Vault-MFA header. May be given more than once.")
 	f.BoolVar(&o.policyOverride, "policy-override", false, "Request an override of soft-mandatory Sentinel policies, on servers that support them.")
 	f.BoolVar(&o.noRedirects, "disable-redirects", o.noRedirects, "Do not follow redirects (VAULT_DISABLE_REDIRECTS).")
 	f.Var(&o.wrapTTL, "wrap-ttl", "Wrap the response, and print a single-use token that unwraps it (VAULT_WRAP_TTL). The token is valid for this duration, such as \"5m\".")
 	f.BoolVar(&o.curl, "output-curl-string", false, "Print the equivalent curl command instead of sending the request.")
 	f.BoolVar(&o.policy, "output-policy", false, "Print the policy that the request needs instead of sending the request.")
-	f.BoolVar(&o.nonInteractive, "non-interactive", false, "Never prompt on the terminal. If a value is missing, the command fails instead.")
+	f.BoolVar(&o.nonInteractive, "non-interactive", false, "Never prompt on the terminal. If the command needs a value that you did not pass, it fails.")
 	if kind >= formatted {
 		f.StringVar(&o.format, "format", o.format, "Output format: \"table\", \"json\", \"yaml\", \"pretty\" or \"raw\" (VAULT_FORMAT). \"pretty\" is the same as \"table\". Only the read command supports \"raw\".")
 	}

@@ -27,13 +27,13 @@ Checks the issuers, CRLs, roles and settings of a PKI mount, and changes nothing
     $ {cmd} pki_int
 
 The exit code reflects the worst finding: 0 for no finding, 2 for informational, 3 for warning and 4 for critical.
-The code is 5 if the server is too old for a check, 6 if the token lacks a permission, and 1 on an error.`,
+The exit code is 5 if the server is too old for a check, 6 if the token lacks a permission, and 1 on an error.`,
 		setup: func(f *flag.FlagSet) action {
 			var o healthOptions
 			f.StringVar(&o.file, "health-config", "", "JSON `file` that enables checks and sets their thresholds, in the format that -list prints.")
 			f.BoolVar(&o.list, "list", false, "Print the checks and their default settings without running them.")
 			f.BoolVar(&o.defaultDisabled, "default-disabled", false, "Run only the checks that the -health-config file enables.")
-			f.StringVar(&o.indicator, "return-indicator", "default", "Lowest `severity` that affects the exit code: informational (the default), warning, critical or permission.")
+			f.StringVar(&o.indicator, "return-indicator", "default", "Lowest `severity` that affects the exit code: informational (the default), warning, critical or permission. With \"permission\", only checks that could not run affect the exit code.")
 			return o.run
 		},
 	}
@@ -100,7 +100,7 @@ func (o *healthOptions) config(c *call) (pkihealth.Config, error) {
 	}
 	unknown, err := config.Merge(file)
 	for _, name := range unknown {
-		c.complain(ansiYellow, fmt.Sprintf("WARNING! %s: there is no check %q. -list shows their names.", o.file, name))
+		c.complain(ansiYellow, fmt.Sprintf("WARNING! %s: there is no check %q. Run with -list to see the names of all checks.", o.file, name))
 	}
 	return config, err
 }

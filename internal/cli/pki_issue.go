@@ -24,7 +24,7 @@ type intermediate struct {
 }
 
 func (i *intermediate) declare(f *flag.FlagSet) {
-	f.StringVar(&i.keySource, "type", "internal", "`Source` of the key: \"internal\" (the default) generates a key, \"existing\" uses key_ref, and \"kms\" uses a Vault managed key.")
+	f.StringVar(&i.keySource, "type", "internal", "`Source` of the key: \"internal\" (the default) generates a key, \"existing\" uses the key that key_ref names, and \"kms\" uses a Vault managed key.")
 	f.StringVar(&i.name, "issuer_name", "", "`Name` of the new issuer.")
 }
 
@@ -55,7 +55,7 @@ and sign-intermediate.
 // check finds what would fail halfway, before anything is created. It returns the parent's certificate.
 func (i *intermediate) check(ctx context.Context, client *api.Client) (*pkiCertificate, error) {
 	if !slices.Contains([]string{"internal", "existing", "kms"}, i.keySource) {
-		return nil, usagef("-type must be internal, existing or kms. To get the private key, write to %s/intermediate/generate/exported", i.mount)
+		return nil, usagef("-type must be internal, existing or kms. This command cannot export the private key; for that, write to %s/intermediate/generate/exported", i.mount)
 	}
 	if issuerPath(i.parent) == "" {
 		return nil, usagef("PARENT must be an issuer, such as pki/issuer/default, not %q", i.parent)
@@ -106,15 +106,15 @@ func (i *intermediate) create(ctx context.Context, c *call, client *api.Client) 
 	if err != nil && i.keySource == "existing" {
 		return usagef("Error signing with %s: %w", i.parent, err)
 	} else if err != nil {
-		return usagef("Error signing with %s: %w\n\nThe new key %s/key/%v is unused: delete it, or try again with -type=existing and its key_ref.", i.parent, err, i.mount, csr.Data["key_id"])
+		return usagef("Error signing with %s: %w\n\nThe new key %s/key/%v is unused: delete it, or reuse it by trying again with -type=existing and key_ref set to its ID.", i.parent, err, i.mount, csr.Data["key_id"])
 	}
 	c.warnings(signed.Warnings)
 	id, err := i.importIssuer(ctx, client, pemChain(signed)[0])
 	if err != nil {
-		return usagef("Error importing into %s: %w\n\nThe parent signed this certificate. Write it to %[1]s/intermediate/set-signed, or revoke it:\n%[3]s", i.mount, err, pemChain(signed)[0])
+		return usagef("Error importing into %s: %w\n\nThe parent CA has already signed the certificate below. Write it to %[1]s/intermediate/set-signed, or revoke it:\n%[3]s", i.mount, err, pemChain(signed)[0])
 	}
 	if err := i.rename(ctx, client, id, i.name); err != nil {
-		return usagef("Error naming the new issuer: %w\n\nThe issuer is available at %s/issuer/%s. Patch its issuer_name, and import the parent's chain.", err, i.mount, id)
+		return usagef("Error naming the new issuer: %w\n\nThe issuer is available at %s/issuer/%s. To finish, set its issuer_name with a patch request, and import the parent CA's chain.", err, i.mount, id)
 	}
 	if err := i.importChain(ctx, client, parent, pemChain(signed)[1:]); err != nil {
 		return usagef("Error importing the parent's chain: %w\n\nThe new issuer is available at %s/issuer/%s. Write the chain to %[2]s/issuers/import/cert.", err, i.mount, id)

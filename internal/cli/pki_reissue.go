@@ -22,8 +22,9 @@ func pkiReissueCommand() *command {
 		name: "reissue", synopsis: "Create an intermediate CA based on an existing one",
 		usage: "[options] PARENT TEMPLATE CHILD_MOUNT [K=V...]", min: 3, max: -1, output: fielded,
 		help: `
-Works like pki issue, but copies the subject, names, constraints, lifetime and key type from the issuer TEMPLATE.
-The K=V arguments override the copied values. With -type=existing, the new issuer reuses TEMPLATE's key.
+Works like "pki issue", but copies the subject, alternative names, constraints, lifetime and key type from the
+existing issuer TEMPLATE. The K=V arguments override the copied values. With -type=existing, the new issuer reuses
+TEMPLATE's key.
 
     $ {cmd} -issuer_name=web-2 pki/issuer/root pki_int/issuer/web pki_int`,
 		setup: func(f *flag.FlagSet) action {
@@ -84,7 +85,7 @@ func notCopied(cert *x509.Certificate) (lost []string) {
 		lost = append(lost, "policies")
 	}
 	if slices.ContainsFunc(cert.Extensions, hasOtherConstraints) {
-		lost = append(lost, "constraints on directory names or other names")
+		lost = append(lost, "name constraints of types other than DNS, IP, email and URI")
 	}
 	copied := strings.Fields("2.5.4.3 2.5.4.5 2.5.4.6 2.5.4.7 2.5.4.8 2.5.4.9 2.5.4.10 2.5.4.11 2.5.4.17") // the fields of pkix.Name
 	for _, attribute := range cert.Subject.Names {

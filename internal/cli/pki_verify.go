@@ -150,7 +150,7 @@ func childIssuers(ctx context.Context, c *call, client *api.Client, useNames boo
 func pkiMounts(ctx context.Context, client *api.Client) (paths []string, err error) {
 	mounts, err := client.Sys().ListMountsWithContext(ctx)
 	if err != nil {
-		return nil, usagef("Error listing the mounts (you can name them after PARENT instead): %w", err)
+		return nil, usagef("Error listing the mounts (you can pass the mounts as CHILD arguments instead): %w", err)
 	}
 	for _, path := range sortedKeys(mounts) {
 		if mounts[path].Type == "pki" {

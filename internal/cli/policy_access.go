@@ -61,9 +61,9 @@ func printAccessReport[T any](ctx context.Context, c *call, client *api.Client, 
 	}
 	switch {
 	case isStatus(err, http.StatusNotFound) || err == nil && secret == nil:
-		return nil, answerf("The server has no %s. Check the namespace. Vault and earlier releases of Strongroom do not have this report", path)
+		return nil, answerf("The server has no endpoint %s. Check the namespace. Vault and earlier releases of Strongroom do not have this report", path)
 	case isStatus(err, http.StatusForbidden) && route == "explain-self":
-		return nil, apiError(`The server refused the token itself, or does not have this report. Check "vault token lookup" and -namespace`, err)
+		return nil, apiError(`Either the server rejected your token, or it does not support this report. Check "vault token lookup" and -namespace`, err)
 	case isStatus(err, http.StatusForbidden):
 		capability := map[string]string{http.MethodGet: "read", http.MethodPost: "update"}[method]
 		return nil, apiError("Error requesting the report, which needs "+capability+" and sudo on "+path, err)
@@ -112,9 +112,9 @@ func policyExplainCommand() *command {
 		name: "explain", synopsis: "Explain why a request is allowed or denied",
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
-Shows the policy rule that allows or denies a request. If no rule matches, the command shows the closest rule. It
-also points out common mistakes. The command checks your own token, unless you name a role or another token. The
-exit code is 0 if the request is allowed, and 3 if it is denied.
+Shows the policy rule that allows or denies a request. If no rule matches, the command shows the closest rule.
+The output also points out common mistakes. The command checks your own token, unless you name a role or another
+token. The exit code is 0 if the request is allowed, and 3 if it is denied.
 
     $ {cmd} secret/app
     $ {cmd} -role=my-role -capability=list secret/team`,

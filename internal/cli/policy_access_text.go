@@ -37,7 +37,7 @@ func (l *reportLines) addHolder(h accessreport.Holder) {
 	}
 	switch {
 	case h.Tokens > 1:
-		title += fmt.Sprintf(" (%d tokens, one with accessor %s)", h.Tokens, h.Accessor)
+		title += fmt.Sprintf(" (%d tokens, such as the one with accessor %s)", h.Tokens, h.Accessor)
 	case h.Kind == accessreport.Token:
 		title += " (accessor " + h.Accessor + ")"
 	case h.Kind == accessreport.Role:
@@ -69,7 +69,7 @@ func whoText(report accessreport.Who) string {
 	var l reportLines
 	switch {
 	case report.Open:
-		l.add("%s needs no policy. The following also have a rule that grants %s:", report.Path, report.Capability)
+		l.add("%s needs no policy. Even so, these have a policy rule that grants %s:", report.Path, report.Capability)
 	case report.Total == 0:
 		l.add("Nobody can %s %s.", report.Capability, report.Path)
 	default:
@@ -92,7 +92,7 @@ func explanationText(report accessreport.Explanation) string {
 		l.addRules(h.Rules)
 	}
 	if report.Suggestion != "" {
-		l = append(l, "", "This rule would allow it:", "", report.Suggestion)
+		l = append(l, "", "This rule would allow the request:", "", report.Suggestion)
 	}
 	return l.String()
 }
@@ -126,7 +126,7 @@ func dryRunText(report accessreport.DryRun) string {
 		}
 	}
 	if len(report.Rules) == 0 {
-		l.add("No rule changes.")
+		l.add("No rules would change.")
 	} else if report.Total == 0 && !report.Incomplete {
 		l = append(l, "", "Nobody gains or loses access to an existing KV secret.")
 	}

@@ -42,7 +42,7 @@ func (c *call) pipedSecret(what string) (string, error) {
 	}
 	secret := strings.TrimSpace(text)
 	if secret == "" {
-		return "", usagef("%s is missing: stdin is empty and not a terminal. Pass it as an argument, or pipe it in", what)
+		return "", usagef("%s is missing: stdin is empty and not a terminal. Pass the value as an argument, or pipe it in", what)
 	}
 	return secret, nil
 }

@@ -21,11 +21,11 @@ capability.
     $ {cmd} -snapshot-id=ID -recursive -dry-run secret/team
 
 In KV version 2, the snapshot's value becomes a new version. A secret that no longer exists is restored with its
-history. The path may include data/ after the mount. For anything other than a KV version 2 secret, the snapshot's
-value replaces the live value.
+history. You can write the path as secret/app or as secret/data/app. For anything other than a KV version 2
+secret, the snapshot's value replaces the live value.
 
--recursive recovers the paths that are missing from a folder. Paths that have a live value do not change, unless
-you add -overwrite.`
+-recursive recovers the paths in a folder that are in the snapshot but missing from the live data. Paths that have
+a live value do not change, unless you add -overwrite.`
 
 // recoverOptions are the flags of recover.
 type recoverOptions struct {
@@ -44,7 +44,7 @@ func recoverCommand() *command {
 			f.StringVar(&o.snapshotID, "snapshot-id", "", "`ID` of the loaded snapshot.")
 			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot. Use this flag to recover a copy under a different name. The source and the destination must be on the same mount.")
 			mountFlag(f, &o.mount)
-			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. If the version that you name was destroyed after the snapshot, its data is restored under the same number.")
+			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. If the version that you name was destroyed after the snapshot was taken, its data is restored under the same version number.")
 			f.IntVar(&o.cas, "cas", -1, "KV version 2: write only if the live secret's current version is this number.")
 			f.BoolVar(&o.recursive, "recursive", false, "Recover a folder, with its subfolders.")
 			f.BoolVar(&o.overwrite, "overwrite", false, "With -recursive, also recover paths that have a live value.")
@@ -59,7 +59,7 @@ func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) e
 	case o.snapshotID == "":
 		return usagef("-snapshot-id is missing: run \"vault operator raft snapshot load\", and pass the snapshot_id that it prints")
 	case c.given("from") && cleanPath(o.from) == "" && o.mount == "":
-		return usagef("-from is empty: name the path to copy, or leave it out")
+		return usagef("-from is empty: name the path to copy, or leave the flag out")
 	case o.version < 0:
 		return usagef("Invalid version %d: a version is an integer, starting at 1", o.version)
 	case o.recursive && c.given("version", "cas"):
@@ -97,7 +97,7 @@ func (o *recoverOptions) checkServer(ctx context.Context, c *call, client *api.C
 	_, err := client.Logical().ReadWithDataWithContext(ctx, "sys/internal/ui/mounts", map[string][]string{"read_snapshot_id": {o.snapshotID}})
 	switch {
 	case err == nil:
-		return answerf("This server cannot recover from a snapshot, so nothing was written. Upgrade all its nodes first")
+		return answerf("This server cannot recover from a snapshot, so nothing was written. Upgrade every node of the cluster first")
 	case isStatus(err, http.StatusBadRequest):
 		return nil
 	}
@@ -198,7 +198,7 @@ func (o *recoverOptions) policy(source, target kvTarget) string {
 type snapshotID string
 
 func (id *snapshotID) declare(f *flag.FlagSet) {
-	f.StringVar((*string)(id), "snapshot-id", "", "Read from the loaded snapshot that has this `ID`. The token then also needs the recover capability.")
+	f.StringVar((*string)(id), "snapshot-id", "", "Read from the loaded snapshot that has this `ID`. With this flag, your token also needs the recover capability.")
 }
 
 // addTo returns query, which may be nil, with the parameter that names the snapshot.

@@ -32,13 +32,13 @@ as SIGINT, SIGTERM and SIGHUP reach the program. This command exits with the pro
 
     $ {cmd} -env=DB_PASSWORD=secret/app#password -- ./app --port=80
 
--env takes NAME=PATH#FIELD. Without NAME, each field becomes a variable that is named after the field. Without
-FIELD, the secret must have only one field.
+-env takes NAME=PATH#FIELD. If you leave out NAME, the variable is named after the field. With only PATH, every
+field becomes a variable. With NAME=PATH, the secret must have exactly one field.
 
     $ {cmd} -env=secret/app -env=API_KEY=secret/partner -- ./app
 
-Each path is read only once, so a generated user name and its password match. Leases are renewed while the program
-runs, and revoked when it exits:
+Each path is read only once, so a generated user name and password belong together. Leases are renewed while the
+program runs, and revoked when it exits:
 
     $ {cmd} -env=PGUSER=database/creds/app#username -env=PGPASSWORD=database/creds/app#password -- psql`,
 		setup: func(f *flag.FlagSet) action {
@@ -106,7 +106,7 @@ func (r *runner) addVariables(ctx context.Context, text string) error {
 	}
 	value, ok := fields[field]
 	if !ok {
-		return answerf("%s has no field %q: it has %s", path, field, strings.Join(sortedKeys(fields), ", "))
+		return answerf("%s has no field %q: its fields are %s", path, field, strings.Join(sortedKeys(fields), ", "))
 	}
 	return r.setVariable(name, value, path)
 }

@@ -132,9 +132,9 @@ func secretsMoveCommand() *command {
 		name: "move", synopsis: "Change a secrets engine's path",
 		usage: "[options] SOURCE DESTINATION", min: 2, max: 2, output: plain,
 		help: `
-Moves a secrets engine with its data and settings. Its leases are revoked, because their IDs contain the old path.
-The leased objects, such as database users, are deleted in the background. Certificates from a PKI engine stay
-valid, and the IDs of their leases do not change.
+Moves a secrets engine with its data and settings. The engine's leases are revoked, because their IDs contain the
+old path. The leased objects, such as database users, are deleted in the background. Certificates from a PKI engine
+stay valid, and the IDs of their leases do not change.
 
     $ {cmd} database/ db-prod/`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {

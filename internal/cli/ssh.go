@@ -39,7 +39,7 @@ Log in with a one-time password. If sshpass is installed, it enters the password
 			f.BoolVar(&s.noExec, "no-exec", false, "Print the credentials, and do not log in.")
 			f.StringVar(&s.hostKeyChecking, "strict-host-key-checking", "", "Value of ssh's StrictHostKeyChecking option: \"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). Without this flag, ssh's own configuration applies.")
 			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "Value of ssh's UserKnownHostsFile option (VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without this flag, ssh's own configuration applies.")
-			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs host keys (VAULT_SSH_HOST_KEY_MOUNT_POINT). ssh then accepts a host key only if this engine signed it, or if the system-wide known_hosts file lists it. Applies only to -mode=ca.")
+			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs host keys (VAULT_SSH_HOST_KEY_MOUNT_POINT). ssh then accepts only host keys that this engine signed or that the system-wide known_hosts file lists. Applies only to -mode=ca.")
 			f.StringVar(&s.hostNames, "host-key-hostnames", "", "Comma-separated host names (VAULT_SSH_HOST_KEY_HOSTNAMES). ssh trusts the CA at -host-key-mount-point only for these hosts. The default is \"*\".")
 			f.StringVar(&s.privateKeyPath, "private-key-path", "", "`File` with your private key. The default is the first of id_rsa, id_ed25519 and id_ecdsa found in ~/.ssh. Applies only to -mode=ca.")
 			f.StringVar(&s.publicKeyPath, "public-key-path", "", "`File` with your public key. The default is the private key's path plus .pub. Applies only to -mode=ca.")
@@ -100,7 +100,7 @@ func resolveSSHTarget(ctx context.Context, executable string, args []string) (ta
 	cmd := exec.CommandContext(ctx, executable, append([]string{"-G"}, args...)...)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
-		return target, usagef("Cannot run ssh: %w. Install OpenSSH's client, or name it with -ssh-executable", err)
+		return target, usagef("Cannot run ssh: %w. Install OpenSSH's client, or pass its path in -ssh-executable", err)
 	} else if err != nil {
 		return target, usagef("ssh rejected the arguments %q: %s", strings.Join(args, " "), strings.TrimSpace(stderr.String()))
 	}

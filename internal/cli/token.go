@@ -46,18 +46,18 @@ type tokenCreate struct {
 }
 
 func (t *tokenCreate) declare(f *flag.FlagSet) {
-	f.StringVar(&t.id, "id", "", "The token's ID, which is the secret value that clients send. The default is a random value, which is safer.")
+	f.StringVar(&t.id, "id", "", "The token's ID, which is the secret value that clients send. The default is a random ID, which is safer than one that you choose.")
 	f.StringVar(&t.displayName, "display-name", "", "Name that identifies the token in the audit log.")
 	f.Var(&t.lifetime, "ttl", "Initial lifetime of the token.")
 	f.Var(&t.explicitMax, "explicit-max-ttl", "Hard limit on the token's lifetime, including renewals.")
-	f.Var(&t.period, "period", "Create a periodic token. Each renewal resets the token's TTL to this duration. Only an explicit maximum TTL limits the token's lifetime.")
+	f.Var(&t.period, "period", "Create a periodic token. Each renewal resets the token's TTL to this duration. The token can be renewed indefinitely, unless it has an explicit maximum TTL.")
 	f.BoolVar(&t.renewable, "renewable", true, "Allow the token to be renewed.")
 	f.BoolVar(&t.orphan, "orphan", false, "Create the token without a parent, so that it can outlive the token in use.")
 	f.BoolVar(&t.noDefaultPolicy, "no-default-policy", false, "Do not attach the \"default\" policy.")
 	f.IntVar(&t.uses, "use-limit", 0, "Number of requests that the token is valid for. 0 means no limit.")
 	f.StringVar(&t.role, "role", "", "Token role to create the token with.")
 	f.StringVar(&t.kind, "type", "service", "Type of the token: \"service\" or \"batch\".")
-	f.Var(&t.metadata, "metadata", "Metadata for the token, as `key=value`. It is shown in the audit log. May be given more than once.")
+	f.Var(&t.metadata, "metadata", "Metadata for the token, as `key=value`. The metadata appears in the audit log. May be given more than once.")
 	f.Var(&t.policies, "policy", "Policy to attach to the token. May be given more than once.")
 	f.StringVar(&t.entityAlias, "entity-alias", "", "Entity alias to associate with the token. Requires -role.")
 }
@@ -148,7 +148,7 @@ func tokenRenewCommand() *command {
 			f.BoolVar(&accessor, "accessor", false, "Treat the argument as a token accessor.")
 			f.Var(&increment, "increment", "TTL to request, counted from now. The server may grant less. The short form is -i.")
 			f.Var(&increment, "i", "")
-			mustFulfil := f.Bool("fail-if-not-fulfilled", false, "Exit with 1 if the server grants less than -increment. The token is renewed anyway.")
+			mustFulfil := f.Bool("fail-if-not-fulfilled", false, "Exit with 1 if the server grants less than -increment. Even then, the token is renewed.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				token, err := c.tokenArg(ctx, accessor)
 				if err != nil {

@@ -25,7 +25,7 @@ func (f tokenFile) read() (string, error) {
 		return "", nil
 	}
 	if err != nil {
-		return "", usagef("Error getting the token: %w; correct its permissions, or set VAULT_TOKEN", err)
+		return "", usagef("Error getting the token: %w; correct the token file's permissions, or set VAULT_TOKEN", err)
 	}
 	token, err := usertext.Decode(content)
 	if err != nil {

@@ -65,7 +65,7 @@ func configuredHelper(path string) (string, error) {
 	helper, _ := config["token_helper"].(string)
 	delete(config, "token_helper")
 	if len(config) > 0 {
-		return "", usagef("Error reading %s: only token_helper is supported, not %s", path, strings.Join(sortedKeys(config), ", "))
+		return "", usagef("Error reading %s: token_helper is the only supported setting, so remove %s", path, strings.Join(sortedKeys(config), ", "))
 	}
 	if helper != "" && !filepath.IsAbs(helper) {
 		// What a relative path finds depends on where the user stands.

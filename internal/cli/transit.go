@@ -58,7 +58,7 @@ func importKey(ctx context.Context, c *call, client *api.Client, endpoint string
 	}
 	for _, field := range []string{"ciphertext", "hash_function"} {
 		if data[field] != nil {
-			return usagef("%s cannot be set: this command generates it", field)
+			return usagef("%s cannot be set: this command sets that parameter itself", field)
 		}
 	}
 	parser := kvParser{stdin: c.Stdin, isSecret: func() bool { return false }} // base64 survives a conversion

@@ -54,9 +54,9 @@ func (r *run) checkCRL(ctx context.Context, path, setting string, off bool) {
 	case time.Since(from) < until.Sub(from)/100*time.Duration(limit):
 		r.report(OK, path, "The CRL is valid until %s.", expiry)
 	case off:
-		r.report(Informational, path, "The CRL is only valid until %s, but this kind of CRL is disabled at config/crl.", expiry)
+		r.report(Informational, path, "The CRL is only valid until %s. This is not critical, because config/crl disables this CRL.", expiry)
 	default:
-		r.report(Critical, path, "The CRL is only valid until %s. Read %s to renew the CRL, and set auto_rebuild=true at config/crl.", expiry, r.at("crl/rotate"))
+		r.report(Critical, path, "The CRL is only valid until %s. To rebuild the CRL, send a read request to %s. Also set auto_rebuild=true at config/crl.", expiry, r.at("crl/rotate"))
 	}
 }
 
@@ -68,9 +68,9 @@ func checkRootKeys(ctx context.Context, r *run) {
 		switch key, ok := r.read(ctx, r.at("key/"+i.keyID)); {
 		case !ok:
 		case key.text("managed_key_id") != "":
-			r.report(OK, i.path, "The key of the root %s is in an HSM or KMS.", i.name)
+			r.report(OK, i.path, "The private key of the root CA %s is in an HSM or KMS.", i.name)
 		default:
-			r.report(Informational, i.path, "The server stores the key of the root %s. It is safer to keep that key in an HSM or offline, and to import only intermediate CAs.", i.name)
+			r.report(Informational, i.path, "The server stores the private key of the root CA %s. It is safer to keep that key in an HSM or offline, and to import only intermediate CAs.", i.name)
 		}
 	}
 }
@@ -94,7 +94,7 @@ func checkRootLeaves(ctx context.Context, r *run) {
 		for _, i := range r.issuers {
 			if i.root && !reported[i.path] && i.signed(certs[0]) {
 				reported[i.path] = true
-				r.report(Warning, i.path, "The root %s signed the leaf certificate %s. Issue leaf certificates from an intermediate, which is easier to replace than a root.", i.name, serial)
+				r.report(Warning, i.path, "The root CA %s signed the leaf certificate %s. Issue leaf certificates from an intermediate, which is easier to replace than a root.", i.name, serial)
 			}
 		}
 	}

@@ -157,7 +157,7 @@ func (r *run) get(ctx context.Context, path string, list bool) (object, bool) {
 func (r *run) read(ctx context.Context, path string) (object, bool) {
 	data, ok := r.get(ctx, path, false)
 	if ok && data == nil {
-		r.report(InvalidVersion, path, "Not checked: the server has no %s. Upgrade the server, or disable this check.", path)
+		r.report(InvalidVersion, path, "Not checked: the server has no endpoint %s. Upgrade the server, or disable this check.", path)
 	}
 	return data, data != nil
 }

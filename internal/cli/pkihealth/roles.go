@@ -33,7 +33,7 @@ func checkGlobWildcards(ctx context.Context, r *run) {
 		domains := role.list("allowed_domains")
 		glob := slices.IndexFunc(domains, func(d string) bool { return strings.Contains(d, "*") })
 		if role["allow_glob_domains"] == true && role["allow_wildcard_certificates"] == true && glob >= 0 {
-			r.report(Warning, path, "The glob %s also matches wildcard names, at any depth. Set allow_wildcard_certificates=false, or use allow_subdomains.", domains[glob])
+			r.report(Warning, path, "The glob %s also allows wildcard certificates, for subdomains at any depth. Set allow_wildcard_certificates=false, or use allow_subdomains.", domains[glob])
 		}
 	})
 }

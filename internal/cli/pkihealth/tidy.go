@@ -36,7 +36,7 @@ func checkLastTidy(ctx context.Context, r *run) {
 	}
 	last, err := time.Parse(time.RFC3339, cmp.Or(status.text("time_finished"), status.text("time_started")))
 	if err != nil {
-		r.report(Critical, path, "No tidy run has been recorded. Write to %s, or turn on auto-tidy.", r.at("tidy"))
+		r.report(Critical, path, "No tidy run has been recorded. Start one by writing to %s, or turn on auto-tidy.", r.at("tidy"))
 		return
 	}
 	switch severity := grade(r.settings, "last_run", func(d duration) bool { return time.Since(last) >= d.value() }); {
@@ -45,7 +45,7 @@ func checkLastTidy(ctx context.Context, r *run) {
 	case severity == OK:
 		r.report(OK, path, "The last tidy ran on %s.", last.Format(time.DateOnly))
 	default:
-		r.report(severity, path, "No tidy has run since %s. Write to %s, or check config/auto-tidy.", last.Format(time.DateOnly), r.at("tidy"))
+		r.report(severity, path, "No tidy has run since %s. Start one by writing to %s, or check config/auto-tidy.", last.Format(time.DateOnly), r.at("tidy"))
 	}
 }
 

@@ -28,7 +28,7 @@ func checkAuditKeys(ctx context.Context, r *run) {
 	for _, list := range lists {
 		for _, key := range []string{"private_key", "pem_bundle"} {
 			if slices.Contains(tune.list(list.name), key) && !slices.Contains(ignored, key) {
-				r.report(Warning, r.tunePath(), "Audit logs show %s, which contains private keys. Remove it from %s.", key, list.name)
+				r.report(Warning, r.tunePath(), "Audit logs show the field %s, which contains private keys. Remove the field from %s.", key, list.name)
 			}
 		}
 	}
@@ -43,8 +43,8 @@ func checkCacheHeaders(ctx context.Context, r *run) {
 	case tune.hasHeader("passthrough_request_headers", "If-Modified-Since") && tune.hasHeader("allowed_response_headers", "Last-Modified"):
 		r.report(OK, r.tunePath(), "The mount allows If-Modified-Since and Last-Modified.")
 	default:
-		r.report(Informational, r.tunePath(), "Vault skips downloads of unchanged CRLs if passthrough_request_headers has If-Modified-Since, and allowed_response_headers has Last-Modified. "+
-			"Strongroom always sends the full CRL, so disable this check for Strongroom.")
+		r.report(Informational, r.tunePath(), "Vault does not resend an unchanged CRL if passthrough_request_headers has If-Modified-Since and allowed_response_headers has Last-Modified. "+
+			"Strongroom sends the CRL even if it is unchanged, so disable this check if your server is Strongroom.")
 	}
 }
 
@@ -81,7 +81,7 @@ func checkACME(ctx context.Context, r *run) {
 		if cluster, ok := r.read(ctx, r.at("config/cluster")); ok && strings.HasPrefix(cluster.text("path"), "https://") {
 			r.report(OK, path, "ACME is on, at %s/acme/directory.", cluster.text("path"))
 		} else if ok {
-			r.report(Warning, r.at("config/cluster"), "ACME is on, but its clients need HTTPS. At config/cluster, set path to this mount's https:// URL.")
+			r.report(Warning, r.at("config/cluster"), "ACME is on, but its clients need HTTPS. At config/cluster, set the path parameter to this mount's https:// URL.")
 		}
 	}
 }

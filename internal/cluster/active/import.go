@@ -22,7 +22,7 @@ type Scratch interface {
 	io.Closer
 }
 
-// importer holds what imports need, and ensures that only one import runs at a time.
+// importer holds the dependencies of an import, and ensures that only one import runs at a time.
 type importer struct {
 	busy        atomic.Bool
 	openScratch func() (Scratch, error)
@@ -52,7 +52,7 @@ func (s *Session) Place(ctx context.Context, records migrate.Records, o migrate.
 	return s.runImport(func(c migrate.Config) (*takeover.Report, error) { return migrate.FromExport(ctx, c, records, o) })
 }
 
-// runImport calls run with a new scratch store. It fails if another import is in progress.
+// runImport calls run with a new temporary store (a [Scratch]). It fails if another import is in progress.
 func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) (*takeover.Report, error) {
 	if !s.importer.busy.CompareAndSwap(false, true) {
 		return nil, engine.Errorf(engine.Unavailable, "another import is in progress: wait until it has finished")

@@ -25,7 +25,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 	})
 	s.done.Go(func() {
 		workers := gateway.NewWorkers(s.Gateway, c.Logger)
-		lease.Run(ctx, c.Logger.Named("work"), nil, map[string]lease.Job{"run the background work of engines": workers.Sweep})
+		lease.Run(ctx, c.Logger.Named("work"), nil, map[string]lease.Job{"run the engines' background tasks": workers.Sweep})
 		workers.Wait()
 	})
 	s.done.Go(func() { s.schedules.Run(ctx) })
@@ -36,15 +36,15 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 // storageJobs are the jobs that only change what is stored.
 func (s *Session) storageJobs(c Config, root call.Realm, consumers *consumer.Registry) map[string]lease.Job {
 	return map[string]lease.Job{
-		"expire tokens and other due items": func(ctx context.Context) (int, error) {
+		"expire tokens and engine records": func(ctx context.Context) (int, error) {
 			return lease.Sweep(ctx, c.Store, map[string]lease.Expirer{token.LeaseKind: root.Tokens.Expire, gateway.DueKind: s.Expire})
 		},
 		"revoke the children of expired and revoked tokens":   func(ctx context.Context) (int, error) { return root.Tokens.SweepBroken(ctx, c.Store) },
-		"clean up after deleted groups":                       func(ctx context.Context) (int, error) { return root.Identities.Sweep(ctx, c.Store) },
+		"remove entities' memberships in deleted groups":      func(ctx context.Context) (int, error) { return root.Identities.Sweep(ctx, c.Store) },
 		"delete the cubbyholes of expired and revoked tokens": s.SweepPersonal,
 		"count leases for quotas":                             s.Recount,
-		"count encryptions and rotate the key":                c.Node.TendKey,
-		"delete consumers that operators have not renewed":    consumers.Sweep,
+		"count encryptions and rotate the encryption key":     c.Node.TendKey,
+		"delete expired reports of secret consumers":          consumers.Sweep,
 		"tidy tokens": func(ctx context.Context) (int, error) { return root.Tokens.Tidy(ctx, c.Store) },
 	}
 }

@@ -142,7 +142,7 @@ func (l *leadership) checkNonce(what, given, nonce, again string) error {
 	case nonce != "" && given == nonce:
 		return nil
 	case ours && term < l.term:
-		return engine.Invalidf("the %s with nonce %q was cancelled because another node became active, and progress is kept only in the active node's memory. Nothing was changed. Start again: %s", what, given, again)
+		return engine.Invalidf("the %s with nonce %q was cancelled because another node became active. Its progress was kept only in the previous active node's memory. Nothing was changed. Start again: %s", what, given, again)
 	case nonce == "":
 		return engine.Invalidf("no %s in progress: it was completed, cancelled or never started. To start it, run %s", what, again)
 	case given == "":

@@ -49,13 +49,13 @@ func (k *Rekey) First(ctx context.Context, req RekeyRequest) (*sys.RekeyResult, 
 	case err != nil:
 		return nil, err
 	case !none:
-		return nil, engine.Invalidf("this cluster is not marked as lacking recovery keys: rekey with the current keys, without -first. " +
-			"If the cluster initialized itself under an earlier release, it cannot get recovery keys: move its data to a new cluster, with \"vault operator export\" and \"vault operator import\"")
+		return nil, engine.Invalidf("-first needs a cluster that is marked as having no recovery keys, and this cluster is not: rekey with the current keys, without -first. " +
+			"If the cluster initialized itself under an earlier release, you cannot create recovery keys for it. In that case, move its data to a new cluster with \"vault operator export\" and \"vault operator import\"")
 	}
 	res, err := k.deal(ctx, m, r)
 	if err == nil {
 		k.now = r
-		k.logger.Info("created the first recovery keys; they must be verified", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
+		k.logger.Info("created the first recovery keys; they take effect only after their holders verify them", "nonce", r.nonce, "shares", r.to.Shares, "threshold", r.to.Threshold)
 	}
 	return res, err
 }

@@ -139,7 +139,7 @@ func (k *Rekey) prepare(recovery bool, req RekeyRequest) (r *rekey, err error) {
 		return nil, engine.Invalidf("%v", err)
 	}
 	if r.backup && len(r.pgp) == 0 {
-		return nil, engine.Invalidf("a backup stores only encrypted key shares: set pgp_keys with one key per share, or omit backup")
+		return nil, engine.Invalidf("a backup stores only encrypted key shares: set pgp_keys with one PGP key per share, or omit the backup parameter")
 	}
 	for _, k := range r.pgp {
 		r.fingerprints = append(r.fingerprints, k.Fingerprint())
@@ -239,10 +239,10 @@ func (k *Rekey) finish(ctx context.Context, m *member.Member, r *rekey) error {
 	k.now = nil
 	switch {
 	case errors.Is(err, storage.ErrConflict):
-		return engine.Errorf(engine.Unavailable, "nothing was rekeyed, because the leader, the seal or the keyring changed at the same time. The current key shares are still valid. Start again with %s", rekeyAgain)
+		return engine.Errorf(engine.Unavailable, "nothing was rekeyed, because the active node, the seal or the keyring changed before the new keys could be stored. The current key shares are still valid. Start again with %s", rekeyAgain)
 	case errors.Is(err, storage.ErrUnknownOutcome):
-		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node was lost while storing the new keys, so the outcome is unknown. Do not seal or restart any node until you have confirmed that the current key shares " +
-			"are still valid. To check, enter those shares in \"vault operator generate-root\", then cancel the root token generation. Using \"rekey -init -verify\" avoids this risk"}
+		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node lost leadership while storing the new keys, so the rekey may or may not have taken effect. Do not seal or restart any node until you have confirmed that the current key shares " +
+			"are still valid. To test the shares, enter them in \"vault operator generate-root\". Then cancel that root token generation. Using \"rekey -init -verify\" avoids this risk"}
 	case err != nil:
 		return err
 	}

@@ -91,7 +91,7 @@ func (s *SealChange) discard(reason string) error {
 }
 
 func (s *SealChange) discardedError() error {
-	return engine.Invalidf("the seal change and the key shares entered for it were discarded, and nothing was changed: %s. Start again: %s", s.discarded.reason, applyAgain)
+	return engine.Invalidf("the seal change was discarded: %s. The key shares entered for it were discarded too, and nothing was changed. Start again: %s", s.discarded.reason, applyAgain)
 }
 
 // hold locks the ceremonies. It discards a change whose plan no longer describes what would happen.
@@ -121,7 +121,7 @@ func (s *SealChange) Status(ctx context.Context) (sys.SealChange, error) {
 	defer release()
 	st := s.now.status(c.Threshold)
 	if s.discarded.reason != "" {
-		st.Warnings = []string{"The previous plan and its key shares were discarded: " + s.discarded.reason + "."}
+		st.Warnings = []string{"The previous plan and the key shares entered for it were discarded: " + s.discarded.reason + "."}
 	}
 	return st, nil
 }
@@ -160,7 +160,7 @@ func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 	c.warnings = slices.Concat(c.plan.warnings(stored.config), c.plan.hostWarnings(configured), warnings)
 	if !c.plan.has(sys.SealKeep) && !stored.opensWith(ctx, configured) {
 		c.warnings = append(c.warnings, "None of the configured seals can unseal the cluster until this plan is approved. Do not restart a node before then. "+
-			"If the old seal still works, put its block back in the configuration, with disabled = \"true\".")
+			"If the old seal still works, put its seal stanza back in the configuration, with disabled = \"true\".")
 	}
 	s.now = c
 	s.logger.Info("seal change started", "nonce", c.nonce, "plan", c.plan.String())
@@ -225,7 +225,7 @@ func (s *SealChange) takeShare(ctx context.Context, nonce string, share []byte) 
 	case last && err == nil:
 		st.Complete, st.Progress = true, config.Threshold
 	case last && st.Progress > 0 && engine.KindOf(err) == engine.Invalid:
-		err = engine.Invalidf("%s. The key shares entered so far are kept: fix the problem, then enter this share again", strings.TrimSuffix(err.Error(), "."))
+		err = engine.Invalidf("%s. The key shares entered before this one still count: fix the problem, then enter this share again", strings.TrimSuffix(err.Error(), "."))
 	case !last && err != nil:
 		err = engine.Invalidf("%v", err)
 	case !last && st.Progress == before.Progress:
@@ -254,11 +254,11 @@ func (s *SealChange) finish(ctx context.Context, m *member.Member, c *change, he
 	}
 	switch {
 	case errors.Is(err, storage.ErrConflict):
-		return s.discard("the leader, the stored seals or the keyring changed at the same time")
+		return s.discard("the active node, the stored seals or the keyring changed before the new seals could be stored")
 	case errors.Is(err, storage.ErrUnknownOutcome):
 		s.drop()
 		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node lost leadership while storing the seals, so the outcome is unknown: either the old or the new seals are enrolled. " +
-			"Keep both sets of seal blocks in the configuration until \"vault operator seals status\" shows which set is enrolled"}
+			"Keep the old and the new seal stanzas in the configuration until \"vault operator seals status\" shows which seals are enrolled"}
 	case err != nil:
 		return err
 	}

@@ -82,19 +82,19 @@ func (p probe) tryCopy(ctx context.Context, c seal.Copy, configured []seal.Named
 	}
 	i := slices.IndexFunc(configured, func(n seal.Named) bool { return n.Name == c.Name && n.Type == c.Type && n.Auto != nil })
 	if i < 0 {
-		return errors.New("it is not configured on that node")
+		return errors.New("the seal is not configured on that node")
 	}
 	n := configured[i]
 	switch {
 	case n.PerNode && n.Key != c.Key:
-		return fmt.Errorf("it is configured with %q on that node, not %q", n.Key, c.Key)
+		return fmt.Errorf("the seal is configured with key %q on that node, not %q", n.Key, c.Key)
 	case n.PerNode:
 		_, err := seal.WrapChecked(ctx, n.Auto, secret.NewKey())
 		return err
 	}
 	err := checkProbe(ctx, n, c.Sealed, p.Wrapped)
 	if errors.Is(err, secret.ErrOpen) {
-		return fmt.Errorf("it has a different key on that node: %w", err)
+		return fmt.Errorf("the seal has a different key on that node: %w", err)
 	}
 	if err != nil {
 		return err
@@ -168,7 +168,7 @@ func askPeer(ctx context.Context, m *member.Member, addr string, p probe) (resul
 		return result, errOldRelease
 	}
 	if err = member.ReadAnswer(resp, &result); err == nil && len(result.Failures) != len(p.Copies) {
-		err = errors.New("its response does not match the request")
+		err = errors.New("the node's response does not match the request")
 	}
 	return result, err
 }
@@ -185,11 +185,11 @@ func checkPeers(ctx context.Context, m *member.Member, p probe, plan sealPlan) (
 	}
 	for _, now := range m.Others() {
 		if !slices.ContainsFunc(peers, func(asked raftstore.Server) bool { return asked.ID == now.ID }) {
-			refusals = append(refusals, fmt.Sprintf("Node %q has just joined: try again.", now.ID))
+			refusals = append(refusals, fmt.Sprintf("Node %q has just joined and was not checked: try again.", now.ID))
 		}
 	}
 	if len(refusals) > 0 {
-		return nil, engine.Invalidf("nothing was changed, because a node could be locked out. %s", strings.Join(refusals, " "))
+		return nil, engine.Invalidf("nothing was changed, because the change could leave a node unable to unseal. %s", strings.Join(refusals, " "))
 	}
 	return warnings, nil
 }
@@ -200,7 +200,7 @@ func (r peerResponse) judge(p probe, plan sealPlan) (warnings []string, refusal 
 	case errors.Is(r.err, errOldRelease):
 		return nil, fmt.Sprintf("Node %q runs an older release (%s), which does not support multiple seals: upgrade it first.", r.NodeID, r.Version)
 	case r.err != nil:
-		return nil, fmt.Sprintf("Node %[1]q cannot be checked (%[2]v): start it, or remove it with \"vault operator raft remove-peer %[1]s\". If you start the node, you do not need to unseal it.", r.NodeID, r.err)
+		return nil, fmt.Sprintf("Node %[1]q cannot be checked (%[2]v): start it, or remove it with \"vault operator raft remove-peer %[1]s\". The node only has to be running: it can stay sealed.", r.NodeID, r.err)
 	}
 	opens := false
 	var failures []string
@@ -214,7 +214,7 @@ func (r peerResponse) judge(p probe, plan sealPlan) (warnings []string, refusal 
 		opens = opens || !c.PerNode || plan.keeps(c.Name) && hasCopy(r.NodeSeals, c.Name)
 	}
 	if !opens {
-		return nil, fmt.Sprintf("Node %q would be unable to unseal after the change (%s): give that node the same seal blocks and keys as the active node, then reload the configuration there.", r.NodeID, strings.Join(failures, "; "))
+		return nil, fmt.Sprintf("Node %q would be unable to unseal after the change (%s): give that node the same seal stanzas and keys as the active node. Then reload that node's configuration.", r.NodeID, strings.Join(failures, "; "))
 	}
 	return warnings, ""
 }

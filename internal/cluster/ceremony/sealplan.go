@@ -181,7 +181,7 @@ func unusableSeal(err error) error {
 	if errors.Is(err, seal.ErrOnlyPerNode) {
 		return engine.Invalidf("%v", err)
 	}
-	return engine.Invalidf("nothing was changed, because a seal fails on the active node: %v. Repair that seal, or remove its block from the configuration and reload", err)
+	return engine.Invalidf("nothing was changed, because a seal fails on the active node: %v. Repair that seal, or remove its seal stanza and reload the configuration", err)
 }
 
 // hostWarnings names the service of each seal that gets a new copy. Its key's name is the same on anybody's server.
@@ -201,14 +201,14 @@ func (p sealPlan) warnings(before seal.Config) (out []string) {
 	case shares && !before.SharesUnseal():
 		out = append(out, fmt.Sprintf("The recovery keys become unseal keys. Any %d of them are then enough to decrypt a stolen disk and every new snapshot.", before.Threshold))
 	case !shares && before.SharesUnseal():
-		out = append(out, "The key shares become recovery keys, and no longer decrypt anything. If the other seals are lost, the data and every new snapshot are lost too.")
+		out = append(out, "The key shares become recovery keys, and no longer decrypt anything. If you lose all the remaining seals, nothing can decrypt the data or any new snapshot.")
 	}
 	for _, s := range p {
 		switch {
 		case s.Action == sys.SealRekey:
 			out = append(out, fmt.Sprintf("Seal %q gets a different key. Anyone with that key can decrypt the data.", s.Name))
 		case s.Action == sys.SealAdd && s.Type != seal.Shamir:
-			out = append(out, fmt.Sprintf("Anyone with access to both seal %q and a node's disk can decrypt the data.", s.Name))
+			out = append(out, fmt.Sprintf("Anyone who can use seal %q and also read a node's disk can decrypt the data.", s.Name))
 		}
 	}
 	return out

@@ -76,7 +76,7 @@ func (k *Rekey) Verify(ctx context.Context, recovery bool, nonce string, share [
 	}
 	defer secret.Bytes(held).Zero()
 	if subtle.ConstantTimeCompare(held, r.key) != 1 {
-		return sys.VerifyStatus{}, engine.Invalidf("the shares do not match the new key: at least one is wrong, but the server cannot tell which. All %d were discarded; enter them again, or cancel the rekey. The current key shares are still valid", r.to.Threshold)
+		return sys.VerifyStatus{}, engine.Invalidf("the shares do not match the new key: at least one share is wrong, but the server cannot tell which. All %d were discarded; enter them again, or cancel the rekey. The current key shares are still valid", r.to.Threshold)
 	}
 	done := r.verifyStatus()
 	done.Complete, done.Progress = true, r.to.Threshold

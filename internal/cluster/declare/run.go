@@ -143,7 +143,7 @@ func (r *Request) apply(ctx context.Context, store storage.Store, server Server,
 		logger.Warn("a request in an initialize stanza failed; continuing because allow_failure is set", "at", r.At, "initialize", r.Stanza, "request", r.Name, "error", err)
 		return update(ctx, store, func(s *state) { s.note(r.key(), "failed") })
 	}
-	return &Failure{r.errorf("%w; later requests were not applied: correct this request in every node's configuration, then restart the active node to resume from this request", err)}
+	return &Failure{r.errorf("%w; later requests were not applied. Correct the failed request in every node's configuration, then restart the active node. Initialization resumes at that request", err)}
 }
 
 // undecided says whether err is not about the request, but about the server as it
@@ -206,7 +206,7 @@ func (r *Request) build(ctx context.Context, s *state) (*gateway.Request, bool, 
 	kept := map[string]any{"operation": string(op), "path": path, "token": q.Token, "data": m["data"]}
 	q.Beside = func(ctx context.Context, tx *storage.Tx, resp *gateway.Response) error {
 		if r.keep && resp.Lease != nil && resp.Lease.Completes { // the response would be stored without its secret
-			return engine.Invalidf("a later request cannot refer to this one, because this request's secret is issued only after the response is stored: request the secret through the API instead")
+			return engine.Invalidf("a later request cannot refer to this request's response, because the response is stored before its secret is issued: request the secret through the API instead")
 		}
 		s, _, err := load(ctx, tx)
 		if err != nil {

@@ -198,7 +198,7 @@ func selected(at any, src source) (any, error) {
 			}
 		}
 		if !ok {
-			return nil, fmt.Errorf("the %s of initialize %q, request %q has no field %s", src.kind, src.stanza, src.request, strings.Join(src.selector, "."))
+			return nil, fmt.Errorf("the %s (initialize %q, request %q) has no field %s", src.kind, src.stanza, src.request, strings.Join(src.selector, "."))
 		}
 		at = next
 	}
@@ -207,7 +207,7 @@ func selected(at any, src source) (any, error) {
 
 // convert makes found what eval_type says.
 func (s source) convert(found any) (any, error) {
-	wrong := fmt.Errorf("the value from eval_source = %q is not of eval_type %q", s.kind, s.becomes)
+	wrong := fmt.Errorf("the value from eval_source = %q cannot be converted to eval_type %q", s.kind, s.becomes)
 	text, isText := found.(string)
 	if n, ok := found.(json.Number); ok {
 		text, isText = n.String(), true
