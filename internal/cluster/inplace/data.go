@@ -25,7 +25,7 @@ type vaultData struct {
 	peerKey     ed25519.PrivateKey
 }
 
-// checkpoint identifies a state of Vault's data. The checkpoint changes whenever Vault writes.
+// checkpoint identifies one version of Vault's data. The checkpoint changes whenever Vault writes.
 type checkpoint struct {
 	Source string `json:"source"`
 	position
@@ -46,7 +46,7 @@ func (p position) after(other position) bool {
 // raftState is one node's view of Vault's Raft cluster.
 type raftState struct {
 	Last    position     `json:"last"`
-	NoLog   bool         `json:"no_log,omitempty"` // the log cannot be read, so it may have entries after Last
+	NoLog   bool         `json:"no_log,omitempty"` // Vault's Raft log cannot be read, and may have entries after Last
 	Members []raftMember `json:"members"`
 }
 
@@ -60,7 +60,7 @@ func (s raftState) hasMember(id string) bool {
 	return slices.ContainsFunc(s.Members, func(m raftMember) bool { return m.ID == id })
 }
 
-// readVaultData returns nil if Vault was never initialized in root.
+// readVaultData inspects Vault's data in root. It returns nil if Vault was never initialized there.
 func readVaultData(root string) (*vaultData, error) {
 	dir, err := foreign.ReadDir(root)
 	if err != nil {
@@ -93,7 +93,7 @@ func readVaultData(root string) (*vaultData, error) {
 	return d, nil
 }
 
-// hasOnlyLog reports whether root has Vault's Raft log but no vault.db, as when the operator has deleted only that file.
+// hasOnlyLog reports whether root has Vault's Raft log but no vault.db. This happens if the operator deletes only vault.db.
 func hasOnlyLog(root string) bool {
 	return !exists(filepath.Join(root, "vault.db")) && foreign.Detect(root) == foreign.Raft
 }
@@ -125,7 +125,7 @@ func (d *vaultData) keyType() string {
 
 var errChanged = engine.Invalidf("nothing was imported: Vault's data has changed since this server started. Stop Vault, restart this server, and run the command again")
 
-// stream calls consume with the encrypted records, in the format of a Vault snapshot.
+// stream passes Vault's encrypted records to consume, in the format of a Vault snapshot.
 func (d *vaultData) stream(consume func(io.Reader) error) error {
 	dir, err := foreign.ReadDir(d.root)
 	if err != nil {

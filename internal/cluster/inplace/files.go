@@ -13,7 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 )
 
-// NodeID returns the node ID that this server has stored, or else the one that Vault stored. It returns "" if neither exists.
+// NodeID returns the node ID that this server stored. If there is none, NodeID returns the ID that Vault stored. It returns "" if
+// neither exists.
 func (v *Volume) NodeID() (string, error) {
 	id, err := readNodeID(v.Dir())
 	if id == "" && err == nil {
@@ -30,8 +31,8 @@ func readNodeID(dir string) (string, error) {
 	return strings.TrimSpace(string(content)), nil
 }
 
-// Resume runs at startup, and writes any files that a member still lacks. The previous process may have crashed right after saving the
-// node's identity.
+// Resume runs at startup. If this node is a cluster member, Resume finishes setting up the subdirectory. The previous process may
+// have crashed right after saving the node's identity.
 func (v *Volume) Resume() error {
 	if v.InRoot() || v.stale || !exists(v.files().Identity()) {
 		return nil
@@ -58,7 +59,7 @@ func (v *Volume) Prepare(nodeID string) error {
 		}
 	}
 	if exists(v.files().Raft()) {
-		return engine.Invalidf("%s has Strongroom's data but no identity file; restore %s, or move the directory away and restart this node", v.Dir(), v.files().Identity())
+		return engine.Invalidf("%s has Strongroom's data but no identity file; restore %s, or move that directory elsewhere and restart this node", v.Dir(), v.files().Identity())
 	}
 	if err := errors.Join(os.MkdirAll(v.Dir(), 0o700), cluster.SyncDir(v.root)); err != nil {
 		return fmt.Errorf("inplace: %w", err)
@@ -82,15 +83,16 @@ func (v *Volume) FinishImport() error {
 	if !exists(v.path(importingFile)) {
 		return nil
 	}
-	// By this point, either raft/ has been removed or the new identity has been saved. The first sync makes that change durable
-	// before the marker is removed.
+	// By this point, either raft/ has been removed or the new identity has been saved. The first sync makes the removal or the new
+	// identity durable before the marker file is deleted.
 	if err := errors.Join(cluster.SyncDir(v.Dir()), os.Remove(v.path(importingFile)), cluster.SyncDir(v.Dir())); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}
 	return nil
 }
 
-// AbortImport removes the files that BeginImport and a failed import created. It leaves all other files in place.
+// AbortImport cleans up after a failed import. It removes the files that BeginImport and the import created. It leaves all other
+// files in place.
 func (v *Volume) AbortImport() error {
 	if exists(v.files().Identity()) || !exists(v.path(importingFile)) {
 		return nil

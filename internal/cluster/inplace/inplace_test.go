@@ -37,7 +37,7 @@ func TestStoredFormsMatchTheDocs(t *testing.T) {
 	}
 }
 
-// A deposed leader can have a longer log, whose extra entries were never committed.
+// A deposed leader can have a longer log than the current leader, but the extra entries were never committed.
 func TestLaterTermBeatsLongerLog(t *testing.T) {
 	deposed, current := position{Term: 3, Index: 90}, position{Term: 4, Index: 60}
 	if deposed.after(current) || !current.after(deposed) || current.after(current) {
@@ -65,8 +65,8 @@ func TestRiskCountsOnlyVotersWithALog(t *testing.T) {
 	}
 }
 
-// The import endpoint needs no token, and reading Vault's Raft log can take seconds. So bad keys must not cause a read.
-// This test deletes the files, so that any read fails.
+// The import endpoint needs no token, and reading Vault's Raft log can take seconds. A request with wrong keys must therefore be
+// rejected before the log is read. This test deletes the files, so that any read fails.
 func TestBadKeysAreRejectedWithoutReadingFiles(t *testing.T) {
 	root := t.TempDir()
 	volumes.Unpack(t, "other", root, "127.0.0.1:00001") // nothing is dialed

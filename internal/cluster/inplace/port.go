@@ -21,8 +21,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// Until a node is a member, it serves the in-place import protocol on its cluster port. Peers reach the node at its address in
-// Vault's Raft configuration. Both sides use TLS to prove that they have data from the same Vault cluster. No unseal key is ever sent.
+// Until a node is a member, it serves the in-place import protocol on its cluster port. Peers connect to the address that Vault's
+// Raft configuration lists for the node. Both sides use TLS to prove that they have data from the same Vault cluster. No unseal key
+// is ever sent.
 const (
 	statusPath = "/in-place/v1/status"
 	dataPath   = "/in-place/v1/data"
@@ -34,7 +35,7 @@ const (
 	maxMessage  = 1 << 20
 )
 
-// These errors describe a peer that responds on its cluster port, but is not a node with the same data.
+// These errors describe a peer that responds on its cluster port, but cannot take part in the import.
 var (
 	errDifferentData = errors.New("it responds, but its data does not match this node's; one of the two nodes missed a rekey or has another cluster's data")
 	errAlreadyMember = errors.New("it belongs to a Strongroom cluster")
@@ -54,7 +55,8 @@ type joinRequest struct {
 	APIAddr string `json:"api_addr"`
 }
 
-// tlsConfig accepts only peers that have derived the same key from Vault's data.
+// tlsConfig returns a TLS configuration that accepts a peer only if the peer has the same key as this node. Each node derives that
+// key from Vault's data.
 func (d *vaultData) tlsConfig() (*tls.Config, error) {
 	public := d.peerKey.Public().(ed25519.PublicKey)
 	template := &x509.Certificate{SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: certName}}
@@ -82,8 +84,8 @@ func (d *vaultData) tlsConfig() (*tls.Config, error) {
 	}, nil
 }
 
-// Listen serves peers at address until stop is called. It calls join with the API address of a peer that has created the new
-// cluster.
+// Listen serves peers at address until stop is called. When a peer announces that it has created the new cluster, the listener calls
+// join with that peer's API address.
 func (v *Volume) Listen(address string, self Self, join func(ctx context.Context, apiAddr string)) (stop func(), err error) {
 	if address == "" || v == nil || v.data == nil || v.data.storage != foreign.Raft {
 		return func() {}, nil
@@ -127,14 +129,14 @@ func (v *Volume) Listen(address string, self Self, join func(ctx context.Context
 // Self is this server's configured node ID and cluster address.
 type Self struct{ NodeID, ClusterAddr string }
 
-// status describes this node. It reports the ID from Vault's Raft configuration, even if this server is configured with a
-// different one.
+// status describes this node. It reports the node ID from Vault's Raft configuration, even if this server is configured with a
+// different ID.
 func (v *Volume) status(self Self) status {
 	s := status{NodeID: self.NodeID, Importing: v.importing.Load(), Stale: v.stale, raftState: v.data.raft}
 	if s.hasMember(self.NodeID) {
 		return s
 	}
-	stored, _ := readNodeID(v.root) // Vault stores no ID file if Vault's configuration sets node_id
+	stored, _ := readNodeID(v.root) // Vault writes no node-id file if its configuration sets node_id
 	for _, m := range s.Members {
 		if m.ID == stored || !s.hasMember(stored) && m.Address == self.ClusterAddr {
 			s.NodeID = m.ID
@@ -156,7 +158,7 @@ func (d *vaultData) doRequest(ctx context.Context, method, address, path string,
 	transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true, DialContext: (&net.Dialer{Timeout: peerTimeout}).DialContext,
 		TLSHandshakeTimeout: peerTimeout, ResponseHeaderTimeout: peerTimeout}
 	resp, err := transport.RoundTrip(req)
-	if alert, ok := errors.AsType[*net.OpError](err); ok && alert.Op == "remote error" { // Vault rejects the handshake before it sends a certificate
+	if alert, ok := errors.AsType[*net.OpError](err); ok && alert.Op == "remote error" { // the peer sent a TLS alert: Vault rejects our handshake before sending its certificate
 		return nil, errOtherProcess
 	}
 	if err != nil {

@@ -39,8 +39,8 @@ type Source struct {
 	survey *survey
 }
 
-// Authorize verifies keys against this node's data. Unauthenticated clients can trigger it, so it reads no file until the keys are
-// verified. It writes nothing and contacts no peer.
+// Authorize checks that the given keys match the Vault data on this node. Unauthenticated clients can trigger this check, so
+// Authorize reads no file until the keys are verified. It writes nothing and contacts no peer.
 func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	switch {
 	case !v.hasVaultData():
@@ -61,7 +61,7 @@ func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	return err
 }
 
-// checkSeal requires this server to be configured with Vault's seal, because the new cluster keeps that seal.
+// checkSeal returns an error unless this server is configured with the same seal type as Vault. The new cluster keeps Vault's seal.
 func checkSeal(vault seal.Config, auto seal.Auto) error {
 	switch {
 	case !vault.Auto() && auto != nil:
@@ -88,7 +88,7 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys
 		err = snapshot.UnsealAuto(ctx, foreign.WithSeal(keys.Auto))
 	}
 	if err == nil && len(combined) != secret.KeySize {
-		err = engine.Invalidf("nothing was imported: Vault's key has %d bytes instead of %d. Rekey Vault first, or import a snapshot", len(combined), secret.KeySize)
+		err = engine.Invalidf("nothing was imported: the key reconstructed from Vault's shares has %d bytes instead of %d. Rekey Vault first, or import a snapshot", len(combined), secret.KeySize)
 	}
 	if err != nil {
 		combined.Zero()
@@ -100,8 +100,8 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys
 }
 
 // FindNewest polls the other members of Vault's cluster to find the newest data. The lost argument lists the IDs of nodes that are
-// permanently lost. Until the Source is closed, this node reports to its peers that it is importing. The node starts reporting
-// this before it polls, so at most one of two concurrent imports proceeds.
+// permanently lost. Until the returned Source is closed, this node tells its peers that an import is running. The node starts doing
+// so before it polls the peers. If two imports start at the same time, at most one proceeds.
 func (v *Volume) FindNewest(ctx context.Context, self Self, lost []string) (*Source, error) {
 	v.importing.Store(true)
 	s := &Source{volume: v, survey: v.pollMembers(ctx, self)}
@@ -117,7 +117,7 @@ func (v *Volume) FindNewest(ctx context.Context, self Self, lost []string) (*Sou
 	return s, nil
 }
 
-// Load copies the data to an unnamed file in the volume's subdirectory, and unseals it. Call it after BeginImport.
+// Load copies the newest data to an unnamed file in the volume's subdirectory, and unseals the copy. Call Load after BeginImport.
 func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 	d, newest := s.volume.data, s.survey.newest
 	receive := func(r io.Reader) (err error) {
@@ -138,8 +138,8 @@ func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 	return s.loadMetadata()
 }
 
-// loadMetadata reads the seal configuration and the cluster name from the newest data, because this node may have missed a change
-// of the recovery keys.
+// loadMetadata reads the seal configuration and the cluster name from the newest copy of Vault's data. This node's own copy may
+// predate a change of the recovery keys.
 func (s *Source) loadMetadata() error {
 	barrier, err1 := s.Snapshot.Seal()
 	recovery, err2 := s.Snapshot.Recovery()
@@ -163,8 +163,8 @@ func (s *Source) Close() {
 	s.volume.importing.Store(false)
 }
 
-// stallTimeout is how long a peer may go without sending data. It is long because a peer reads all of its data once before it
-// sends any.
+// stallTimeout is how long a peer may go without sending data. The timeout is long because a peer reads through all of its data
+// before it starts sending.
 const stallTimeout = 5 * time.Minute
 
 // fetch downloads the data of the peer at address and passes it to consume.

@@ -20,7 +20,7 @@ type survey struct {
 	responses map[string]peer // by node ID, including this node
 }
 
-// peer is one member and its response.
+// peer is a member of Vault's cluster, together with its response to the status request.
 type peer struct {
 	raftMember
 	status status
@@ -28,8 +28,8 @@ type peer struct {
 	self   bool
 }
 
-// pollMembers requests the Raft position of every member of Vault's cluster. This node's member list may be out of date, so it
-// also polls the members listed by any node with newer data.
+// pollMembers requests the Raft position of every member of Vault's cluster. This node's member list may be out of date. If a peer
+// has newer data, pollMembers therefore also polls the members on that peer's list.
 func (v *Volume) pollMembers(ctx context.Context, self Self) *survey {
 	local := v.status(self)
 	s := &survey{newest: peer{raftMember: raftMember{ID: local.NodeID}, status: local, self: true}}
@@ -61,7 +61,7 @@ func (v *Volume) pollMembers(ctx context.Context, self Self) *survey {
 	}
 }
 
-// check returns an error unless the import would use the newest data and create the only new cluster. The lost argument lists the
+// check returns an error if the import might miss newer data or create a second cluster. The lost argument lists the
 // IDs of nodes that the operator has declared lost.
 func (s *survey) check(lost []string) error {
 	var blockers, missing, flags []string
@@ -87,7 +87,7 @@ func (s *survey) check(lost []string) error {
 	}
 	if len(missing) > 0 {
 		risk, _ := s.assessDataLoss()
-		advice := "Start Strongroom on those nodes with their existing cluster addresses, and run the command again.\nIf they are permanently lost and the import has not run on any of them"
+		advice := "Start Strongroom on those nodes with their existing cluster addresses, and run the command again.\nIf those nodes are permanently lost and you have not run the import on any of them"
 		if dataDiffers {
 			advice = "First run the command with Vault's latest keys on a node that responds. If that node accepts the keys, continue the import there.\n" +
 				"If only this node accepts the keys, and the nodes that do not respond are permanently lost"
@@ -107,15 +107,15 @@ func (p peer) blockingReason() string {
 	case errors.Is(p.err, errAlreadyMember):
 		return "it belongs to a Strongroom cluster, or is creating one. Unseal that node, then unseal this node to join the cluster. If this node has no retry_join, run \"vault operator raft join\" here first."
 	case p.status.Importing:
-		return "an import is running on it. If that other import fails too, run the command again on one node only."
+		return "another import is running on that node. If that other import fails too, run the command again on one node only."
 	case p.status.Stale:
-		return "it has data from an earlier import. Run \"vault status\" on that node and follow the instructions."
+		return "it has out-of-date data from an earlier import. Run \"vault status\" on that node and follow the instructions."
 	}
 	return ""
 }
 
-// assessDataLoss describes what is lost if the import leaves out the nodes that did not respond. Raft acknowledges a write once
-// a majority of the voters have logged it, so any majority includes a node that has the write.
+// assessDataLoss describes which writes would be lost if the import proceeded without the nodes that did not respond. Raft
+// acknowledges a write once a majority of the voters have logged it, so any majority includes a node that has the write.
 func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
 	voters, present, unreadable := 0, 0, false
 	for _, m := range s.newest.status.Members {
@@ -131,7 +131,7 @@ func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
 	switch {
 	case present <= voters/2:
 		return fmt.Sprintf("Only %d of %d voters responded. Everything that Vault wrote after Raft index %d is lost, including revocations.", present, voters, last), true
-	case unreadable && present < voters: // if all voters responded, one is the leader, and its vault.db has every acknowledged write
+	case unreadable && present < voters: // if all voters responded, they include the leader, whose vault.db has every acknowledged write
 		return fmt.Sprintf("Vault's Raft log cannot be read. Writes after Raft index %d may be lost, including revocations.", last), true
 	}
 	return fmt.Sprintf("%d of %d voters responded, so no write that Vault acknowledged is lost.", present, voters), false
@@ -146,10 +146,10 @@ func (s *survey) sortedPeers() []peer {
 	return peers
 }
 
-// Announce sends the new cluster's address to the peers, so that they need no retry_join. A peer that misses the message can
-// join in the usual way.
+// Announce sends the new cluster's address to the peers, so that they can join without a retry_join block. A peer that misses the
+// message can still join through retry_join or "vault operator raft join".
 func (s *Source) Announce(ctx context.Context, apiAddr string) {
-	message, _ := json.Marshal(joinRequest{APIAddr: apiAddr}) // a string always encodes
+	message, _ := json.Marshal(joinRequest{APIAddr: apiAddr}) // encoding a string cannot fail
 	var wg sync.WaitGroup
 	for _, p := range s.survey.responses {
 		if !p.self && p.err == nil {

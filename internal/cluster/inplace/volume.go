@@ -1,5 +1,5 @@
-// Package inplace manages a storage directory that Vault has used. It decides where this server keeps its own data in that
-// directory, and finds the node with the newest copy of Vault's data. It never writes to Vault's files.
+// Package inplace manages a storage directory that Vault has used. The package decides where in that directory this server keeps its
+// own data. It also finds the node with the newest copy of Vault's data. It never writes to Vault's files.
 //
 // ADR 30 explains the design. docs/format/in-place.md describes the files and the protocol between nodes.
 package inplace
@@ -29,15 +29,15 @@ const (
 	importingFile = "importing"       // exists while raft/ belongs to an import that has not finished
 )
 
-// Volume is a storage directory that may contain Vault's data. A nil Volume means that there is no directory, or that a cluster
-// member already stores its data directly in the directory. A Volume is safe for concurrent use.
+// Volume is a storage directory that may contain Vault's data. The Volume is nil if there is no storage directory. It is also nil if
+// a cluster member already stores its data at the top level of that directory. A Volume is safe for concurrent use.
 type Volume struct {
 	root    string
 	data    *vaultData // nil if Vault was never initialized here, or its files are deleted or unreadable
 	readErr error      // why Vault's files cannot be read
-	stale   bool       // Vault has run since this node became a member
+	stale   bool       // Vault has used this directory since the node became a Strongroom member
 
-	inRoot      atomic.Bool // this server's data goes into root itself
+	inRoot      atomic.Bool // this server stores its data directly in root, not in the subdirectory
 	importing   atomic.Bool
 	lastRefusal atomic.Pointer[joinRefusal]
 }
@@ -78,7 +78,8 @@ func Open(root string) (*Volume, error) {
 	return v, nil
 }
 
-// DataDir returns the directory below root that has this server's data. Unlike Open, it does not open or lock Vault's files.
+// DataDir returns the directory that holds this server's data: either root or its subdirectory. Unlike Open, it does not open or lock
+// Vault's files.
 func DataDir(root string) string {
 	if sub := filepath.Join(root, subdirectory); !exists(member.Files{Dir: root}.Identity()) && exists(filepath.Join(sub, nodeIDFile)) {
 		return sub
@@ -102,7 +103,8 @@ func (v *Volume) Dir() string {
 // InRoot reports whether this server keeps its data in the storage directory itself.
 func (v *Volume) InRoot() bool { return v == nil || v.inRoot.Load() }
 
-// UseSubdirectory selects the subdirectory for the data of a node that is not a member yet. Prepare makes that choice durable.
+// UseSubdirectory makes this node store its data in the subdirectory. The node must not be a cluster member yet. Prepare makes that
+// choice durable.
 func (v *Volume) UseSubdirectory() {
 	if v != nil {
 		v.inRoot.Store(false)
@@ -115,11 +117,12 @@ func (v *Volume) files() member.Files { return member.Files{Dir: v.Dir()} }
 
 func (v *Volume) hasVaultData() bool { return v != nil && (v.data != nil || v.readErr != nil) }
 
-// Unreadable returns why Vault's data cannot be read, or nil. The error can name the paths of Vault's records, so it is only
-// for the log.
+// Unreadable returns the error from reading Vault's data, or nil. The error can contain the paths of Vault's records, so log it and
+// do not send it to clients.
 func (v *Volume) Unreadable() error { return v.readErr }
 
-// Stale reports whether Vault has run since this node became a member. If so, the node must not open its own data.
+// Stale reports whether Vault has used this directory since the node became a Strongroom member. If so, the node must not open
+// Strongroom's data, which may be out of date.
 func (v *Volume) Stale() bool { return v != nil && v.stale }
 
 // Seal returns Vault's seal type, and the number and threshold of its key shares.
@@ -139,7 +142,7 @@ type Notice struct {
 // The states of a Notice.
 const (
 	Found    = "found"    // Vault's data is ready to be imported
-	Conflict = "conflict" // the operator must choose between Vault's data and this server's
+	Conflict = "conflict" // the operator must choose whether to keep Vault's data or Strongroom's
 )
 
 // Err returns the notice as an error for an API response.
@@ -149,24 +152,25 @@ func (n *Notice) Err() error { return engine.Invalidf("%s", n.Text) }
 // two seconds.
 const refusalTTL = 15 * time.Second
 
-// Notice describes a node that is not a member. It returns nil if the directory has no Vault data.
+// Notice explains the state of Vault's data, for a node that is not running as a cluster member. It returns nil if the directory has
+// no Vault data.
 func (v *Volume) Notice() *Notice {
 	if !v.hasVaultData() {
 		return nil
 	}
 	switch r := v.lastRefusal.Load(); {
 	case v.stale && v.data == nil:
-		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s cannot be read. See the server log for the reason. Strongroom's copy may be out of date and is not served. "+
+		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s cannot be read. See the server log for the reason. This server will not serve its imported copy of that data, because the copy may be out of date. "+
 			"Stop any Vault that uses the directory and restart this server. If you no longer need Vault's files, delete all of them before the restart.", v.root)}
 	case v.stale:
 		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s has changed since it was imported, so Strongroom's copy is out of date and is not served. "+
-			"Nodes that were added or replaced since the import may not notice the change, and can serve outdated data: stop those nodes now. "+
-			"To keep Vault's data, move %s away on every node, restart the nodes, and run \"vault operator import -in-place\" again. "+
+			"Nodes that were added or replaced since the import may not detect that Vault's data has changed. Stop those nodes now, because they can serve outdated data. "+
+			"To keep Vault's data, move %s elsewhere on every node, restart the nodes, and run \"vault operator import -in-place\" again. "+
 			"To keep Strongroom's data and lose what Vault has written since the import, delete %s on every node and restart the nodes.", v.root, v.Dir(), v.path(positionFile))}
 	case v.data == nil:
 		return &Notice{Found, fmt.Sprintf("Found Vault's data in %s, but cannot read it. See the server log for the reason. Nothing was changed. "+
 			"Stop any Vault that uses the directory, and check the directory's permissions. Then restart this server and run \"vault operator import -in-place\". "+
-			"If another node has imported the data, move Vault's files away so that this node can join that node's cluster.", v.root)}
+			"If another node has imported the data, move Vault's files out of the directory so that this node can join that node's cluster.", v.root)}
 	case r != nil && time.Since(r.at) < refusalTTL:
 		return &Notice{Conflict, r.text}
 	}
@@ -174,8 +178,8 @@ func (v *Volume) Notice() *Notice {
 		"When every node runs Strongroom, run \"vault operator import -in-place\" on one node, with Vault's %s keys.", v.root, v.data.storage, v.data.keyType())}
 }
 
-// CheckJoin returns an error if this node has Vault data that the cluster with the given origin did not import. Joining that
-// cluster would hide the data.
+// CheckJoin checks whether this node may join the cluster with the given origin. It returns an error if this node has Vault data that
+// the cluster did not import. If the node joined, that data would not be served.
 func (v *Volume) CheckJoin(origin *member.Origin) error {
 	var text string
 	switch {
@@ -184,12 +188,12 @@ func (v *Volume) CheckJoin(origin *member.Origin) error {
 	case v.stale || v.data == nil:
 		return v.Notice().Err()
 	case origin == nil || origin.Source != v.data.checkpoint.Source:
-		text = "This node will not join the cluster that invited it, because that cluster was not imported from Vault's data in %s. " +
-			"To keep this node's data, run \"vault operator import -in-place\". To join that cluster, move Vault's files away and restart this node."
+		text = "This node will not join the cluster that invited it, because that cluster was not created by importing the Vault data in %s. " +
+			"To keep this node's data, run \"vault operator import -in-place\". To join that cluster, move Vault's files out of that directory and restart this node."
 	case origin.Index < v.data.checkpoint.Index:
 		text = "This node will not join the cluster that invited it, because Vault's data in %s is newer than the data that the cluster imported. " +
-			"To keep Vault's data, move the subdirectory \"strongroom\" away on every node, restart the nodes, and run \"vault operator import -in-place\" again. " +
-			"To join that cluster and lose the newer writes, move Vault's files away and restart this node."
+			"To keep Vault's data, move the subdirectory \"strongroom\" out of the storage directory on every node. Then restart the nodes and run \"vault operator import -in-place\" again. " +
+			"To join that cluster and lose the newer writes, move Vault's files out of that directory and restart this node."
 	default:
 		v.lastRefusal.Store(nil)
 		return nil

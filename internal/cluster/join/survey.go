@@ -58,7 +58,7 @@ func askInitialized(ctx context.Context, t Target) (initialized bool, emptyID st
 		return status.Initialized, "", err
 	}
 	if emptyID = resp.Header.Get(EmptyHeader); emptyID == "" {
-		return false, "", errors.New("it did not confirm that it is empty: it has Raft data but no node identity, or runs an older version")
+		return false, "", errors.New("the node did not confirm that its storage is empty: either it has Raft data but no identity file, or it runs an older version")
 	}
 	return false, emptyID, nil
 }

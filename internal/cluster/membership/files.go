@@ -74,7 +74,7 @@ func parseIntention(text []byte) (*intention, error) {
 		return nil, err
 	}
 	if in.NodeID == "" || in.Serial == "" {
-		return nil, errors.New("it does not identify a node")
+		return nil, errors.New("the node ID or the serial number is missing")
 	}
 	return &in, nil
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/plain"
 )
 
-// Import imports the content of r, which is either an export or a snapshot of Vault or OpenBao. The keys argument
-// decrypts the snapshot, and token is the caller's token. The whole input is received and checked before any data changes.
+// Import imports the content of r, which is either an export or a snapshot of Vault or OpenBao. The keys argument holds the keys that
+// decrypt a snapshot. The token argument is the caller's token. The whole input is received and checked before any data changes.
 func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, keys foreign.Credentials, o migrate.Options) (*takeover.Report, error) {
 	if err := s.checkMembersCanMerge(ctx); err != nil {
 		return nil, err
@@ -37,9 +37,9 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 	return report, lost(asRequestError(err))
 }
 
-// checkMembersCanMerge returns an error if a member runs an earlier release, which would halt at the Raft entry that commits the
-// import. Members that are down cannot be checked. If one of them runs an earlier release, it halts at that entry until it is
-// upgraded.
+// checkMembersCanMerge returns an error if a member runs an earlier release. That member would halt at the Raft entry that commits
+// the import. Members that are down cannot be checked. If an unchecked member runs an earlier release, it halts at that entry until
+// it is upgraded.
 func (s *Snapshots) checkMembersCanMerge(ctx context.Context) error {
 	m := s.node.Member()
 	for _, peer := range m.Others() {

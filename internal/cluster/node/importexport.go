@@ -61,7 +61,7 @@ func (s *Snapshots) tempFile() (*os.File, error) {
 	return file, nil
 }
 
-// decryptedRecords returns an iterator that decrypts the records that encryptExport wrote to file.
+// decryptedRecords returns an iterator over the records that encryptExport wrote to file. The iterator decrypts each record.
 func decryptedRecords(m *member.Member, file *os.File) migrate.Records {
 	return func(visit func(key string, value []byte) error) error {
 		if _, err := file.Seek(0, io.SeekStart); err != nil {
@@ -79,7 +79,7 @@ func decryptedRecords(m *member.Member, file *os.File) migrate.Records {
 }
 
 // replaceData atomically replaces the data of this new cluster with the records that encryptExport wrote to file. The cluster
-// keeps its members, its seal and its keys. If callerToken is a permanent root token, it remains valid afterwards.
+// keeps its members, its seal and its keys. If callerToken is a permanent root token, that token remains valid after the import.
 func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.File, callerToken string) error {
 	root, err := isPermanentRootToken(ctx, m.Barrier, callerToken)
 	if err != nil {
@@ -120,8 +120,8 @@ func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.
 	return nil
 }
 
-// encryptExport encrypts the records of the export in r and writes them to w in the format that Store.Restore reads. It counts
-// the records in report.
+// encryptExport reads an export from r, encrypts its records, and writes them to w. The output has the format that Store.Restore
+// reads. The record counts are added to report.
 func (s *Snapshots) encryptExport(ctx context.Context, m *member.Member, r io.Reader, w io.Writer, report *takeover.Report) error {
 	reader, err := plain.NewReader(r)
 	if err != nil {
@@ -188,9 +188,9 @@ func checkEmpty(ctx context.Context, store storage.Store) error {
 			if mounts, err := loadMountLabels(ctx, store); err != nil {
 				return err
 			} else if owner, ok := mounts[mountUUIDOf(key)]; ok {
-				return engine.Invalidf("this cluster already has data at %s: an export replaces everything, so import it into a new cluster", owner.path)
+				return engine.Invalidf("this cluster already has data at %s: importing an export file replaces all data, so import the file into a new cluster", owner.path)
 			}
-			return engine.Invalidf("this cluster already has data (%s): an export replaces everything, so import it into a new cluster", key)
+			return engine.Invalidf("this cluster already has data (%s): importing an export file replaces all data, so import the file into a new cluster", key)
 		}
 	}
 	return nil
@@ -208,7 +208,7 @@ func newRecordCounter(r *takeover.Report) *recordCounter {
 	return &recordCounter{report: r, mounts: map[string]*takeover.Mount{}, missing: map[string]bool{"ns/root/mounts": true, token.HashKey(namespace.RootID): true}}
 }
 
-// countedPrefixes pairs each key prefix, relative to its namespace, with the name under which the report counts those records.
+// countedPrefixes maps key prefixes to the labels of the counts in the import report. Each prefix is relative to a namespace.
 var countedPrefixes = [][2]string{{"policy/", "policies"}, {"identity/entity/id/", "entities"}, {"identity/group/id/", "groups"}, {"token/id/", "tokens"}, {"token/role/", "token roles"}, {"lease/id/", "leases"}}
 
 func (t *recordCounter) add(r *plain.Record) {

@@ -34,8 +34,9 @@ type anyMount struct{}
 // Has implements token.Mounts.
 func (anyMount) Has(string) bool { return true }
 
-// addRootToken writes the records of export to w in the format that Store.Restore reads, and merges in the records of the root
-// token rawToken. A single commit then stores both, so a crash cannot lock out the operator who runs the import.
+// addRootToken writes the exported records to w, together with the records of the root token rawToken. The output has the format that
+// Store.Restore reads. A single commit then stores the export and the token, so a crash cannot lock out the operator who runs the
+// import.
 func addRootToken(ctx context.Context, m *member.Member, export migrate.Records, rawToken string, w io.Writer) error {
 	added := storage.NewMem()
 	err := export(func(key string, value []byte) error {
@@ -58,7 +59,8 @@ func addRootToken(ctx context.Context, m *member.Member, export migrate.Records,
 		}
 		return writer.Put(key, ciphertext)
 	}
-	// writeAddedUpTo writes the root token's remaining records, up to and including key. If key is "", it writes all of them.
+	// writeAddedUpTo writes the root token's records that are still unwritten, up to and including the given key. If key is "", all
+	// remaining records are written.
 	writeAddedUpTo := func(key string) error {
 		for next, err := range added.Keys(ctx, "", lastKey) {
 			if err != nil || key != "" && next > key {

@@ -68,8 +68,8 @@ func (c shareCounts) chosen() bool { return c != shareCounts{} && c != shareCoun
 func (r InitRequest) mergeShareParameters() (merged InitRequest, recovery bool, err error) {
 	asUnseal, asRecovery := shareCounts{r.Shares, r.Threshold}, shareCounts{r.RecoveryShares, r.RecoveryThreshold}
 	if asUnseal.chosen() && asRecovery.chosen() && asUnseal != asRecovery || len(r.PGPKeys) > 0 && len(r.RecoveryPGPKeys) > 0 {
-		return r, false, engine.Invalidf("with seal \"shamir\" in addition to other seals, the unseal keys are also the recovery keys: " +
-			"set either secret_shares, secret_threshold and pgp_keys, or the recovery_* parameters")
+		return r, false, engine.Invalidf("when seal \"shamir\" is combined with other seals, the unseal keys are also the recovery keys: " +
+			"use only one group of parameters, either (secret_shares, secret_threshold, pgp_keys) or recovery_*")
 	}
 	counts := asRecovery
 	if asUnseal.chosen() || asRecovery == (shareCounts{}) {

@@ -88,7 +88,7 @@ func (p *InPlace) requestInvitation(ctx context.Context, apiAddr string) {
 		return
 	}
 	if _, err := p.node.Joiner.Join(ctx, join.Order{Target: join.Target{LeaderAPIAddr: apiAddr}, Retry: true}); err != nil {
-		p.node.logger.Debug("cannot request to join the new cluster", "error", err)
+		p.node.logger.Debug("the request to join the new cluster failed", "error", err)
 	}
 }
 

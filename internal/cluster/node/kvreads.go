@@ -73,7 +73,7 @@ func (k kvReads) flushBeforeExit() {
 			return
 		}
 		if ctx.Err() != nil || len(k.node.Member().Others()) == 0 {
-			k.node.logger.Warn("stopping without recording the latest reads of secrets; last_read may be out of date", "error", err)
+			k.node.logger.Warn("this node is stopping before it could record the latest reads of secrets; last_read may be out of date", "error", err)
 			return
 		}
 		time.Sleep(20 * time.Millisecond)

@@ -180,7 +180,7 @@ func (s *Snapshots) Restore(ctx context.Context, r io.Reader, force bool) (res R
 // asked with it.
 func lost(err error) error {
 	if errors.Is(err, storage.ErrNotLeader) || errors.Is(err, barrier.ErrSealed) {
-		return engine.Errorf(engine.Unavailable, "this node was sealed, or is no longer the leader: nothing was changed; send the snapshot again")
+		return engine.Errorf(engine.Unavailable, "this node was sealed, or is no longer the active node: nothing was changed; send the snapshot again")
 	}
 	return err
 }

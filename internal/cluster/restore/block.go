@@ -127,7 +127,7 @@ func (r *Restorer) download(ctx context.Context, s offsite.Snapshot) (*archive, 
 		return nil, err
 	case want != "" && !strings.EqualFold(a.Meta.ClusterID, want): // anyone who writes to the bucket chooses the names
 		a.file.Close()
-		return nil, fmt.Errorf("%w: it contains the data of cluster %s", offsite.ErrNoMatch, printable(a.Meta.ClusterID))
+		return nil, fmt.Errorf("%w: the downloaded snapshot contains the data of cluster %s", offsite.ErrNoMatch, printable(a.Meta.ClusterID))
 	}
 	return a, nil
 }

@@ -40,7 +40,7 @@ func (s survey) checkNoData() error {
 		return nil
 	}
 	return engine.Invalidf("the node at %s is initialized, and a restore here would start a second cluster; nothing was changed. "+
-		"Unseal that cluster, and this node will join it. To discard that cluster's data, delete the data of every node and restart the nodes", strings.Join(s.withData, " and "))
+		"Unseal the existing cluster, and this node will join it. To discard that cluster's data, delete the data of every node and restart the nodes", strings.Join(s.withData, " and "))
 }
 
 var errPeers = errors.New("a peer may have data")
@@ -57,12 +57,12 @@ func (r *Restorer) checkPeers(ctx context.Context) error {
 		return ctx.Err()
 	case len(s.withData) > 0:
 		reason = "another node has data. Unseal that node first, then unseal this node to join that node's cluster"
-		details = fmt.Errorf("%w: %s is initialized. If its cluster has lost its quorum permanently, recover the quorum, or delete the data of every node and restart the nodes", errPeers, strings.Join(s.withData, " and "))
+		details = fmt.Errorf("%w: %s is initialized. If that node's cluster has lost its quorum permanently, either recover the quorum, or delete the data of every node and restart the nodes", errPeers, strings.Join(s.withData, " and "))
 	case want == 0 && !known:
 		reason, details = "with auto_join, the restore block must set the nodes parameter", errPeers
 	case s.empty < want:
 		reason = fmt.Sprintf("only %d of %d nodes have confirmed that they are empty", s.empty, want)
-		details = fmt.Errorf("%w. Start every node, and list each one in retry_join. If the cluster has fewer nodes now, lower the nodes parameter in the restore block. Unconfirmed: [%s]", errPeers, strings.Join(s.unknown, "; "))
+		details = fmt.Errorf("%w. Start every node, and list each node in a retry_join block. If the cluster has fewer nodes now, lower the nodes parameter in the restore block. Unconfirmed: [%s]", errPeers, strings.Join(s.unknown, "; "))
 	default:
 		return nil
 	}

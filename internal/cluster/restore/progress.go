@@ -26,7 +26,7 @@ const (
 const (
 	reasonChecking   = "it is checking the bucket"
 	reasonRestoring  = "it is restoring a snapshot from the bucket"
-	reasonNotFounder = "the bucket has a snapshot, but only the first node restores it. The first node is the one listed first in retry_join or, with auto_join, the pod whose name ends in -0. Check that node's status, and unseal it first"
+	reasonNotFounder = "the bucket has a snapshot, but only the first node restores it. With auto_join, the first node is the pod whose name ends in -0. Otherwise it is the node listed first in retry_join. Check the first node's status, and unseal it before this node"
 )
 
 // progress is what a node with a restore block last found. It is safe for concurrent use.
@@ -100,7 +100,7 @@ func (p *progress) get() (empty bool, reason string, age time.Duration) {
 func describeFailure(err error) string {
 	switch {
 	case errors.Is(err, offsite.ErrAmbiguous):
-		return "the bucket has snapshots of several clusters or of several copies of one cluster, and the restore block must choose one"
+		return "the bucket has snapshots of several clusters, or of several copies of one cluster: the restore block must specify which to restore"
 	case errors.Is(err, offsite.ErrNoMatch):
 		return "no snapshot in the bucket matches the restore block"
 	case isDamaged(err):

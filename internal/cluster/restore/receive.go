@@ -64,7 +64,7 @@ func check(s *spool, dir string) (*snapshot.Checked, error) {
 		return nil, err
 	}
 	if usage, err := vfs.Default.GetDiskUsage(dir); err == nil && meta.Size > (int64(usage.AvailBytes)-diskReserve)/copies {
-		return nil, engine.Invalidf("the snapshot has %d MiB of data, so the server's data directory needs free space of %d times that size plus %d MiB; nothing was changed. Use a larger volume",
+		return nil, engine.Invalidf("the snapshot has %d MiB of data, and a restore needs %d times that much free space, plus %d MiB, in the server's data directory; nothing was changed. Use a larger volume",
 			meta.Size>>20, copies, diskReserve>>20)
 	}
 	s.limit += meta.Size + meta.Size/100 + headLimit // gzip adds a little to data that does not compress
@@ -100,7 +100,7 @@ func (s *spool) Read(p []byte) (int, error) {
 	}
 	n, err := s.from.Read(p)
 	if s.size += int64(n); s.size > s.limit {
-		return 0, fmt.Errorf("%w: it is longer than its header specifies", snapshot.ErrDamaged)
+		return 0, fmt.Errorf("%w: the snapshot is longer than its header specifies", snapshot.ErrDamaged)
 	}
 	if _, err := s.file.Write(p[:n]); err != nil {
 		return 0, &engine.Error{Kind: engine.Unavailable, Text: "the snapshot could not be stored; nothing was changed. Check that the server's data directory has room for the snapshot", Err: err}

@@ -85,16 +85,16 @@ func (r *Restorer) EmptyID() string {
 func (r *Restorer) checkEmpty() error {
 	c := r.config
 	if c.Node.Member() != nil {
-		return engine.Invalidf("this server is already initialized; nothing was changed. To replace its data, unseal it and restore with a token")
+		return engine.Invalidf("this server is already initialized; nothing was changed. To replace its data, unseal the server and send the restore request with a token")
 	}
 	if _, invited := c.Joiner.Invitation(); invited {
-		return engine.Invalidf("this server has found a cluster to join; nothing was changed. Unseal this server to join that cluster, or send the snapshot to that cluster with a token. If that cluster is gone, restart this server")
+		return engine.Invalidf("this server has found a cluster to join; nothing was changed. To join that cluster, unseal this server. To restore the snapshot there, send the request to that cluster with a token. If that cluster no longer exists, restart this server")
 	}
 	if notice := c.Volume.Notice(); notice != nil {
 		return engine.Invalidf("a snapshot cannot be restored over Vault's data. %s", notice.Text)
 	}
 	if c.Files.Dir != "" && exists(c.Files.Raft()) {
-		return engine.Invalidf("this server's data directory has Raft data but no node identity, or is being initialized; nothing was changed. If no initialization is running, move the subdirectory \"raft\" elsewhere")
+		return engine.Invalidf("this server's data directory has Raft data but no identity file, or is being initialized; nothing was changed. If no initialization is running, move the subdirectory \"raft\" out of the data directory")
 	}
 	return nil
 }
@@ -141,7 +141,7 @@ func (r *Restorer) admitUpload(ctx context.Context) error {
 		return err
 	}
 	if r.config.SelfInitializes { // or a stranger's own snapshot would own the cluster
-		return engine.Invalidf("this cluster initializes itself from the initialize blocks of its configuration, so it accepts no snapshot without a token. Specify the snapshot in a restore block, or remove the initialize blocks")
+		return engine.Invalidf("this cluster is set up by the initialize blocks in its configuration, so it does not accept unauthenticated snapshot uploads. Specify the snapshot in a restore block, or remove the initialize blocks")
 	}
 	return r.survey(ctx).checkNoData()
 }
@@ -215,11 +215,11 @@ func (r *Restorer) checkSeal(ctx context.Context, m *member.Member, rec *record)
 	case sharesSuffice:
 		return nil
 	case !several:
-		return engine.Invalidf("this server's %s seal does not open the snapshot; nothing was changed. Check that the seal is reachable, and has the key that the snapshot was taken with", enabled[0].Type)
+		return engine.Invalidf("this server's %s seal cannot decrypt the snapshot; nothing was changed. Check that the seal is reachable and has the key that was in use when the snapshot was taken", enabled[0].Type)
 	case c.SharesUnseal():
-		return engine.Invalidf("none of this server's seals opens the snapshot, whose seals are %s; nothing was changed. To open the snapshot with key shares, add seal \"shamir\" to the configuration", c.Describe())
+		return engine.Invalidf("none of this server's seals can decrypt the snapshot, which is sealed with %s; nothing was changed. To decrypt the snapshot with key shares, add seal \"shamir\" to the configuration", c.Describe())
 	default:
-		return engine.Invalidf("none of this server's seals opens the snapshot, whose seals are %s; nothing was changed. Configure one of the snapshot's seals, and check that it is reachable and has the key that the snapshot was taken with. A TPM seal cannot open a snapshot on a different server", c.Describe())
+		return engine.Invalidf("none of this server's seals can decrypt the snapshot, which is sealed with %s; nothing was changed. Configure one of the snapshot's seals. Check that the seal is reachable and has the key that was in use when the snapshot was taken. A TPM seal cannot decrypt a snapshot on a different server", c.Describe())
 	}
 	root, err := key.Unwrap(ctx, c.Wrapped)
 	defer clear(root)

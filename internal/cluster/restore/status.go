@@ -33,7 +33,7 @@ func (r *Restorer) Status() *Status {
 	case c.SharesUnseal():
 		next = "wait for an auto seal to unseal this server, or run \"vault operator unseal\" here with that cluster's key shares"
 	case r.config.Pending.NeedsKeys():
-		next = "run \"vault operator unseal\" here with that cluster's recovery keys. The auto seal does not open an uploaded snapshot without those keys"
+		next = "run \"vault operator unseal\" here with that cluster's recovery keys. An uploaded snapshot requires those keys in addition to the auto seal"
 	default:
 		next = "wait for the auto seal to unseal this server"
 	}
@@ -47,11 +47,11 @@ func (r *Restorer) blockStatus() *Status {
 	}
 	empty, reason, _ := r.progress.get()
 	if empty {
-		return &Status{State: NoSnapshot, Text: "The restore block found no snapshot in its bucket, so this cluster can be initialized. If you expected a snapshot, check the url setting in that block first."}
+		return &Status{State: NoSnapshot, Text: "No snapshot was found in the restore block's bucket, so you can initialize this cluster. If you expected a snapshot, check the url setting in that block first."}
 	}
 	return &Status{State: Waiting, Text: waitingText(reason)}
 }
 
 func waitingText(reason string) string {
-	return "This server is waiting for the restore in its configuration: " + reason + ". The server's log has the details."
+	return "This server has a restore block, and is waiting for the restore: " + reason + ". The server's log has the details."
 }

@@ -125,7 +125,7 @@ func (u *Unsealer) openWithRoot(ctx context.Context, m *member.Member, root secr
 		return nil
 	}
 	if err := u.open(ctx, m, root); err != nil { // nobody is served before the root key is found right
-		return fmt.Errorf("the root key from the peer does not open this node's data; this node may need to catch up first: %w", err)
+		return fmt.Errorf("the root key from the peer does not decrypt this node's data; this node may need to catch up with the cluster first: %w", err)
 	}
 	if u.sealings.Load() != seals { // on purpose, between the look and now
 		return u.Seal(ctx)

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-var errNoMigration = engine.Invalidf("-migrate does not apply with enable_multiseal, or to a cluster with multiple seals: unseal without -migrate, then change the seals with \"vault operator seals apply\"")
+var errNoMigration = engine.Invalidf("-migrate cannot be used if enable_multiseal is set or the cluster has multiple seals: unseal without -migrate, then change the seals with \"vault operator seals apply\"")
 
 // migrate waits until this node is active and makes the configured seal the cluster's.
 // It ends early if another node has done so, or if this one is sealed. held is the old

@@ -110,7 +110,7 @@ func (k *nodeKeys) unwrapCopy(ctx context.Context, n seal.Named, stored seal.Cop
 	defer clear(nodeKey)
 	key, err := seal.Key(nodeKey).OpenCopy(stored)
 	if err != nil {
-		return nil, fmt.Errorf("the key in %s does not match the cluster's data, for example after a restore: %w", NodeKeysFile, errNoNodeKey)
+		return nil, fmt.Errorf("the key in %s does not match the cluster's data, which can happen after a snapshot restore: %w", NodeKeysFile, errNoNodeKey)
 	}
 	return key, nil
 }

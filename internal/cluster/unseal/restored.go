@@ -11,7 +11,7 @@ import (
 )
 
 // sharesReplaced is a warning because an auto seal keeps opening the cluster: nobody would try the shares until they are the last seal left.
-const sharesReplaced = " From now on, only the key shares that were valid when the snapshot was taken can unseal the cluster and open new snapshots. If you have rekeyed since then, rekey again with those older shares. " +
+const sharesReplaced = " From now on, only the key shares that were valid when the snapshot was taken can unseal the cluster and open new snapshots. If you have rekeyed since the snapshot was taken, use those older shares to rekey again. " +
 	"If the older shares are lost, move the data to a new cluster with \"vault operator export\" while this cluster is unsealed."
 
 // CheckRestore compares the seals of a snapshot with those of the running cluster, which a restore replaces too.
@@ -44,7 +44,7 @@ func (s *sealManager) CheckRestore(ctx context.Context, snapshot seal.Config, fo
 	case force:
 		return fmt.Sprintf("%s After a restart, the cluster needs %s. To keep the configured seals, run \"vault operator seals apply\" with the snapshot's key shares before any node restarts.", differ, describeNeeds(snapshot)), nil
 	}
-	return "", engine.Invalidf("none of this node's auto seals opens the snapshot, so nothing was changed. After a restart, the cluster would need %s. "+
+	return "", engine.Invalidf("none of this node's auto seals can decrypt the snapshot, so nothing was changed. After a restart, the cluster would need %s. "+
 		"To restore the snapshot anyway, add -force. Then run \"vault operator seals apply\" with the snapshot's key shares before any node restarts", describeNeeds(snapshot))
 }
 

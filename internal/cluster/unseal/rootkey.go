@@ -103,7 +103,7 @@ func (s *rootKeyServer) give(ctx context.Context, id string, body io.Reader) (se
 	case err != nil:
 		return nil, pod{}, err
 	case c.Type == seal.Multi && !request.MultiSeal:
-		return nil, pod{}, refuseUnseal("%q runs an older release, which does not support multiple seals: upgrade that node. To downgrade the cluster instead, first go back to one seal", id)
+		return nil, pod{}, refuseUnseal("%q runs an older release, which does not support multiple seals: upgrade that node. To downgrade the cluster instead, first switch it back to a single seal", id)
 	}
 	root, err := m.Barrier.RootKey(ctx)
 	return root, who, err

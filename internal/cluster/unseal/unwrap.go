@@ -23,7 +23,7 @@ const (
 	sealTimeout = 30 * time.Second
 )
 
-var errWrongKey = fmt.Errorf("the seal returned a key that does not open this cluster. Check that the seal's address leads to the right service: %w", seal.ErrBadResponse)
+var errWrongKey = fmt.Errorf("the seal returned a key that does not unseal this cluster. Check that the address in the seal stanza points to the right service: %w", seal.ErrBadResponse)
 
 // unwrapper gets the unseal key out of stored copies.
 type unwrapper struct {
@@ -167,7 +167,7 @@ func (s *sealManager) UnsealKey(ctx context.Context, c seal.Config) (seal.Key, e
 		return nil, errNoSeal(c)
 	}
 	a, err := s.firstKey(ctx, seals, c, opensRootKey(ctx, c), func(n seal.Named, err error) {
-		s.logger.Warn("a seal does not open the snapshot", "seal", n.Name, "type", n.Type, "problem", problemOf(err), "error", err)
+		s.logger.Warn("one of the seals cannot decrypt the snapshot's key", "seal", n.Name, "type", n.Type, "problem", problemOf(err), "error", err)
 	})
 	return a.key, err
 }

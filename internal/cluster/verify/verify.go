@@ -22,7 +22,7 @@ import (
 // Errors of this package.
 var (
 	ErrForeign   = errors.New("this is a snapshot of Vault or OpenBao")
-	ErrWrongKeys = errors.New("the keys do not open the snapshot")
+	ErrWrongKeys = errors.New("the keys do not decrypt the snapshot")
 	ErrAltered   = errors.New("the snapshot was altered after it was taken: its sealed checksums do not match")
 )
 

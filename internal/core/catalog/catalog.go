@@ -137,7 +137,7 @@ func (c *Catalog) Choose(ctx context.Context, r storage.Reader, id ID, requested
 	case err != nil:
 		return "", err
 	case e.Pinned != "" && version != "" && version != e.Pinned:
-		return "", engine.Invalidf("the %s is pinned to %s: leave the version out, or delete sys/plugins/pins/%s/%s", id, e.Pinned, id.Type, id.Name)
+		return "", engine.Invalidf("the %s is pinned to %s: omit the version, or delete sys/plugins/pins/%s/%s", id, e.Pinned, id.Type, id.Name)
 	}
 	p, err := e.resolve(id, version)
 	return p.Version, err

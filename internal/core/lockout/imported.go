@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importedKey is where imported locks are stored between the import's commit and the moment the active node loads them.
+// importedKey is the storage key of the imported lockouts. They stay there from the import's commit until the active node loads them.
 const importedKey = "core/imported-lockouts"
 
 // Lock is a user lockout imported from another server.
@@ -18,7 +18,7 @@ type Lock struct {
 	Until     time.Time `json:"until"`
 }
 
-// PutImported stores locks for LoadImported.
+// PutImported stores imported lockouts until LoadImported loads them.
 func PutImported(ctx context.Context, tx *storage.Tx, locks []Lock) error {
 	var existing []Lock
 	if _, err := storage.GetJSON(ctx, tx, importedKey, &existing); err != nil {
@@ -27,7 +27,7 @@ func PutImported(ctx context.Context, tx *storage.Tx, locks []Lock) error {
 	return storage.PutJSON(tx, importedKey, append(existing, locks...))
 }
 
-// LoadImported moves the locks stored by PutImported into g, where they behave like any other lock.
+// LoadImported moves the lockouts that PutImported stored into g. They then behave like any other lockout.
 func (g *Guard) LoadImported(ctx context.Context, store storage.Store) error {
 	tx := storage.Begin(store)
 	var locks []Lock

@@ -8,22 +8,21 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// A signed-in user sets up or replaces an authenticator app in two requests. The first stores nothing, so the old app keeps
-// working if the setup is abandoned. The second verifies a code for the new secret, and a code from an existing app if the user
-// has one. It then atomically stores the new secret and marks the codes as used.
-
-// Setup holds the parameters that complete the setup of an authenticator app.
+// A signed-in user sets up or replaces an authenticator app in two requests. The first request stores nothing, so the old app keeps
+// working if the setup is abandoned. The second request verifies a code for the new secret. If the user already has an app, the
+// request also verifies a code from that app. Finally, the request stores the new secret and marks the codes as used, in one
+// transaction. Setup holds the parameters that complete the setup of an authenticator app.
 type Setup struct {
 	Secret string // base32, from ProposeSecret
-	Code   string // current code for Secret
+	Code   string // the code that the new app generates from Secret
 	// CurrentCode is a code from the user's existing app for CurrentMethod. When the user replaces an app, CurrentMethod is
 	// ignored, and the code must come from the app being replaced.
 	CurrentMethod, CurrentCode string
 	LoggedIn                   time.Time // when the caller's token was issued
 }
 
-// maxLoginAge is the maximum age of the caller's token in a first enrolment. The token is then the only proof that the caller knows
-// the password.
+// maxLoginAge is how old the caller's token may be when the user enrols a first factor. The token is then the only proof that the
+// caller knows the password.
 const maxLoginAge = 15 * time.Minute
 
 var errAdminEnrols = engine.Errorf(engine.Denied, "this MFA method does not allow self-enrolment: ask an administrator to set up or replace your authenticator app")
@@ -38,7 +37,7 @@ func (p Person) ProposeSecret(ctx context.Context, m Method) (*Enrolment, error)
 		return nil, err
 	}
 	name := p.Entity.Name
-	if replaces { // some apps overwrite an entry with the same name, but the old entry's code is still needed
+	if replaces { // use a new name: some apps overwrite an entry that has the same name, and the user still needs a code from the old entry
 		name += time.Now().UTC().Format(" (2006-01-02 15.04.05)")
 	}
 	_, enrolment, err := newSecret(m, name)
@@ -55,7 +54,7 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Method, setu
 	if err != nil || int64(len(key)) != m.TOTP.KeySize || encoding.EncodeToString(key) != setup.Secret {
 		return engine.Invalidf("secret must be %d bytes in base32: omit it to have one generated", m.TOTP.KeySize)
 	}
-	// The caller knows this secret, so a wrong code is only a typo. It does not count towards the lockout.
+	// The caller supplied this secret, so a wrong code is a typo and not a guess. The wrong code does not count towards the lockout.
 	s := m.TOTP.secretRecord(setup.Secret)
 	if s.LastStep = s.match(setup.Code, time.Now()); s.LastStep == 0 {
 		return engine.Invalidf("code is invalid or has expired: enter the code that the new app shows now")
@@ -65,7 +64,7 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Method, setu
 		return err
 	}
 	if proved {
-		p.Reset(m) // the old secret may be stored under the ID of a merged entity
+		p.Reset(m) // also deletes an old secret that is stored under the ID of a merged entity
 	} else if err := p.mayEnrol(ctx, m, enroller{}); err != nil {
 		return err
 	} else if time.Since(setup.LoggedIn) > maxLoginAge {
@@ -74,8 +73,8 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Method, setu
 	return p.enrol(ctx, &factor{method: m, owner: p.Entity.ID, secret: s}, enroller{proved: proved})
 }
 
-// verifyCurrentCode checks the code from an existing app. Replacing an app requires a code from that same app, because two
-// enforcements may require two separate factors. One factor must not be enough to replace the other.
+// verifyCurrentCode checks the code from an existing app. To replace an app, the user must enter a code from that same app. Two
+// enforcements may require two separate factors, so one factor must not be enough to replace the other.
 func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Method, setup Setup) (proved bool, _ error) {
 	factors, err := p.factors(ctx)
 	if err != nil {
@@ -98,7 +97,7 @@ func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Method, setup
 		return false, engine.Invalidf("current_code is required: enter the code that your current app shows")
 	}
 	if proof.secret.Key == setup.Secret {
-		return false, engine.Invalidf("secret is already in use by your current app: omit it to have a new one generated")
+		return false, engine.Invalidf("secret is the same as your current app's secret: omit the parameter to have a new secret generated")
 	}
 	return true, g.useCode(p, proof, setup.CurrentCode)
 }

@@ -5,16 +5,17 @@ import (
 	"strings"
 )
 
-// Codes maps a method's ID or name to the code that a client sent for that method. For a passkey, the code is the browser's
-// response.
+// Codes maps a method's ID or name to the code that a client sent for that method. For a passkey method, the "code" is the browser's
+// response to the challenge.
 type Codes map[string]string
 
-// Add adds a code, which clients may send as "passcode=123456".
+// Add records the code for a method. It strips the optional prefix "passcode=".
 func (c Codes) Add(method, code string) {
 	c[method] = strings.TrimPrefix(strings.TrimSpace(code), "passcode=")
 }
 
-// ParseHeaderCodes parses X-Vault-MFA. Its values are "method:code", repeated or separated by commas.
+// ParseHeaderCodes parses X-Vault-MFA. Each entry has the form "method:code". To send several entries, repeat the header or separate
+// the entries with commas.
 func ParseHeaderCodes(h http.Header) Codes {
 	codes := Codes{}
 	for _, value := range h.Values("X-Vault-MFA") {

@@ -7,24 +7,24 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// enroller describes the caller who wants to add a factor for a user. The zero value means that the caller has the user's own
-// token. The password alone may have been enough to get that token.
+// enroller describes the caller who wants to add a factor for a user. The zero value describes a caller who is authenticated with
+// that user's own token. The caller may have obtained that token with only a password.
 type enroller struct {
 	admin       bool         // a policy lets the caller enrol any entity
 	proved      bool         // the caller has just verified one of the user's factors
 	login       bool         // the caller has a pending login instead of a token
-	constraints []Constraint // requirements of the pending login
+	constraints []Constraint // the MFA constraints that the pending login must satisfy
 }
 
 var (
-	errNoSelfEnrol     = engine.Errorf(engine.Denied, "login MFA: self-enrolment in this method is not allowed for this login: set enable_self_enrollment on the method, or ask an administrator")
-	errAlreadyEnrolled = engine.Errorf(engine.Denied, "login MFA: this user already has a second factor for this login: an administrator can delete that factor with admin-destroy")
+	errNoSelfEnrol     = engine.Errorf(engine.Denied, "login MFA: this user cannot self-enrol in this method during this login: set enable_self_enrollment on the method, or ask an administrator")
+	errAlreadyEnrolled = engine.Errorf(engine.Denied, "login MFA: this user already has a second factor that this login accepts: an administrator can delete that factor with admin-destroy")
 )
 
 // mayEnrol is the only function that decides who may add a factor (ADR 29). It returns nil, a denial, or a storage error.
 //
-// The password may be stolen, so the password alone is enough only to add a user's first factor. The rule considers all of the
-// user's factors. It must not depend on which enforcements exist or apply to this login.
+// A password can be stolen. The password alone therefore lets a user add a factor only if the user has none yet. This rule considers
+// every factor that the user has. It must not depend on which enforcements exist or apply to this login.
 func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) error {
 	if requester.admin {
 		return nil
@@ -48,8 +48,9 @@ func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) erro
 	return engine.Errorf(engine.Denied, "login MFA: this user already has a second factor (method %s): to add another, verify the existing one in the same request, or ask an administrator", methodIDs(enrolled))
 }
 
-// enrol stores a factor with a new secret or passkey. It calls mayEnrol in the same transaction, so the decision cannot be stale.
-// A first enrolment can therefore fail at this point, if the user has added another factor since the enrolment started.
+// enrol stores a factor after a new secret or passkey has been added to it. It calls mayEnrol in the transaction that stores the
+// factor, so the check sees the user's current factors. Enrolling a first factor can therefore still fail here, if the user has added
+// another factor since this enrolment started.
 func (p Person) enrol(ctx context.Context, f *factor, requester enroller) error {
 	if err := p.mayEnrol(ctx, f.method, requester); err != nil {
 		return err
@@ -58,8 +59,8 @@ func (p Person) enrol(ctx context.Context, f *factor, requester enroller) error 
 	return f.save(p.Tx)
 }
 
-// mayBeginEnrolment checks whether a pending login could enrol in m, assuming that the login also verifies the user's existing
-// factor.
+// mayBeginEnrolment checks whether the user of a pending login could enrol in m. It assumes that the user will also verify an
+// existing factor.
 func (p Person) mayBeginEnrolment(ctx context.Context, m Method, constraints ...Constraint) error {
 	return p.mayEnrol(ctx, m, enroller{login: true, constraints: constraints, proved: true})
 }

@@ -10,14 +10,14 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Login is a caller who has passed the first factor.
+// Login describes a login attempt that has passed the first factor.
 type Login struct {
 	Accessor, Type string           // accessor and type of the auth method
 	Caller         *identity.Caller // nil if the auth method does not identify callers
 }
 
-// appliesTo reports whether l matches one of e's lists. A listed entity ID still matches if that entity has been merged into l's
-// entity.
+// appliesTo reports whether e lists the accessor, the auth method type, the entity or a group of the login l. An entity that e lists
+// also matches if it has been merged into the login's entity.
 func (e *Enforcement) appliesTo(l Login) bool {
 	if slices.Contains(e.Accessors, l.Accessor) || slices.Contains(e.Types, l.Type) {
 		return true
@@ -27,7 +27,7 @@ func (e *Enforcement) appliesTo(l Login) bool {
 		slices.ContainsFunc(l.Caller.Groups, func(g *identity.Group) bool { return slices.Contains(e.Groups, g.ID) }))
 }
 
-// Constraint is an MFA constraint on a login. Passing any one of its options satisfies it.
+// Constraint is a requirement that a login must pass MFA. The user satisfies the constraint by passing any one of the options.
 type Constraint struct {
 	Name, Namespace string   // name and namespace of the enforcement
 	Options         []Option // options that the user can use come first
@@ -40,8 +40,8 @@ type Option struct {
 	CanEnrol bool // the user can enrol in the method during this login
 }
 
-// existingFactor is the name of the constraint that asks for an existing factor before an enrolment. This name contains a space, so
-// it cannot collide with an enforcement's name.
+// existingFactor names the constraint that requires the user to pass an existing factor before enrolling a new one. This name
+// contains a space, so it cannot collide with an enforcement's name.
 const existingFactor = "existing factor"
 
 func (n Constraint) option(method string) *Option {
@@ -70,8 +70,9 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
-// Constraints returns the constraints on l. namespaces holds the IDs of the login's namespace and its ancestors. The enforcements
-// of all these namespaces apply. Constraints that the user can satisfy with an existing factor come first.
+// Constraints returns the MFA constraints that the login l must satisfy. The namespaces argument lists the IDs of the login's
+// namespace and its ancestors. The enforcements of all these namespaces apply. Constraints that the user can satisfy with an existing
+// factor come first.
 func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []string, l Login) ([]Constraint, error) {
 	var constraints []Constraint
 	for _, ns := range namespaces {
@@ -97,8 +98,8 @@ func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []st
 	if slices.ContainsFunc(constraints, Constraint.enrolled) || !slices.ContainsFunc(constraints, Constraint.canEnrol) {
 		return constraints, nil
 	}
-	// The user has to enrol. mayEnrol then requires proof of an existing factor, even if no enforcement uses that factor. Add a
-	// constraint, so that clients prompt for the existing factor.
+	// The user has to enrol a new factor. If the user already has a factor, mayEnrol requires proof of it, even if no enforcement uses
+	// that factor. Add a constraint, so that clients prompt for the existing factor.
 	enrolled, err := Person{tx, namespaces, l.Caller.Entity}.EnrolledMethods(ctx)
 	if err != nil || len(enrolled) == 0 {
 		return constraints, err
@@ -140,9 +141,9 @@ func (p Person) constraint(ctx context.Context, ns string, e Enforcement) (Const
 	return n, nil
 }
 
-// Check returns nil if codes satisfy all constraints, which must come from Constraints in the same transaction. Check marks
-// accepted codes as used, and completes the enrolments that those codes confirm. pending is nil if the codes were sent with the
-// first factor. After an error, the caller must discard the transaction.
+// Check returns nil if the codes satisfy all constraints. The constraints must come from a call to Constraints in the same
+// transaction. Check marks accepted codes as used, and completes the enrolments that those codes confirm. The pending argument is nil
+// if the codes were sent in the login request itself. After an error, the caller must discard the transaction.
 func (g *Guard) Check(ctx context.Context, p Person, constraints []Constraint, codes Codes, pending *Pending) error {
 	pending = cmp.Or(pending, &Pending{})
 	passed := map[string]bool{}
@@ -150,7 +151,7 @@ func (g *Guard) Check(ctx context.Context, p Person, constraints []Constraint, c
 		if slices.ContainsFunc(n.Options, func(o Option) bool { return passed[o.ID] }) {
 			continue
 		}
-		// Constraints puts existing factors first, so they are verified before any enrolment completes.
+		// The Constraints method puts constraints with an existing factor first, so they are verified before any enrolment completes.
 		requester := enroller{login: true, constraints: constraints, proved: len(passed) > 0}
 		id, err := satisfy(n, codes, func(m Method, code string) error {
 			if m.Passkeys != nil {
@@ -166,8 +167,8 @@ func (g *Guard) Check(ctx context.Context, p Person, constraints []Constraint, c
 	return nil
 }
 
-// satisfy calls verify for each option of n that has a code, and returns the ID of the first accepted option. If no code is
-// accepted, it returns the first denial.
+// satisfy calls verify for each of n's options for which the client sent a code. It returns the ID of the first option whose code is
+// accepted. If no code is accepted, it returns the first denial.
 func satisfy(n Constraint, codes Codes, verify func(m Method, code string) error) (string, error) {
 	var denial error
 	for _, o := range n.Options {

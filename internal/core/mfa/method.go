@@ -55,7 +55,7 @@ func LoadMethod(ctx context.Context, tx *storage.Tx, ns, id string) (*Method, er
 	return nil, nil
 }
 
-// FindMethod looks up a method by ID in each of the namespaces. It returns nil if none has the method.
+// FindMethod looks up a method by ID in each of the namespaces. It returns nil if the method is not found.
 func FindMethod(ctx context.Context, tx *storage.Tx, namespaces []string, id string) (*Method, error) {
 	for _, ns := range namespaces {
 		if m, err := LoadMethod(ctx, tx, ns, id); err != nil || m != nil {
@@ -96,8 +96,8 @@ func (m *Method) Put(tx *storage.Tx) error {
 	return storage.PutJSON(namespaceView(tx, m.Namespace), totpMethodPrefix+m.ID, m.TOTP)
 }
 
-// DeleteMethod deletes a method. The method may have many user secrets, so a background task deletes them. That task starts
-// immediately. req must be a request to the identity/ mount.
+// DeleteMethod deletes a method. Many users may have a secret for the method, so a background task deletes the secrets. That task
+// starts immediately. The req argument must be a request to the identity/ mount.
 func DeleteMethod(req *engine.Request, id string) {
 	req.Storage.Delete(totpMethodPrefix + id)
 	req.Storage.Delete(passkeyMethodPrefix + id)

@@ -1,5 +1,5 @@
-// Package mfa implements login MFA. It decides which logins need a second factor, and stores and verifies users' TOTP secrets and
-// passkeys. It does not issue tokens.
+// Package mfa implements login MFA. It decides which logins need a second factor. It also stores and verifies users' TOTP secrets and
+// passkeys. The package does not issue tokens.
 //
 // https://developer.hashicorp.com/vault/docs/auth/login-mfa
 package mfa
@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Enforcement requires a second factor for every login that matches any of its lists.
+// Enforcement requires a second factor for the logins of the listed auth methods, groups and entities. One match is enough.
 type Enforcement struct {
 	ID        string   `json:"id" param:"-"`
 	Name      string   `json:"name" param:"-"`

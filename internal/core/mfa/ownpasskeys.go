@@ -12,11 +12,10 @@ import (
 	"github.com/strongroom/strongroom/internal/core/passkey"
 )
 
-// Signed-in users can add and delete their own passkeys. A token must not be enough to add a passkey, because the token may be
-// stolen or come from a login without MFA. To add a passkey, the user must therefore use an existing passkey. The last passkey
-// cannot be deleted, because the password would then be enough to enrol a new one.
-
-// addChallenge holds the challenge for a user who is adding a passkey, and the time when the challenge expires.
+// Signed-in users can add and delete their own passkeys. A token must not be enough to add a passkey: the token might have been
+// stolen, or issued by a login without MFA. To add a passkey, the user must therefore first authenticate with an existing one. A
+// user's last passkey cannot be deleted, because the password alone would then be enough to enrol a new passkey. addChallenge holds
+// the challenge for a user who is adding a passkey, and the time when the challenge expires.
 type addChallenge struct {
 	passkey.Challenge
 	Expires int64 `json:"expires"` // Unix
@@ -45,9 +44,9 @@ func (p Person) ListPasskeys(ctx context.Context) ([]OwnedPasskey, error) {
 	return all, err
 }
 
-// AddPasskey adds a passkey called name for a signed-in user. The browser first uses an existing passkey, then creates the new
-// one. response is the browser's response to the last challenge, or "" in the first call. AddPasskey returns the next challenge,
-// or nil once the passkey is stored.
+// AddPasskey adds a passkey with the given name for a signed-in user. The browser first uses an existing passkey, then creates the
+// new one. The response argument is the browser's response to the last challenge, or "" in the first call. AddPasskey returns the
+// next challenge, or nil once the passkey is stored.
 func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, name string) (*passkey.Options, error) {
 	if len(name) > 64 || strings.ContainsFunc(name, unicode.IsControl) {
 		return nil, engine.Invalidf("the name of a passkey must be at most 64 bytes, without line breaks or other control characters")
@@ -64,7 +63,7 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, na
 	}
 	challenge := f.ring.AddChallenge
 	if challenge == nil || time.Now().Unix() > challenge.Expires {
-		return nil, engine.Invalidf("no challenge is pending for this response: a challenge can be used once and expires after 5 minutes; send only method_id to start again")
+		return nil, engine.Invalidf("this response has no pending challenge: each challenge can be used once and expires after 5 minutes. To start again, send a request with only method_id")
 	}
 	if err := g.verifyPasskeyResponse(p, f, challenge.Challenge, response); err != nil {
 		return nil, err
@@ -73,7 +72,7 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, na
 		return p.issueAddChallenge(f, true)
 	}
 	f.ring.Keys[len(f.ring.Keys)-1].Name = name
-	// The registration challenge is sent only after the caller has used an existing passkey.
+	// proved is true because the registration challenge is sent only after the caller has used an existing passkey.
 	return nil, p.enrol(ctx, f, enroller{proved: true})
 }
 
@@ -87,16 +86,16 @@ func (p Person) issueAddChallenge(f *factor, create bool) (*passkey.Options, err
 	return options, f.save(p.Tx)
 }
 
-// DeletePasskey deletes one of the user's passkeys, unless it is the only one for its method.
+// DeletePasskey deletes one of the user's passkeys. It refuses to delete the user's last passkey for an MFA method.
 func (p Person) DeletePasskey(ctx context.Context, o OwnedPasskey) error {
 	f, err := p.passkeys(ctx, o.Method)
 	if err != nil {
 		return err
 	}
 	if len(f.ring.Keys) < 2 {
-		return engine.Invalidf("this is your only passkey for this server: add another first, or ask an administrator to delete this one with admin-destroy")
+		return engine.Invalidf("this is your only passkey for this server: add another passkey before you delete it, or ask an administrator to use admin-destroy")
 	}
 	f.ring.Keys = slices.DeleteFunc(f.ring.Keys, func(k passkey.Key) bool { return string(k.ID) == string(o.ID) })
-	f.ring.AddChallenge = nil // the deleted passkey may have authorized the pending addition
+	f.ring.AddChallenge = nil // the deleted passkey may have authorized adding another passkey, so cancel that request
 	return f.save(p.Tx)
 }

@@ -30,25 +30,25 @@ func (p *PasskeyConfig) Normalize() error {
 	return nil
 }
 
-// keyring is the stored record of an entity's passkeys for one method.
+// keyring is the stored record of the passkeys that an entity has enrolled in one MFA method.
 type keyring struct {
 	Keys []passkey.Key `json:"passkeys"`
-	// AddChallenge is the latest challenge issued while the user adds a passkey.
+	// AddChallenge is the latest challenge that was issued for adding a passkey.
 	AddChallenge *addChallenge `json:"adding,omitempty"`
 	Merged       bool          `json:"merged,omitempty"` // see Person.factor
 }
 
-// maxPasskeys limits the number of passkeys per user and method.
+// maxPasskeys is the maximum number of passkeys that a user can have for one MFA method.
 const maxPasskeys = 20
 
-// passkeys returns the user's factor for the passkey method m. The factor has no keys if the user has not enrolled.
+// passkeys returns the user's factor for the passkey method m. If the user has not enrolled, it returns a factor with no passkeys.
 func (p Person) passkeys(ctx context.Context, m Method) (*factor, error) {
 	f, err := p.factor(ctx, m)
 	return cmp.Or(f, &factor{method: m, owner: p.Entity.ID, ring: new(keyring)}), err
 }
 
-// newChallenge returns a challenge to use one of f's passkeys, or to create a passkey. name is the account name that the device
-// shows.
+// newChallenge returns a challenge to use one of f's passkeys, or to create a passkey. The name argument is the account name that the
+// user's device shows.
 func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *passkey.Challenge, error) {
 	user := passkey.User{ID: f.owner, Name: name, Keys: f.ring.Keys}
 	switch {
@@ -62,8 +62,8 @@ func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *pass
 	return f.method.Passkeys.BeginLogin(user)
 }
 
-// Challenge returns a challenge to use or create a passkey for method m. The new challenge replaces the method's previous
-// challenge in the pending login. The caller must store the pending login.
+// Challenge returns a challenge to use or create a passkey for method m. The new challenge is recorded in pending, and replaces any
+// earlier challenge for m. The caller must store the pending login.
 func (p Person) Challenge(ctx context.Context, m Method, constraints []Constraint, pending *Pending, create bool) (*passkey.Options, error) {
 	if create {
 		if err := p.mayBeginEnrolment(ctx, m, constraints...); err != nil {
@@ -87,8 +87,8 @@ func (p Person) Challenge(ctx context.Context, m Method, constraints []Constrain
 	return options, nil
 }
 
-// verifyPasskeyResponse verifies the browser's response to challenge, and updates f with the used or newly created passkey. An
-// invalid response counts towards the user's lockout.
+// verifyPasskeyResponse verifies the browser's response to the given challenge. It updates f with the passkey that the browser used
+// or created. An invalid response counts towards the user's lockout.
 func (g *Guard) verifyPasskeyResponse(p Person, f *factor, challenge passkey.Challenge, response string) error {
 	m := f.method
 	name, limit := lockout.Name{Namespace: m.Namespace, Accessor: m.ID, Alias: p.Entity.ID}, lockout.Config{}

@@ -12,7 +12,7 @@ import (
 // PendingTTL is how long a login waits for its second factor.
 const PendingTTL = 5 * time.Minute
 
-// Pending is a login that has passed its first factor. The login gets its token once it passes the second factor.
+// Pending is a login that has passed its first factor. The server issues a token once the user passes the second factor.
 type Pending struct {
 	Mount   string       `json:"mount"` // UUID of the auth method
 	Path    string       `json:"path"`  // path of the login request
@@ -20,17 +20,18 @@ type Pending struct {
 	Grant   engine.Grant `json:"grant"`   // properties of the token to issue
 	Expires int64        `json:"expires"` // Unix
 
-	// Challenges holds the latest challenge for each passkey method, by method ID. The challenges are deleted with the login, so
-	// each challenge can be used successfully only once.
+	// Challenges holds the latest challenge for each passkey method, by method ID. The challenges are deleted when the pending login is
+	// deleted, so each challenge can be used successfully only once.
 	Challenges map[string]passkey.Challenge `json:"asked,omitempty"`
-	// Secrets holds the TOTP secrets of the enrolments that this login started, by method ID. No other login can use these secrets,
-	// and they expire with this login.
+	// Secrets holds the TOTP secrets of the enrolments that this login started, by method ID. No other login can use these secrets. The
+	// secrets expire when this login does.
 	Secrets map[string]*secret `json:"secrets,omitempty"`
 }
 
 const pendingPrefix = "mfa/login/"
 
-// Put stores p under id and schedules its deletion. req must be a request to the identity/ mount, which deletes expired logins.
+// Put stores p under id and schedules its deletion. The req argument must be a request to the identity/ mount, because that mount
+// deletes expired logins.
 func (p *Pending) Put(req *engine.Request, id string) error {
 	req.Due.Add(p.Expires+1, pendingPrefix+id)
 	return storage.PutJSON(req.Storage, pendingPrefix+id, p)

@@ -18,11 +18,11 @@ type Person struct {
 	Entity     *identity.Entity
 }
 
-// factor is a user's TOTP secret or passkeys for one method.
+// factor is a user's enrolment in one MFA method: a TOTP secret or a set of passkeys.
 type factor struct {
 	method Method
-	// owner is the ID of the entity that enrolled. The record is stored under this ID. A merge does not change owner, because a
-	// device stores the ID with a passkey and returns that ID on every use.
+	// owner is the ID of the entity that enrolled. The record is stored under this ID. A merge does not change owner, because the user's
+	// device stores this ID with each passkey and returns the ID whenever the passkey is used.
 	owner string
 
 	// One of these is set, depending on the method's type.
@@ -49,7 +49,7 @@ func loadFactor(ctx context.Context, tx *storage.Tx, m Method, owner string) (*f
 	return &factor{method: m, owner: owner, secret: s}, nil
 }
 
-// save stores changes to an existing factor. A new secret or passkey is stored by Person.enrol.
+// save stores changes to an existing factor. Use Person.enrol to store a new secret or passkey.
 func (f *factor) save(tx *storage.Tx) error {
 	var record any = f.secret
 	if f.ring != nil {
@@ -61,7 +61,7 @@ func (f *factor) save(tx *storage.Tx) error {
 // ids returns the entity's ID and the IDs of the entities merged into it, in order of precedence.
 func (p Person) ids() []string { return append([]string{p.Entity.ID}, p.Entity.Merged...) }
 
-// mergedFlag returns a pointer to the flag that is set when a merge keeps the factor.
+// mergedFlag returns a pointer to the factor's Merged flag. An entity merge sets the flag on each factor that it keeps.
 func (f *factor) mergedFlag() *bool {
 	if f.ring != nil {
 		return &f.ring.Merged
@@ -69,8 +69,9 @@ func (f *factor) mergedFlag() *bool {
 	return &f.secret.Merged
 }
 
-// factor returns the user's factor for m, or nil. A merged entity's record is valid only if its Merged flag is set. Earlier
-// releases left unflagged records behind, even after an administrator had reset the user's factors.
+// factor returns the user's factor for m, or nil. If another entity was merged into the user's entity, that entity's factor is valid
+// only if its Merged flag is set. Earlier releases left factors without the flag in storage, even after an administrator had reset
+// the user's factors.
 func (p Person) factor(ctx context.Context, m Method) (*factor, error) {
 	for _, id := range p.ids() {
 		if f, err := loadFactor(ctx, p.Tx, m, id); err != nil || f != nil && (id == p.Entity.ID || *f.mergedFlag()) {
@@ -124,9 +125,9 @@ func (p Person) Reset(methods ...Method) {
 	}
 }
 
-// MergeFactors keeps at most one factor per method among p and the entities that this transaction merges into p. If several
-// entities have a factor for the same method, MergeFactors rejects the merge. With force, it instead keeps the first factor
-// found, and the search starts with p.
+// MergeFactors handles the factors of the entities that this transaction merges into p. The resulting entity can keep only one factor
+// per MFA method. If several entities have a factor for the same method, MergeFactors rejects the merge. If force is set,
+// MergeFactors instead keeps the first factor that it finds, looking at p before the other entities.
 func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force bool) error {
 	methods, err := Methods(ctx, p.Tx, p.Namespaces...)
 	if err != nil {
@@ -159,13 +160,13 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 	}
 	if len(conflicts) > 0 && !force {
 		return engine.Invalidf("several of these entities have a second factor for MFA method %s, but only one factor can be kept: "+
-			"delete the other factors with admin-destroy, or set force=true to keep the first factor found (to_entity_id, then from_entity_ids in order)", methodIDs(conflicts))
+			"delete the other factors with admin-destroy, or set force=true to keep the first factor found. The search starts with to_entity_id, then goes through from_entity_ids in order", methodIDs(conflicts))
 	}
 	return nil
 }
 
-// CheckAliasMove rejects moving an alias from p to another entity if p has a second factor and the target has none. After such a
-// move, the alias's password would be enough to enrol a new factor.
+// CheckAliasMove checks whether an alias may move from p to another entity. It rejects the move if p has a second factor and the
+// other entity has none. Otherwise, the alias's password alone would be enough to enrol a new factor after the move.
 func (p Person) CheckAliasMove(ctx context.Context, to *identity.Entity) error {
 	sourceMethods, err := p.EnrolledMethods(ctx)
 	if err != nil || len(sourceMethods) == 0 {
@@ -175,7 +176,7 @@ func (p Person) CheckAliasMove(ctx context.Context, to *identity.Entity) error {
 		return err
 	}
 	return engine.Invalidf("the alias would lose its second factor: entity %s has one for MFA method %s, but entity %s has none. "+
-		"Merge the two entities with identity/entity/merge. If they are different people, delete the alias and create it again", p.Entity.ID, methodIDs(sourceMethods), to.ID)
+		"Merge the two entities with identity/entity/merge. If the entities are different people, delete the alias and create it again", p.Entity.ID, methodIDs(sourceMethods), to.ID)
 }
 
 func methodIDs(methods []Method) string {

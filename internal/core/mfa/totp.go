@@ -29,7 +29,7 @@ type TOTPConfig struct {
 	Digits      int64  `json:"digits" default:"6" help:"Number of digits in a code: 6 or 8."`
 	Skew        int64  `json:"skew" default:"1" help:"Allowed clock skew, in periods. With 0, only the current code is accepted. With 1, the previous and the next code are accepted too."`
 	MaxAttempts int64  `json:"max_validation_attempts" default:"5" help:"Number of consecutive wrong codes that locks a user out for 15 minutes."`
-	SelfEnrol   bool   `json:"enable_self_enrollment,omitempty" param:"enable_self_enrollment" help:"Let users set up their own authenticator app when they log in, and replace the app later."`
+	SelfEnrol   bool   `json:"enable_self_enrollment,omitempty" param:"enable_self_enrollment" help:"Let users set up their own authenticator app when they log in. Users can also replace the app later."`
 }
 
 // Validate rejects settings that are invalid or would produce weak codes.
@@ -60,15 +60,15 @@ func (m *TOTPConfig) Validate() error {
 
 var algorithms = map[string]otp.Algorithm{"SHA1": otp.AlgorithmSHA1, "SHA256": otp.AlgorithmSHA256, "SHA512": otp.AlgorithmSHA512}
 
-// secret is the TOTP key that an entity shares with its app. The record also holds the settings that the method had when the key
-// was generated.
+// secret is the TOTP key that the server shares with a user's authenticator app. The struct also holds a copy of the method's
+// settings from the time the key was generated.
 type secret struct {
 	Key         string `json:"secret"` // base32
 	Algorithm   string `json:"algorithm"`
 	Digits      int64  `json:"digits"`
 	Period      int64  `json:"period"`
 	Skew        int64  `json:"skew"`
-	Unconfirmed bool   `json:"unproved,omitempty"` // marks an unfinished enrolment from an earlier release; the record is then ignored
+	Unconfirmed bool   `json:"unproved,omitempty"` // set by earlier releases on unfinished enrolments; such records are ignored
 	Merged      bool   `json:"merged,omitempty"`   // see Person.factor
 	LastStep    int64  `json:"last,omitempty"`     // time step of the last accepted code; only later steps are accepted
 }
@@ -84,8 +84,8 @@ func (p Person) AdminGenerate(ctx context.Context, m Method) (*Enrolment, error)
 	return p.generate(ctx, m, enroller{admin: true})
 }
 
-// Generate generates the user's secret for the TOTP method m, at the user's own request. If the user already has a factor, codes
-// must contain a valid code for that factor, because the token may come from a login without MFA.
+// Generate generates the user's secret for the TOTP method m, at the user's own request. If the user already has a factor, the codes
+// argument must contain a valid code for that factor. A token is not enough, because it may come from a login without MFA.
 func (g *Guard) Generate(ctx context.Context, p Person, m Method, codes Codes) (*Enrolment, error) {
 	factors, err := p.factors(ctx)
 	if err != nil {
@@ -156,7 +156,7 @@ func (m *TOTPConfig) secretRecord(key string) *secret {
 	return &secret{Key: key, Algorithm: m.Algorithm, Digits: m.Digits, Period: m.Period, Skew: m.Skew}
 }
 
-// match returns the time step that code belongs to, or 0 if the code is not valid at now.
+// match returns the time step of the given code, or 0 if the code is not valid at the given time.
 func (s *secret) match(code string, now time.Time) int64 {
 	code = strings.Join(strings.Fields(code), "") // apps show the digits in groups
 	matched := int64(0)
@@ -170,8 +170,8 @@ func (s *secret) match(code string, now time.Time) int64 {
 	return matched
 }
 
-// verifyLoginCode checks a code against the user's secret. If the user has no secret, a valid code completes the enrolment that
-// this login started.
+// verifyLoginCode checks a code against the user's secret. If the user has no secret yet, the code is checked against the new secret
+// in the pending login. A valid code then completes the enrolment.
 func (g *Guard) verifyLoginCode(ctx context.Context, p Person, m Method, code string, pending *Pending, requester enroller) error {
 	f, err := p.factor(ctx, m)
 	switch {
@@ -199,7 +199,8 @@ func (g *Guard) useCode(p Person, f *factor, code string) error {
 	return f.save(p.Tx)
 }
 
-// checkCode marks a valid code as used in f. A wrong code counts towards the user's lockout.
+// checkCode verifies a TOTP code. If the code is valid, checkCode marks it as used in f. A wrong code counts towards the user's
+// lockout.
 func (g *Guard) checkCode(p Person, f *factor, code string) error {
 	m, s := f.method, f.secret
 	name := lockout.Name{Namespace: m.Namespace, Accessor: m.ID, Alias: p.Entity.ID}

@@ -51,8 +51,8 @@ type Config struct {
 	ForceNoCache              bool     `json:"force_no_cache" help:"Kept for compatibility."`
 	ListingVisibility         string   `json:"listing_visibility,omitempty" enum:"unauth,hidden" help:"Whether the sign-in page shows the mount: unauth shows it, and hidden does not."` // or ""
 	TokenType                 string   `json:"token_type,omitempty" help:"Type of the tokens an auth method issues."`
-	AuditNonHMACRequestKeys   []string `json:"audit_non_hmac_request_keys,omitempty" help:"Request keys that the audit log does not hash."`
-	AuditNonHMACResponseKeys  []string `json:"audit_non_hmac_response_keys,omitempty" help:"Response keys that the audit log does not hash."`
+	AuditNonHMACRequestKeys   []string `json:"audit_non_hmac_request_keys,omitempty" help:"Names of the request fields whose values the audit log does not hash."`
+	AuditNonHMACResponseKeys  []string `json:"audit_non_hmac_response_keys,omitempty" help:"Names of the response fields whose values the audit log does not hash."`
 	PassthroughRequestHeaders []string `json:"passthrough_request_headers,omitempty" help:"Request headers that are passed to the engine."`
 	AllowedResponseHeaders    []string `json:"allowed_response_headers,omitempty" help:"Response headers the engine may set."`
 	TrimTrailingSlashes       bool     `json:"trim_request_trailing_slashes,omitempty" help:"Ignore a trailing slash in write requests."`

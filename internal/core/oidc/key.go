@@ -48,7 +48,7 @@ type Key struct {
 	AllowedClients  []string `json:"allowed_client_ids" help:"Client IDs of the roles and clients that may use the key. \"*\" allows all."`
 
 	Current      Pair   `json:"signs" param:"-"`
-	Next         Pair   `json:"next" param:"-"` // signs after the next rotation; published early, so that verifiers already have its public key
+	Next         Pair   `json:"next" param:"-"` // becomes Current at the next rotation; its public key is published early, so that verifiers already have it
 	Retired      []Pair `json:"old,omitempty" param:"-"`
 	NextRotation int64  `json:"rotates" param:"-"` // time of the next rotation
 
@@ -72,8 +72,8 @@ func NewKeyCache() *KeyCache { return &KeyCache{storage.NewCache[*Key](256)} }
 
 const keyPrefix = "oidc/key/"
 
-// Load returns the named key of namespace ns, or nil if it does not exist. v is the namespace's storage. The default key has no
-// pairs until it is stored.
+// Load returns the named key of namespace ns, or nil if it does not exist. The v argument is the namespace's storage. Until the
+// default key is first stored, Load returns it without key pairs.
 func (k *KeyCache) Load(ctx context.Context, v storage.View, ns, name string) (*Key, error) {
 	key, _, err := k.cache.Get(ctx, v, keyPrefix+name, ns+"/"+name, decodeKey)
 	if err == nil && key == nil && name == DefaultKey {
@@ -151,7 +151,7 @@ func generatePrivateKey(algorithm string) (crypto.Signer, error) {
 	return rsa.GenerateKey(rand.Reader, 2048)
 }
 
-// Rotated returns a copy of k in which k.Next is the signing pair. The argument next becomes the copy's Next pair. The
+// Rotated returns a copy of k in which k.Next is the signing pair. The next argument becomes the Next pair of the copy. The
 // public key of the retired pair stays published for verificationTTL.
 func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (*Key, error) {
 	r := *k

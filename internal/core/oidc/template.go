@@ -14,8 +14,9 @@ import (
 const maxTemplateSize = 32 << 10 // bytes
 
 // Template defines the claims that a token has in addition to the standard ones
-// (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token). The template is parsed once, as JSON with a marker
-// for each parameter. Values are filled in after parsing, so a caller cannot inject claims through a crafted name.
+// (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token). The template is parsed once as JSON, after each
+// parameter has been replaced with a placeholder string. Values are filled in after parsing, so a caller cannot inject claims through
+// a crafted name.
 type Template struct{ claims map[string]any }
 
 // paramFunc computes the value of a template parameter.
@@ -29,7 +30,7 @@ func ReservedClaims() []string {
 	return []string{"iss", "sub", "aud", "exp", "iat", "auth_time", "nonce", "at_hash", "c_hash", "azp", "namespace"}
 }
 
-// DecodeTemplate decodes a base64-encoded template. It returns any other template unchanged.
+// DecodeTemplate decodes a base64-encoded template. A template that is not valid base64 is returned unchanged.
 func DecodeTemplate(text string) string {
 	if plain, err := base64.StdEncoding.DecodeString(text); err == nil {
 		return string(plain)
@@ -133,7 +134,8 @@ func (t *Template) ClaimNames() []string {
 	return names
 }
 
-// Fill adds the template's claims about c to claims. If c has no value for a parameter, the parameter is empty, as in Vault.
+// Fill evaluates the template for the caller c, and adds the results to claims. A parameter for which c has no value expands to an
+// empty value, as in Vault.
 func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time) {
 	for name, node := range t.claims {
 		claims[name] = fill(node, c, now)
@@ -230,8 +232,8 @@ func groupsParam(get func(*identity.Group) string) paramFunc {
 	}
 }
 
-// metadataParam handles the name "<field>", which yields the whole map, and "<field>.<key>", which yields one value. It returns
-// nil for any other name.
+// metadataParam returns the function for a metadata parameter. The name "<field>" yields the whole map, and "<field>.<key>" yields
+// one value. For any other name, metadataParam returns nil.
 func metadataParam(name, field string, get func(*identity.Caller) map[string]string) paramFunc {
 	if name == field {
 		return func(c *identity.Caller, _ time.Time) any {
