@@ -67,7 +67,7 @@ func (o *options) flags(f *flag.FlagSet) {
 	o.log.Flags(f)
 }
 
-// program is the provider or the driver command.
+// program describes one of the two commands, csi-provider or csi-driver.
 type program struct {
 	name, help string
 	addFlags   func(f *flag.FlagSet)
@@ -113,7 +113,7 @@ func (p program) start(ctx context.Context, o *options, process Process) error {
 	}
 	defer closeLog() //nolint:errcheck // there is no log left to report the error to
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(50) // this runs on every node, where memory matters more than CPU time
+		debug.SetGCPercent(50) // this process runs on every node, so saving memory matters more than saving CPU time
 	}
 	logger.Info("starting", "program", p.name, "version", process.Version, "server", o.spec.Server.Address)
 	return p.run(ctx, o, process.Version, logger)
@@ -127,7 +127,7 @@ func Provider(ctx context.Context, args []string, process Process) int {
 		name: "csi-provider",
 		help: `Usage: vault csi-provider [options]
 
-  Supplies secrets to the Secrets Store CSI driver, as the provider "vault" in a SecretProviderClass. The chart runs it on each node.
+  Supplies secrets to the Secrets Store CSI driver, as the provider "vault" in a SecretProviderClass. The Helm chart runs this command on each node.
   See docs/guides/volumes.md.
 
     $ vault csi-provider -endpoint=/provider/vault.sock -vault-addr=https://vault.vault.svc:8200
@@ -143,7 +143,7 @@ Options:
 		run: func(ctx context.Context, o *options, version string, logger hclog.Logger) error {
 			client, err := kube.InCluster(kube.InPod())
 			if err != nil {
-				logger.Warn("cannot create service account tokens: the driver must send them", "reason", err)
+				logger.Warn("the provider cannot create service account tokens, so the CSI driver must send them with each mount request", "reason", err)
 			}
 			p := provider.New(provider.Options{
 				Defaults: o.spec, Version: version, Kube: client, MaxVolumes: cacheSize, Logger: logger,
@@ -167,7 +167,7 @@ func Driver(ctx context.Context, args []string, process Process) int {
 		name: "csi-driver",
 		help: `Usage: vault csi-driver -node=NAME [options]
 
-  Mounts secrets into pods as in-memory files, and keeps them up to date. The chart runs it on each node. See docs/guides/volumes.md.
+  Mounts secrets into pods as in-memory files, and keeps them up to date. The Helm chart runs this command on each node. See docs/guides/volumes.md.
 
     $ vault csi-driver -node=node1 -vault-addr=https://vault.vault.svc:8200
 
@@ -177,7 +177,7 @@ Options:
 		addFlags: func(f *flag.FlagSet) {
 			f.StringVar(&o.Name, "name", "csi.strongroom", "`name` of the driver, as used in pods and the CSIDriver object")
 			f.StringVar(&o.Node, "node", os.Getenv("NODE_NAME"), "`name` of this node (NODE_NAME)")
-			f.StringVar(&o.KubeletDir, "kubelet-dir", "/var/lib/kubelet", "`directory` of the kubelet, at the same path as on the node")
+			f.StringVar(&o.KubeletDir, "kubelet-dir", "/var/lib/kubelet", "root `directory` of the kubelet; it must have the same path in this container as on the node")
 			f.StringVar(&o.Defaults.Audience, "audience", "", "`audience` of the tokens that pods log in with; defaults to the API server's audience")
 		},
 		run: func(ctx context.Context, common *options, version string, logger hclog.Logger) error {

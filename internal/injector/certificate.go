@@ -14,20 +14,20 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// Lifetimes of the generated certificate. Its CA is valid ten times as long.
+// Lifetimes of the generated certificate. The CA is valid ten times as long as the certificate.
 const (
 	certificateLifetime = 30 * 24 * time.Hour
 	renewBefore         = 10 * 24 * time.Hour
 )
 
-// certificate is the webhook's serving certificate. If its replacement is invalid, the last valid certificate is still served.
+// certificate is the webhook's serving certificate. If a new certificate is invalid, the webhook keeps serving the last valid one.
 type certificate struct {
 	certFile, keyFile string // empty if reconcile provides the certificate
 	last              atomic.Pointer[tls.Certificate]
 }
 
-// get reads the files for each connection, so that a renewed certificate applies immediately. This is cheap, because the API
-// server reuses its connections.
+// get rereads the certificate files for each new connection, so that a renewed certificate applies immediately. Rereading is
+// cheap, because the API server reuses its connections.
 func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	var err error
 	if c.certFile != "" {
@@ -46,7 +46,8 @@ func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 }
 
 // reconcile ensures that the Secret has a valid certificate, that the API server trusts the certificate, and that this
-// replica serves it. Every replica runs reconcile, without leader election. Kubernetes resource versions detect conflicting writes.
+// replica serves it. Every replica runs reconcile, without leader election. If two replicas write at once, the API server uses
+// resourceVersion to reject one of the writes.
 func (c *certificate) reconcile(ctx context.Context, client *kube.Client, r tlssecret.Request, webhook string) (changed bool, err error) {
 	if _, err := tlssecret.Ensure(ctx, client, r); err != nil {
 		return false, err

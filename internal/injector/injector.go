@@ -1,5 +1,5 @@
-// Package injector implements the Kubernetes admission webhook that adds an agent to pods. It covers the command line, the
-// serving certificate and the admission responses.
+// Package injector implements the Kubernetes admission webhook that adds an agent to pods. The package parses the command line,
+// manages the serving certificate and responds to admission requests.
 package injector
 
 import (
@@ -29,7 +29,8 @@ const (
 	refreshInterval = time.Minute      // how often to check the certificate and the Kubernetes version
 	retryInterval   = 2 * time.Second  // delay before retrying a failed check
 	shutdownTimeout = 10 * time.Second // how long requests in flight may take at shutdown
-	// Kubelets support native sidecars since 1.29, and may be three minor versions older than the API server.
+	// Kubelets support native sidecars since 1.29. A kubelet may be up to three minor versions older than the API server, so the API
+	// server must be at least 1.32.
 	nativeSidecarMinor = 32
 )
 
@@ -44,7 +45,7 @@ type Injector struct {
 	metrics      *metrics
 	certificate  certificate
 	cluster      atomic.Pointer[patch.Cluster] // nil until the first successful refresh
-	certRejected chan struct{}                 // receives when a client rejects the certificate
+	certRejected chan struct{}                 // signaled when a client rejects the certificate
 	running      sync.WaitGroup
 }
 
@@ -85,7 +86,7 @@ func newInjector(o *options, logger hclog.Logger) (*Injector, error) {
 		return nil, err
 	}
 	if client.Namespace() == "" && o.certFile == "" {
-		return nil, errors.New("the namespace for the certificate's Secret is unknown: set one in the kubeconfig context")
+		return nil, errors.New("the namespace for the certificate's Secret is unknown: set a namespace in the kubeconfig context")
 	}
 	return &Injector{
 		options: o, client: client, events: client, logger: logger, metrics: newMetrics(), certRejected: make(chan struct{}, 1),
@@ -101,7 +102,7 @@ func (i *Injector) run(ctx context.Context) error {
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /mutate", i.mutate)
-	mux.HandleFunc("GET /health/ready", func(http.ResponseWriter, *http.Request) {}) // a completed TLS handshake shows that the certificate is loaded
+	mux.HandleFunc("GET /health/ready", func(http.ResponseWriter, *http.Request) {}) // nothing to check: the TLS handshake needs a loaded certificate
 	if i.options.metrics != "" {
 		mux.Handle("GET "+i.options.metrics, i.metrics)
 	}
@@ -118,7 +119,7 @@ func (i *Injector) run(ctx context.Context) error {
 		<-ctx.Done()
 		shutdownCtx, done := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
 		defer done()
-		_ = server.Shutdown(shutdownCtx) // remaining requests are cut off
+		_ = server.Shutdown(shutdownCtx) // requests still in flight at the timeout are cut off
 	})
 	i.logger.Info("listening", "address", listener.Addr())
 	err = server.ServeTLS(listener, "", "")
@@ -130,7 +131,7 @@ func (i *Injector) run(ctx context.Context) error {
 	return err
 }
 
-// whenReady responds with 503 until the cluster's capabilities are known.
+// whenReady responds with 503 until the injector has determined which features the Kubernetes cluster supports.
 func (i *Injector) whenReady(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if i.cluster.Load() == nil {
@@ -142,7 +143,7 @@ func (i *Injector) whenReady(next http.Handler) http.Handler {
 }
 
 // Write receives the HTTP server's error log. If the API server rejects the certificate, the webhook configuration may have
-// lost our CA bundle. Write then triggers a refresh that restores the bundle.
+// lost our CA bundle. When the log shows such a rejection, Write triggers a refresh, which restores the bundle.
 func (i *Injector) Write(line []byte) (int, error) {
 	if i.options.certFile == "" && strings.Contains(string(line), "remote error: tls:") {
 		select {
@@ -158,10 +159,10 @@ func (i *Injector) refreshLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		wait := refreshInterval
 		if err := i.refresh(ctx); err != nil && ctx.Err() == nil {
-			i.logger.Error("failed to refresh the certificate or the cluster information: retrying", "error", err)
+			i.logger.Error("failed to refresh the certificate or the settings that apply to all pods: retrying", "error", err)
 			wait = retryInterval
 		}
-		select { // rate limit: any client can trigger a refresh by rejecting the certificate
+		select { // pause between refreshes, because any client can trigger one by rejecting the certificate
 		case <-ctx.Done():
 		case <-time.After(retryInterval):
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 )
 
-// metrics uses the names that Vault documents
+// metrics holds the injector's Prometheus metrics. They have the same names as in Vault's injector
 // (https://developer.hashicorp.com/vault/docs/platform/k8s/injector#injector-telemetry).
 type metrics struct {
 	registry             *prometheus.Registry

@@ -19,9 +19,11 @@ import (
 const usage = `Usage: vault injector [options]
 
   Runs a Kubernetes admission webhook that adds an agent to every pod with the annotation
-  vault.hashicorp.com/agent-inject. The vault chart installs it with injector.enabled=true. docs/guides/injector.md lists the annotations.
+  vault.hashicorp.com/agent-inject. The Helm chart "vault" installs the webhook if you set injector.enabled=true.
+  For the list of annotations, see docs/guides/injector.md.
 
-  Every option has an environment variable, such as AGENT_INJECT_LISTEN for -listen. The options for agents set defaults, which a pod's annotations override.
+  Every option has an environment variable, such as AGENT_INJECT_LISTEN for -listen.
+  The options that configure agents are only defaults: a pod's annotations override them.
 
 Options:
 
@@ -32,15 +34,15 @@ type options struct {
 	listen            string
 	kubeconfig        string
 	certFile, keyFile string
-	webhook           string   // MutatingWebhookConfiguration that receives the generated CA
+	webhook           string   // MutatingWebhookConfiguration whose caBundle is set to the generated CA
 	secret            string   // Secret that stores the generated certificate
-	hosts             []string // DNS names of that certificate
+	hosts             []string // DNS names in the generated certificate
 	minVersion        uint16
 	suites            []uint16
 	native            string // auto, true or false
 	metrics           string // URL path; empty disables metrics
 	caFile            string // CA that agents use to verify the server
-	ca                string // that CA as a string
+	ca                string // alternative to caFile: the CA certificate as PEM, which may be base64-encoded
 	skipImageCheck    bool
 	log               logs.Options
 	annotations       map[string]string // default annotations; see patch.Cluster
@@ -51,7 +53,7 @@ type option struct {
 	name, variable, usage string
 	set                   settings.Setter
 	isBool                bool // passing the flag without a value means true
-	allowEmpty            bool // an empty environment variable is applied, not ignored
+	allowEmpty            bool // an empty environment variable sets the option to "" instead of being ignored
 }
 
 // annotationOption returns an option that sets the default value of an annotation.
@@ -75,7 +77,7 @@ func (o *options) agentOptions() []option {
 		o.annotationOption("vault-image", "VAULT_IMAGE", "agent-image", "container `image` of agents"),
 		o.annotationOption("vault-auth-type", "VAULT_AUTH_TYPE", "auth-type", "`type` of the auth method"),
 		o.annotationOption("vault-auth-path", "VAULT_AUTH_PATH", "auth-path", "`path` of the auth method"),
-		o.annotationOption("vault-namespace", "VAULT_NAMESPACE", "namespace", "`namespace` that agents use on the server"),
+		o.annotationOption("vault-namespace", "VAULT_NAMESPACE", "namespace", "Vault `namespace` that agents use"),
 		o.annotationOption("proxy-address", "PROXY_ADDR", "proxy-address", "`URL` of an HTTP proxy between agents and the server"),
 		o.annotationOption("run-as-user", "RUN_AS_USER", "agent-run-as-user", "user `ID` that agents run as"),
 		o.annotationOption("run-as-group", "RUN_AS_GROUP", "agent-run-as-group", "group `ID` that agents run as"),
@@ -94,8 +96,8 @@ func (o *options) agentOptions() []option {
 		o.annotationOption("template-max-connections-per-host", "TEMPLATE_MAX_CONNECTIONS_PER_HOST", "template-max-connections-per-host", "maximum `number` of connections from an agent's templates to the server"),
 		o.annotationOption("auth-min-backoff", "AUTH_MIN_BACKOFF", "auth-min-backoff", "minimum `delay` before retrying a failed login"),
 		o.annotationOption("auth-max-backoff", "AUTH_MAX_BACKOFF", "auth-max-backoff", "maximum `delay` before retrying a failed login"),
-		o.annotationOption("disable-idle-connections", "DISABLE_IDLE_CONNECTIONS", "agent-disable-idle-connections", "agent `features` that close idle connections"),
-		o.annotationOption("disable-keep-alives", "DISABLE_KEEP_ALIVES", "agent-disable-keep-alives", "agent `features` that open a connection for each request"),
+		o.annotationOption("disable-idle-connections", "DISABLE_IDLE_CONNECTIONS", "agent-disable-idle-connections", "agent `features`, such as templating, that must not keep idle connections open"),
+		o.annotationOption("disable-keep-alives", "DISABLE_KEEP_ALIVES", "agent-disable-keep-alives", "agent `features`, such as templating, that must open a new connection for each request"),
 	}
 }
 
@@ -114,14 +116,14 @@ func (o *options) injectorOptions() []option {
 		{name: "tls-min-version", usage: "minimum TLS `version`: tls12 or tls13", set: new(settings.Decoder).TLSVersion(&o.minVersion)},
 		{name: "tls-cipher-suites", usage: "comma-separated cipher `suites` for TLS 1.2", set: settings.CipherSuites(&o.suites)},
 		{name: "native-sidecars", usage: "run agents as native sidecars: true, false, or `auto` to use them if every node supports them", set: settings.OneOf(&o.native, "auto", "true", "false")},
-		{name: "skip-image-check", usage: "accept agent images even if their names look like Vault's", set: settings.Boolean(&o.skipImageCheck), isBool: true},
+		{name: "skip-image-check", usage: "accept an agent image even if its name suggests that it is a Vault or OpenBao image", set: settings.Boolean(&o.skipImageCheck), isBool: true},
 		{name: "telemetry-path", usage: "URL `path` for Prometheus metrics, such as /metrics", set: settings.Text(&o.metrics)},
 		{name: "vault-ca-file", usage: "PEM `file` with the CAs that agents use to verify the server", set: settings.Text(&o.caFile)},
-		{name: "vault-cacert-bytes", usage: "like -vault-ca-file, but as a PEM `string`, which may be base64-encoded", set: settings.Text(&o.ca)},
+		{name: "vault-cacert-bytes", usage: "PEM `string` with the CAs that agents use to verify the server; it may be base64-encoded", set: settings.Text(&o.ca)},
 	}
 }
 
-// parse reads the environment and the arguments. Arguments take precedence.
+// parse reads the options from the environment and from args. A flag overrides its environment variable.
 func parse(args []string, lookup func(string) (string, bool), help io.Writer) (*options, error) {
 	o := &options{
 		listen: ":8080", minVersion: tls.VersionTLS12, native: "auto", secret: "vault-injector-certs",
@@ -167,7 +169,7 @@ func (o *options) check(rest []string) error {
 	case (o.certFile == "") != (o.keyFile == ""):
 		return errors.New("-tls-cert-file and -tls-key-file must be set together")
 	case o.certFile == "" && o.webhook == "":
-		return errors.New("no certificate: set -tls-cert-file and -tls-key-file, or -tls-auto with the name of the MutatingWebhookConfiguration")
+		return errors.New("no certificate: set -tls-cert-file and -tls-key-file, or set -tls-auto to the name of the MutatingWebhookConfiguration")
 	case o.certFile == "" && len(o.hosts) == 0:
 		return errors.New("-tls-auto needs -tls-auto-hosts: the DNS names that the API server uses to reach the webhook, such as vault-agent-injector-svc.vault.svc")
 	case o.annotations["service"] == "":
@@ -181,7 +183,7 @@ func (o *options) check(rest []string) error {
 // cluster returns the settings that apply to all pods.
 func (o *options) cluster() (patch.Cluster, error) {
 	c := patch.Cluster{Defaults: o.annotations, CA: []byte(o.ca), Native: o.native == "true", SkipImageCheck: o.skipImageCheck}
-	if decoded, err := base64.StdEncoding.DecodeString(o.ca); err == nil { // PEM is never valid base64
+	if decoded, err := base64.StdEncoding.DecodeString(o.ca); err == nil { // plain PEM never decodes as base64, so this value was base64-encoded
 		c.CA = decoded
 	}
 	if o.caFile != "" {

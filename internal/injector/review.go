@@ -85,20 +85,21 @@ func (i *Injector) admit(ctx context.Context, r *request) *response {
 	return &response{UID: r.UID, Allowed: true, Patch: change.Patch, PatchType: "JSONPatch", Warnings: change.Warnings}
 }
 
-// warn records an event, for users who do not see the API server's response. It runs in the background, so a failure does not
-// delay the pod.
+// warn records a Kubernetes Event, because users do not see the admission response when a controller creates the pod. The event
+// is recorded in the background, so a failure to record it does not delay the pod.
 func (i *Injector) warn(ctx context.Context, object kube.Object, reason, message string) {
 	ctx = context.WithoutCancel(ctx)
 	i.running.Go(func() {
 		ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 		defer cancel()
 		if err := i.events.Warn(ctx, object, "vault-agent-injector", reason, message); err != nil {
-			i.logger.Warn("an event could not be recorded", "error", err)
+			i.logger.Warn("cannot record a Kubernetes Event", "error", err)
 		}
 	})
 }
 
-// owner returns the pod's controller. If there is no controller, it returns the pod itself, which has no UID yet.
+// owner returns the pod's controller. If the pod has no controller, owner returns the pod itself. The pod has no UID yet, because
+// it has not been created.
 func owner(r *request) kube.Object {
 	var pod struct {
 		Metadata struct {
@@ -109,7 +110,7 @@ func owner(r *request) kube.Object {
 			}
 		}
 	}
-	_ = json.Unmarshal(r.Object, &pod) // a malformed pod has no owner
+	_ = json.Unmarshal(r.Object, &pod) // treat a malformed pod as having no owner
 	for _, o := range pod.Metadata.OwnerReferences {
 		if o.Controller {
 			o.Namespace = r.Namespace

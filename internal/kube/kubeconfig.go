@@ -83,7 +83,7 @@ func (k *kubeconfig) config(dir string) (Config, error) {
 		}
 	}
 	if !found {
-		return config, errors.New("current-context does not refer to a context: run \"kubectl config use-context\"")
+		return config, errors.New("current-context does not name any context in this file: run \"kubectl config use-context\"")
 	}
 	for _, c := range k.Clusters {
 		if c.Name != cluster {
@@ -134,7 +134,7 @@ func (u *kubeconfigUser) credentials(config *Config, file func(string) string) e
 	case token != "":
 		config.Token = func() (string, error) { return token, nil }
 	case config.Cert == nil && u.User.Exec != nil:
-		return errors.New("credential plugins (exec) are not supported: give the user a token, a tokenFile or a client certificate")
+		return errors.New("credential plugins (exec) are not supported: give the kubeconfig's user entry a token, a tokenFile or a client certificate")
 	}
 	return nil
 }

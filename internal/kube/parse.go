@@ -40,7 +40,7 @@ func ParseSelector(text, listParam string) (labels.Selector, error) {
 		return nil, err
 	}
 	if len(in.Labels)+len(in.Expressions) == 0 {
-		return nil, fmt.Errorf(`it has no condition (to allow every namespace, set %s="*")`, listParam)
+		return nil, fmt.Errorf(`the selector has no matchLabels or matchExpressions (to allow every namespace, set %s="*")`, listParam)
 	}
 	selector := metav1.LabelSelector{MatchLabels: in.Labels}
 	for _, e := range in.Expressions {

@@ -45,11 +45,11 @@ type podList struct {
 // the verb list on pods.
 func (c *Client) Pods(ctx context.Context, namespace, labelSelector, fieldSelector string) ([]Found, error) {
 	q := question{method: http.MethodGet, path: "/api/v1/pods", limit: maxPage, what: "list pods",
-		role: "bind a ClusterRole with the verb list on pods to this server's service account"}
+		role: "give this server's service account a ClusterRole with the verb list on pods"}
 	if namespace != "" {
 		q.path = "/api/v1/namespaces/" + url.PathEscape(namespace) + "/pods"
 		q.what = "list pods in the namespace " + namespace
-		q.role = "in that namespace, bind a Role with the verb list on pods to this server's service account"
+		q.role = "in that namespace, give this server's service account a Role with the verb list on pods"
 	}
 	q.query = url.Values{"limit": {fmt.Sprint(podsAPage)}}
 	for name, value := range map[string]string{"labelSelector": labelSelector, "fieldSelector": fieldSelector} {
@@ -99,7 +99,7 @@ func (c *Client) RelabelPod(ctx context.Context, namespace, name, label, from, t
 	path := "/metadata/labels/" + label
 	q := question{method: http.MethodPatch, path: "/api/v1/namespaces/" + url.PathEscape(namespace) + "/pods/" + url.PathEscape(name), kind: jsonPatch,
 		body: []operation{{"test", path, from}, {"replace", path, to}}, limit: maxObject, what: "label the pod " + namespace + "/" + name,
-		role: "in the pod's namespace, bind a Role with the verbs get, update and patch on pods to this server's service account"}
+		role: "in the pod's namespace, give this server's service account a Role with the verbs get, update and patch on pods"}
 	err := c.ask(ctx, q, &struct{}{})
 	if refused, ok := errors.AsType[*StatusError](err); ok && (refused.Status == http.StatusUnprocessableEntity || refused.Status == http.StatusNotFound) {
 		return nil
@@ -118,14 +118,14 @@ func (c *Client) LabelPod(ctx context.Context, namespace, name string, labels ma
 	}
 	q := question{method: http.MethodPatch, path: "/api/v1/namespaces/" + url.PathEscape(namespace) + "/pods/" + url.PathEscape(name), kind: mergePatch,
 		body: pod{metadata{labels}}, limit: maxObject, what: "label the pod " + namespace + "/" + name,
-		role: "in the pod's namespace, bind a Role with the verbs get, update and patch on pods to this server's service account"}
+		role: "in the pod's namespace, give this server's service account a Role with the verbs get, update and patch on pods"}
 	var got pod
 	if err := c.ask(ctx, q, &got); err != nil {
 		return err
 	}
 	for key, want := range labels {
 		if got.Metadata.Labels[key] != want {
-			return fmt.Errorf("%w: the label %s does not have the value that was set", ErrNotKube, key)
+			return fmt.Errorf("%w: the response does not show the new value of the label %s", ErrNotKube, key)
 		}
 	}
 	return nil

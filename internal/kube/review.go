@@ -66,7 +66,7 @@ const KeysPath = "/openid/v1/jwks"
 // ServiceAccountKeys decodes that key set into out. bearer is who asks, "" the client's own token. Every
 // service account may, unless the cluster role system:service-account-issuer-discovery is bound otherwise.
 func (c *Client) ServiceAccountKeys(ctx context.Context, bearer string, out any) error {
-	return c.ask(ctx, question{method: http.MethodGet, path: KeysPath, accept: "application/jwk-set+json", bearer: bearer, limit: maxReview, what: "read the keys of service account tokens",
+	return c.ask(ctx, question{method: http.MethodGet, path: KeysPath, accept: "application/jwk-set+json", bearer: bearer, limit: maxReview, what: "read the public keys that verify service account tokens",
 		role: "bind the cluster role system:service-account-issuer-discovery to this server's service account"}, out)
 }
 

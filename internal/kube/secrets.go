@@ -73,7 +73,7 @@ func (c *Client) PutSecret(ctx context.Context, s *Secret) error {
 
 func secretQuestion(method, namespace, name string) question {
 	q := question{method: method, path: "/api/v1/namespaces/" + url.PathEscape(namespace) + "/secrets", limit: maxObject,
-		role: "in the Secret's namespace, bind a Role with the verbs get, create and update on secrets to the service account that sent this request"}
+		role: "this process's service account needs a Role in the Secret's namespace, with the verbs get, create and update on secrets"}
 	verb := map[string]string{http.MethodGet: "read", http.MethodPut: "update"}[method]
 	q.what = fmt.Sprintf("%s the Secret %s/%s", verb, namespace, name)
 	if name != "" {

@@ -36,15 +36,15 @@ func Unreachable(host string, err error) string {
 	if ue, ok := errors.AsType[*url.Error](err); ok {
 		err = ue.Err
 	}
-	hint := "check kubernetes_host, and that the network lets this server reach that address"
+	hint := "check kubernetes_host. Also check that the network lets this server reach that address"
 	_, unknown := errors.AsType[x509.UnknownAuthorityError](err)
 	_, invalid := errors.AsType[x509.CertificateInvalidError](err)
 	_, name := errors.AsType[x509.HostnameError](err)
 	if unknown || invalid || name {
-		hint = "check kubernetes_ca_cert, and that kubernetes_host is a name in the API server's certificate"
+		hint = "check kubernetes_ca_cert. Also check that the API server's certificate lists the host in kubernetes_host"
 	}
 	if unknown {
-		hint += ". After a restore on a new Kubernetes cluster, write the config again"
+		hint += ". If you restored a snapshot on a new Kubernetes cluster, write this mount's config again"
 	}
 	cause := err.Error()
 	if errors.Is(err, context.DeadlineExceeded) {

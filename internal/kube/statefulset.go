@@ -40,7 +40,7 @@ func (c *Client) StatefulSetOf(ctx context.Context, namespace, pod string) (Stat
 	}
 	base := "/namespaces/" + url.PathEscape(namespace)
 	err := c.ask(ctx, question{method: http.MethodGet, path: "/api/v1" + base + "/pods/" + url.PathEscape(pod), limit: maxObject, what: "get the pod " + namespace + "/" + pod,
-		role: "in the pod's namespace, bind a Role with the verbs get, update and patch on pods to this server's service account"}, &p)
+		role: "in the pod's namespace, give this server's service account a Role with the verbs get, update and patch on pods"}, &p)
 	if err == nil && p.Kind != "Pod" {
 		err = ErrNotKube
 	}
@@ -65,7 +65,7 @@ func (c *Client) StatefulSetOf(ctx context.Context, namespace, pod string) (Stat
 		}
 	}
 	err = c.ask(ctx, question{method: http.MethodGet, path: "/apis/apps/v1" + base + "/statefulsets/" + url.PathEscape(name), limit: maxObject,
-		what: "get the StatefulSet " + namespace + "/" + name, role: "in that namespace, bind a Role with the verb get on statefulsets to this server's service account"}, &s)
+		what: "get the StatefulSet " + namespace + "/" + name, role: "in that namespace, give this server's service account a Role with the verb get on statefulsets"}, &s)
 	if err == nil && s.Kind != "StatefulSet" {
 		err = ErrNotKube
 	}

@@ -65,7 +65,7 @@ func (c *Client) requestToken(ctx context.Context, of Account, spec tokenSpec) (
 		method: http.MethodPost, body: tokenRequest{APIVersion: "authentication.k8s.io/v1", Kind: "TokenRequest", Spec: spec}, limit: maxReview,
 		path: "/api/v1/namespaces/" + url.PathEscape(of.Namespace) + "/serviceaccounts/" + url.PathEscape(of.Name) + "/token",
 		what: "create a token for the service account " + of.Namespace + "/" + of.Name,
-		role: "bind a ClusterRole with the verb create on serviceaccounts/token to the service account that requests the token",
+		role: "the service account that requests the token needs a ClusterRole with the verb create on serviceaccounts/token",
 	}, &out)
 	if err == nil && out.Status.Token == "" {
 		err = ErrNotKube

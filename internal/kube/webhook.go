@@ -30,7 +30,7 @@ type webhook struct {
 func (c *Client) SetWebhookCA(ctx context.Context, name string, bundle []byte) (changed bool, err error) {
 	q := question{
 		method: http.MethodGet, path: "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/" + url.PathEscape(name), limit: maxObject,
-		what: "read the MutatingWebhookConfiguration " + name, role: "bind a ClusterRole with the verbs get and patch on that object to the injector's service account",
+		what: "read the MutatingWebhookConfiguration " + name, role: "give the injector's service account a ClusterRole with the verbs get and patch on that MutatingWebhookConfiguration",
 	}
 	var there webhooks
 	if err := c.ask(ctx, q, &there); err != nil {
@@ -51,7 +51,7 @@ func (c *Client) SetWebhookCA(ctx context.Context, name string, bundle []byte) (
 // Version is that of the API server: 1 and 33, for example.
 func (c *Client) Version(ctx context.Context) (major, minor int, err error) {
 	var v struct{ Major, Minor string }
-	if err := c.ask(ctx, question{method: http.MethodGet, path: "/version", limit: maxObject, what: "read its version", role: "allow the injector's service account to read /version"}, &v); err != nil {
+	if err := c.ask(ctx, question{method: http.MethodGet, path: "/version", limit: maxObject, what: "read the Kubernetes version", role: "allow the injector's service account to read /version"}, &v); err != nil {
 		return 0, 0, err
 	}
 	major, err = strconv.Atoi(v.Major)
@@ -59,7 +59,7 @@ func (c *Client) Version(ctx context.Context) (major, minor int, err error) {
 		minor, err = strconv.Atoi(strings.TrimRight(v.Minor, "+")) // some providers add one
 	}
 	if err != nil {
-		return 0, 0, fmt.Errorf("%w: its version is %q.%q", ErrNotKube, v.Major, v.Minor)
+		return 0, 0, fmt.Errorf("%w: the reported version is %q.%q", ErrNotKube, v.Major, v.Minor)
 	}
 	return major, minor, nil
 }

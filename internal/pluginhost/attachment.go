@@ -79,15 +79,15 @@ func (a *Attachment) explain(s *status.Status, replied bool, took time.Duration,
 			a.worker.retired.Store(true)
 			a.hung.Store(true)
 		}
-		return &CallError{Err: fmt.Errorf("it did not respond within %s", took.Round(time.Second))}
+		return &CallError{Err: fmt.Errorf("the plugin process did not respond within %s", took.Round(time.Second))}
 	case s.Code() == codes.ResourceExhausted:
-		return &CallError{Err: fmt.Errorf("a message is too large: %s", s.Message())}
+		return &CallError{Err: fmt.Errorf("a message to or from the plugin is too large: %s", s.Message())}
 	case replied && !slices.Contains([]codes.Code{codes.Unavailable, codes.Canceled}, s.Code()):
 		return &CallError{Responded: true, Err: errors.New(s.Message())}
 	}
 	select { // so that the next call does not go to a process that is about to exit
 	case <-a.worker.gone:
-		return &CallError{Err: errors.New("it exited before it responded")}
+		return &CallError{Err: errors.New("the plugin process exited before it responded")}
 	case <-time.After(2 * exitTimeout):
 		return &CallError{Err: fmt.Errorf("the call failed: %s", s.Message())}
 	}

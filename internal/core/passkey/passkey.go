@@ -1,4 +1,4 @@
-// Package passkey implements WebAuthn. It creates the challenges to register or use a passkey, and verifies the browser's
+// Package passkey implements WebAuthn. It creates challenges for passkey registration and login, and verifies the browser's
 // responses. It stores nothing.
 //
 // https://www.w3.org/TR/webauthn-3/
@@ -21,7 +21,7 @@ import (
 // RelyingParty is the website that passkeys are bound to. A browser offers the passkeys only on that site's pages, which prevents
 // phishing.
 type RelyingParty struct {
-	ID      string   `json:"relying_party_id" help:"Domain that the passkeys are bound to: the host of the origins, or a parent domain. It cannot be changed later."`
+	ID      string   `json:"relying_party_id" help:"Domain that the passkeys are bound to. Each origin's host must be this domain or one of its subdomains. This domain cannot be changed later."`
 	Name    string   `json:"relying_party_name" default:"Strongroom" help:"Name that users see for this server in their list of passkeys."`
 	Origins []string `json:"origins" help:"Origins at which users open the web UI, such as https://vault.example.com:8200."`
 }
@@ -74,7 +74,7 @@ type Key struct {
 	Count      uint32   `json:"sign_count,omitempty"` // signature counter; many devices leave it at 0
 	Transports []string `json:"transports,omitempty"` // how browsers reach the device
 	Created    int64    `json:"created"`              // Unix
-	Name       string   `json:"name,omitempty"`       // chosen by the owner
+	Name       string   `json:"name,omitempty"`       // a name that the user chose for the passkey
 }
 
 // User is the owner of a set of passkeys.
@@ -83,22 +83,23 @@ type User struct {
 	Keys     []Key
 }
 
-// Challenge is a challenge that was sent to the browser. It is single-use, so the caller must delete it after a valid response.
+// Challenge is a challenge that was sent to the browser. A challenge may be used only once, so the caller must delete it when the
+// browser has sent a valid response.
 type Challenge struct {
 	Value        string `json:"challenge"`
-	Registration bool   `json:"new,omitempty"` // create a passkey instead of using one
+	Registration bool   `json:"new,omitempty"` // true if the challenge is for creating a passkey, false for a login
 }
 
 // Options holds a challenge in the JSON format that the browser's WebAuthn API parses.
 type Options struct {
 	PublicKey map[string]any `json:"publicKey" help:"Input for PublicKeyCredential.parseCreationOptionsFromJSON or parseRequestOptionsFromJSON."`
-	Origins   []string       `json:"origins" help:"Origins of the pages that may use these options."`
+	Origins   []string       `json:"origins" help:"Web origins from which a browser may use these WebAuthn options."`
 }
 
 // ErrCloned is returned if a device's signature counter did not increase.
 var ErrCloned = errors.New("the passkey may have been cloned: its signature counter did not increase")
 
-// BeginRegistration returns a challenge for p to create a passkey.
+// BeginRegistration returns the challenge that the user p needs to create a passkey.
 func (s RelyingParty) BeginRegistration(p User) (*Options, *Challenge, error) {
 	server, err := s.server()
 	if err != nil {
@@ -112,7 +113,7 @@ func (s RelyingParty) BeginRegistration(p User) (*Options, *Challenge, error) {
 	return s.buildOptions(creation.Response, session.Challenge, true)
 }
 
-// BeginLogin returns a challenge for p to use an existing passkey.
+// BeginLogin returns the challenge that the user p must sign with an existing passkey.
 func (s RelyingParty) BeginLogin(p User) (*Options, *Challenge, error) {
 	server, err := s.server()
 	if err != nil {
@@ -134,7 +135,7 @@ func (s RelyingParty) buildOptions(options any, challenge string, registration b
 	return out, &Challenge{challenge, registration}, json.Unmarshal(encoded, &out.PublicKey)
 }
 
-// Verify checks the browser's response to challenge, and returns p's updated passkeys.
+// Verify checks the browser's response to challenge, and returns the updated passkeys of the user p.
 func (s RelyingParty) Verify(p User, challenge Challenge, response string) ([]Key, error) {
 	server, err := s.server()
 	if err != nil {
@@ -189,7 +190,7 @@ func (s RelyingParty) server() (*webauthn.WebAuthn, error) {
 	return webauthn.New(&webauthn.Config{
 		RPID: s.ID, RPDisplayName: s.Name, RPOrigins: s.Origins, AttestationPreference: protocol.PreferNoAttestation,
 		AuthenticatorSelection: protocol.AuthenticatorSelection{ResidentKey: protocol.ResidentKeyRequirementPreferred, UserVerification: protocol.VerificationPreferred},
-		// Some password managers return extension outputs that were not requested.
+		// Some password managers return results for WebAuthn extensions that the server did not request. Ignore those results.
 		ExtensionsUnsolicitedOutputPolicy: protocol.UnsolicitedOutputPolicyIgnore,
 	})
 }

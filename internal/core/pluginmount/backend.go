@@ -135,7 +135,7 @@ func (b *backend) serve(ctx context.Context, req *engine.Request, admitted acces
 		}
 		reply, err = handle(ctx, a, in)
 		if failed, ok := errors.AsType[*pluginhost.CallError](err); ok && !failed.NotSent {
-			a.Command.Log.Error("a request was interrupted, and the plugin may have created a secret that has no lease: check the system that the plugin manages",
+			a.Command.Log.Error("a request was interrupted, and the plugin may have created a secret that has no lease: look for that secret in the plugin's external system",
 				"path", req.Mount.Path+in.Path, "namespace_id", b.ns, "request_id", in.ID, "error", err)
 		}
 		return err

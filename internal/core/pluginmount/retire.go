@@ -47,7 +47,7 @@ func (h *Host) stillNeeded(ctx context.Context, id catalog.ID, ns, path string) 
 	}
 	n := tree.ByID(ns)
 	if n == nil || n.Deleting {
-		return engine.Invalidf("a namespace that is being deleted may still need the %s to revoke its leases: try again in a few minutes", id)
+		return engine.Invalidf("a namespace is being deleted, and the %s may still be needed to revoke that namespace's leases: try again in a few minutes", id)
 	}
 	return engine.Invalidf("the disabled mount %s may still need the %s to revoke its leases: try again later. "+
 		"The server's log lists the leases that cannot be revoked. To abandon a lease, run \"vault lease revoke -force -prefix LEASE_ID\" in the lease's namespace", n.Path+path, id)
@@ -69,7 +69,7 @@ func (h *Host) Retire(ns string, e mount.Entry) bool {
 				return
 			}
 			if err != nil {
-				h.logger(r.id).Warn("the last rollback of a disabled mount failed: check the system that the plugin manages for partially created secrets", "mount", e.Path, "error", err)
+				h.logger(r.id).Warn("the final rollback of a disabled mount failed: partially created secrets may remain in the plugin's external system, so check that system", "mount", e.Path, "error", err)
 			}
 			r.rolledBack.Store(true)
 		}()

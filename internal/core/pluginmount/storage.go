@@ -48,7 +48,7 @@ func storageCallbacks(r records) map[string]pluginhost.Callback {
 		}),
 		"/pb.Storage/Put": pluginhost.Handle(func(ctx context.Context, in *pluginwire.Stored) (*pluginwire.Text, error) {
 			if in.Entry == nil {
-				return &pluginwire.Text{Value: "the entry is missing"}, nil
+				return &pluginwire.Text{Value: "the storage Put request contains no entry"}, nil
 			}
 			return write(ctx, storage.Write{Key: in.Entry.Key, Value: in.Entry.Value})
 		}),

@@ -19,11 +19,11 @@ func (p *Policy) Warnings() []string {
 		if !strings.Contains(strings.TrimSuffix(pattern, "*"), "*") {
 			continue
 		}
-		effect := "does not grant or restrict access to paths with any other text in that position"
+		effect := "does not grant or restrict access to paths that have other text in place of the \"*\""
 		if r.Capabilities&Deny != 0 {
-			effect = "does NOT deny paths with any other text in that position: other rules still decide access to them"
+			effect = "does NOT deny paths that have other text in place of the \"*\". Other rules still decide access to those paths"
 		}
-		warnings = append(warnings, fmt.Sprintf(`line %d: path %q: a "*" before the end is not a wildcard, and matches only the character "*". This rule %s. Use "+" to match one whole segment`,
+		warnings = append(warnings, fmt.Sprintf(`line %d: path %q: "*" is a wildcard only at the end of a path. Elsewhere it matches only the character "*". This rule %s. Use "+" to match one whole segment`,
 			r.Line, r.Path, effect))
 	}
 	return warnings

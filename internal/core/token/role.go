@@ -19,20 +19,20 @@ import (
 // may be, whoever makes them. Times are in seconds; 0 is none.
 // https://developer.hashicorp.com/vault/api-docs/auth/token#create-update-token-role
 type Role struct {
-	AllowedPolicies        []string `json:"allowed_policies,omitempty" help:"Policies that tokens may have. The token's creator does not need to have these policies."`
-	AllowedPoliciesGlob    []string `json:"allowed_policies_glob,omitempty" help:"Patterns for the policies that tokens may have. * is a wildcard."`
+	AllowedPolicies        []string `json:"allowed_policies,omitempty" help:"Policies that tokens may have. The caller that creates a token does not need to have these policies."`
+	AllowedPoliciesGlob    []string `json:"allowed_policies_glob,omitempty" help:"Patterns for the policies that tokens may have. An asterisk (*) is a wildcard."`
 	DisallowedPolicies     []string `json:"disallowed_policies,omitempty" help:"Policies that tokens may not have."`
-	DisallowedPoliciesGlob []string `json:"disallowed_policies_glob,omitempty" help:"Patterns for the policies that tokens may not have. * is a wildcard."`
+	DisallowedPoliciesGlob []string `json:"disallowed_policies_glob,omitempty" help:"Patterns for the policies that tokens may not have. An asterisk (*) is a wildcard."`
 	AllowedEntityAliases   []string `json:"allowed_entity_aliases,omitempty" help:"Entity aliases that tokens may be created for."`
 	Orphan                 bool     `json:"orphan,omitempty" help:"Tokens have no parent."`
 	Renewable              bool     `json:"renewable" default:"true" help:"Tokens can be renewed."`
-	PathSuffix             string   `json:"path_suffix,omitempty" help:"Suffix of the tokens' creation path. You can revoke all tokens that share a suffix in one request."`
-	BoundCIDRs             []string `json:"bound_cidrs,omitempty" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks that may use the tokens, in CIDR notation. If empty, a token inherits the bound CIDRs of the token that creates it."`
+	PathSuffix             string   `json:"path_suffix,omitempty" help:"Suffix of the tokens' creation path, as in auth/token/create/ROLE/SUFFIX. One request can then revoke all of this role's tokens that have the suffix."`
+	BoundCIDRs             []string `json:"bound_cidrs,omitempty" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks that may use the tokens, in CIDR notation. If empty, each new token inherits the bound CIDRs of the token that requested it."`
 	ExplicitMaxTTL         int64    `json:"explicit_max_ttl,omitempty" param:"token_explicit_max_ttl,seconds" old:"explicit_max_ttl" help:"Hard limit on a token's lifetime. 0 sets no limit."`
 	Period                 int64    `json:"period,omitempty" param:"token_period,seconds" old:"period" help:"Makes tokens periodic: each renewal resets the lifetime to this duration."`
 	NumUses                int64    `json:"num_uses,omitempty" param:"token_num_uses" help:"Number of requests that a token allows. 0 is unlimited."`
 	NoDefaultPolicy        bool     `json:"no_default_policy,omitempty" param:"token_no_default_policy" help:"Do not add the policy \"default\"."`
-	Type                   string   `json:"type" param:"token_type" help:"Token type: service or batch. With default-service or default-batch, the creator can choose either type."`
+	Type                   string   `json:"type" param:"token_type" help:"Token type: service or batch. With default-service or default-batch, the request that creates a token can choose either type."`
 
 	Legacy param.OldNames `json:"legacy,omitempty"`
 	// NullAliases is set by an import where Vault showed allowed_entity_aliases as null, so that the response stays the same.

@@ -90,7 +90,7 @@ func (s *Records) Renew(tx *storage.Tx, t *Token, increment time.Duration) (*Tok
 		ttl = min(ttl, seconds(t.ExplicitMaxTTL)-age)
 	}
 	if ttl < 0 { // a limit was lowered, or is lower here than on the server that the token was imported from
-		return nil, nil, engine.Invalidf("the token is past its maximum TTL, so it cannot be renewed: log in again before the token expires")
+		return nil, nil, engine.Invalidf("the token is older than the maximum TTL that applies to it, so it cannot be renewed: log in again before the token expires")
 	}
 	next.Renewed, next.RenewedEarly = engine.RoundUp(now)
 	next.Expires, next.ExpiresEarly = engine.RoundUp(now.Add(ttl))

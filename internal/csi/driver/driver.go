@@ -20,7 +20,7 @@ import (
 type Options struct {
 	Name       string // name of the CSIDriver object
 	Node       string
-	KubeletDir string // the kubelet's directory, at the same path as on the node
+	KubeletDir string // the kubelet's root directory; it must have the same path in this container as on the node
 	Version    string // version of this binary
 	Defaults   volume.Spec
 	Logger     hclog.Logger
@@ -44,8 +44,8 @@ func New(o Options) *Driver {
 	return &Driver{Options: o, volumes: map[string]*publishedVolume{}, busy: map[string]bool{}}
 }
 
-// Run serves the kubelet until ctx is done. Volumes and their files stay mounted, and the next driver process keeps them up to
-// date.
+// Run serves the kubelet until ctx is done. Volumes stay mounted after Run returns, and the next driver process keeps their files
+// up to date.
 func (d *Driver) Run(ctx context.Context) error {
 	endpoint := filepath.Join(d.KubeletDir, "plugins", d.Name, "csi.sock")
 	ctx, cancel := context.WithCancelCause(ctx)

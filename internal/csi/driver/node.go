@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// mountTimeout limits how long a new pod waits for its files. The kubelet then retries.
+	// mountTimeout limits how long a new pod waits for its files. After a timeout, the kubelet retries the mount.
 	mountTimeout = 20 * time.Second
 	// refreshInterval is how often secrets without a lease are reread, in case the server sends no events.
 	refreshInterval = 5 * time.Minute
@@ -33,7 +33,7 @@ type publishedVolume struct {
 	*volume.Volume
 	path      string
 	group     int    // the pod's fsGroup, or -1
-	certStamp string // identifies the state of the certificate files when the volume was opened
+	certStamp string // the value of Spec.CertStamp when the volume was opened
 	tokens    pod.TokenStore
 	logger    hclog.Logger
 	lastSum   [sha256.Size]byte // hash of the files last written
@@ -42,7 +42,8 @@ type publishedVolume struct {
 	running sync.WaitGroup
 }
 
-// NodePublishVolume implements csi.NodeServer. The kubelet repeats the request regularly, with new tokens.
+// NodePublishVolume implements csi.NodeServer. The kubelet calls it again regularly for each mounted volume, with new service
+// account tokens.
 func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolumeRequest) (*csi.NodePublishVolumeResponse, error) {
 	path := r.GetTargetPath()
 	if !filepath.IsAbs(path) || r.GetVolumeId() == "" || r.GetVolumeCapability() == nil {
@@ -55,7 +56,7 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 	defer done()
 	tokens := r.GetVolumeContext()[pod.TokensAttribute]
 	if sent := r.GetSecrets()[pod.TokensAttribute]; sent != "" {
-		tokens = sent // the CSIDriver object sets serviceAccountTokenInSecrets
+		tokens = sent // the kubelet sends tokens here if the CSIDriver object sets serviceAccountTokenInSecrets
 	}
 	d.mu.Lock()
 	v := d.volumes[path]
@@ -68,7 +69,7 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 		return nil, status.Error(codes.InvalidArgument, err.Error())
 	}
 	if v != nil && v.certStamp == spec.CertStamp {
-		_ = v.tokens.Put(tokens) // cannot fail: the same tokens were already parsed for candidate
+		_ = v.tokens.Put(tokens) // cannot fail: candidate.tokens.Put accepted the same tokens above
 		return &csi.NodePublishVolumeResponse{}, nil
 	}
 	if v != nil {
@@ -83,7 +84,7 @@ func (d *Driver) NodePublishVolume(ctx context.Context, r *csi.NodePublishVolume
 	return &csi.NodePublishVolumeResponse{}, nil
 }
 
-// lockPath rejects concurrent requests for path until done is called.
+// lockPath marks path as busy until done is called. It returns an error if path is already busy.
 func (d *Driver) lockPath(path string) (done func(), err error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -131,7 +132,7 @@ func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Sp
 		if token, _ := v.tokens.Get(spec.Audience); token != "" {
 			return token, nil
 		}
-		return "", errors.New("the kubelet sends no token for the audience " + strconv.Quote(spec.Audience) + ": add it to tokenRequests in the CSIDriver object")
+		return "", errors.New("the kubelet sends no token for the audience " + strconv.Quote(spec.Audience) + ": add that audience to tokenRequests in the CSIDriver object")
 	}
 	done, err := spec.AcquireSlot(ctx)
 	if err != nil {
@@ -190,7 +191,7 @@ func (v *publishedVolume) write(files []volume.File) error {
 	return nil
 }
 
-// watch keeps the files up to date. If a secret cannot be read, the existing files are kept.
+// watch keeps the volume's files up to date. If a secret cannot be read, the files stay unchanged.
 func (v *publishedVolume) watch() {
 	lastLogged := ""
 	for {
@@ -219,7 +220,7 @@ func (v *publishedVolume) stopWatching() {
 	v.running.Wait()
 }
 
-// release closes the volume's session, and optionally revokes its token.
+// release closes the volume. If revoke is true, release also revokes the volume's token.
 func (v *publishedVolume) release(revoke bool) {
 	if err := v.Close(revoke); err != nil {
 		v.logger.Warn("failed to revoke a token: it stays valid until it expires", "error", err)

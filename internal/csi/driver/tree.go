@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/volume"
 )
 
-// dataLink is the symbolic link to the directory with the current files, as in Kubernetes Secret volumes. Applications watch
-// the link for changes.
+// dataLink is the symbolic link to the directory that holds the current files. Kubernetes Secret volumes have the same link.
+// Applications watch this link to detect that the files have changed.
 const dataLink = "..data"
 
 // replace atomically replaces the content of dir with files, so a reader sees either all old or all new files. group is the
@@ -61,8 +61,8 @@ func write(to string, f volume.File, group int) error {
 	return os.Chmod(to, f.Mode)
 }
 
-// syncLinks creates a link in dir for each of names, pointing to the current file of that name. It removes everything
-// else from dir, except dataLink and the directory that the current argument names.
+// syncLinks creates a symbolic link in dir for each entry of names. Each link points to the same name under dataLink. syncLinks
+// removes everything else from dir, except dataLink and the directory current.
 func syncLinks(dir string, names map[string]bool, current string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

@@ -27,14 +27,14 @@ func FromAttributes(attributes map[string]string) (kube.BoundPod, error) {
 	return p, nil
 }
 
-// TokenStore holds the service account tokens from the latest request for a pod's volume.
+// TokenStore holds the service account tokens that came with the latest request to mount a pod's volume.
 type TokenStore struct {
 	mu     sync.Mutex
 	tokens map[string]string // by audience
 	used   map[string]bool
 }
 
-// Put stores the tokens from a request's TokensAttribute. It ignores an empty string.
+// Put stores the tokens from a request's TokensAttribute. If text is empty, Put keeps the stored tokens.
 func (w *TokenStore) Put(text string) error {
 	if text == "" {
 		return nil
@@ -54,8 +54,8 @@ func (w *TokenStore) Put(text string) error {
 	return nil
 }
 
-// Get returns the token for an audience, or "" if there is none. fresh reports whether this is the first Get for that audience
-// since Put.
+// Get returns the token for an audience, or "" if there is none. fresh is true if Get has not been called for that audience since
+// the last Put.
 func (w *TokenStore) Get(audience string) (token string, fresh bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -15,8 +15,8 @@ import (
 )
 
 // BenchmarkVolumes fills the volumes of 500 pods concurrently, as when a node starts. It reports the time until the last volume
-// is ready, and the memory per volume. For volumes that watch events, it also reports how long a change takes to reach all of
-// them.
+// is ready, and the memory per volume. If the volumes watch the server's events, it also reports how long a changed secret takes
+// to reach every volume.
 func BenchmarkVolumes(b *testing.B) {
 	w := newTestEnv(b)
 	for name, follow := range map[string]bool{"provider": false, "driver": true} {

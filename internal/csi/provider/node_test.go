@@ -14,7 +14,7 @@ import (
 )
 
 // BenchmarkNode simulates a node start: 500 pods mount a secret concurrently through the provider binary. It reports the time
-// until the last pod has the secret, the server requests per pod, and the provider's memory.
+// until the last pod has the secret, the number of requests to the server per pod, and the provider's memory use.
 func BenchmarkNode(b *testing.B) {
 	const pods = 500
 	w := newTestEnv(b)
@@ -65,7 +65,7 @@ func (w *testEnv) requestCount(b *testing.B) (count int) {
 		b.Fatal(err)
 	}
 	for _, m := range requests.FindAllSubmatch(text, -1) {
-		n, _ := strconv.Atoi(string(m[1])) // the pattern matches only digits
+		n, _ := strconv.Atoi(string(m[1])) // cannot fail: the regular expression captures only digits
 		count += n
 	}
 	return count
@@ -82,6 +82,6 @@ func anonymousMemory(b *testing.B, pid int) float64 {
 	if m == nil {
 		b.Fatal("this kernel does not tell the memory of a process")
 	}
-	kib, _ := strconv.Atoi(string(m[1])) // the pattern matches only digits
+	kib, _ := strconv.Atoi(string(m[1])) // cannot fail: the regular expression captures only digits
 	return float64(kib) / 1024
 }

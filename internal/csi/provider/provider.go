@@ -1,4 +1,5 @@
-// Package provider implements the service from which the Secrets Store CSI driver gets the content of a pod's volume.
+// Package provider implements a provider for the Secrets Store CSI driver. The driver calls the provider to get the content of a
+// pod's volume.
 package provider
 
 import (
@@ -24,13 +25,14 @@ import (
 )
 
 const (
-	// mountTimeout limits one Mount request. The driver then retries.
+	// mountTimeout limits the duration of one Mount request. After a timeout, the driver retries.
 	mountTimeout = 20 * time.Second
 	// eventTimeout bounds how long a mount waits for its Kubernetes event to be recorded.
 	eventTimeout = 5 * time.Second
 	// sweepInterval is how often to check for deleted pods.
 	sweepInterval = 30 * time.Second
-	// never is an interval so long that it disables periodic reads. The driver's requests trigger the reads instead.
+	// never is an interval so long that it disables periodic reads. Instead, the provider rereads the secrets on each request from
+	// the driver.
 	never = 24 * 365 * time.Hour
 )
 
@@ -39,12 +41,12 @@ type Options struct {
 	Defaults   volume.Spec
 	Version    string       // version of this binary
 	Kube       *kube.Client // creates service account tokens; if nil, the driver must send them
-	MaxVolumes int          // maximum number of volumes that stay logged in; further volumes' leases are left to expire
+	MaxVolumes int          // maximum number of volumes that stay logged in; leases of any other volumes are not renewed
 	Versioner  *Versioner
 	Logger     hclog.Logger
 }
 
-// Provider supplies the files of volumes. It keeps each pod logged in and renews its leases until the volume is deleted.
+// Provider supplies the files of volumes. It keeps each pod logged in and renews the pod's leases until the volume is deleted.
 type Provider struct {
 	v1alpha1.UnimplementedCSIDriverProviderServer
 	Options
@@ -54,10 +56,10 @@ type Provider struct {
 	volumes map[string]*cachedVolume // keyed by the volume's path on the node
 }
 
-// cachedVolume is a volume whose login is kept between requests.
+// cachedVolume is a volume that stays logged in between mount requests.
 type cachedVolume struct {
 	*volume.Volume
-	sum        [sha256.Size]byte // hash of its spec
+	sum        [sha256.Size]byte // hash of the volume's Spec
 	tokenStore *pod.TokenStore
 	mu         sync.Mutex // serializes requests
 }
@@ -67,13 +69,13 @@ func New(o Options) *Provider {
 	return &Provider{Options: o, volumes: map[string]*cachedVolume{}}
 }
 
-// Version implements the service.
+// Version implements v1alpha1.CSIDriverProviderServer.
 func (p *Provider) Version(context.Context, *v1alpha1.VersionRequest) (*v1alpha1.VersionResponse, error) {
 	return &v1alpha1.VersionResponse{Version: "v1alpha1", RuntimeName: "strongroom", RuntimeVersion: p.Options.Version}, nil
 }
 
-// Mount implements the service. It returns the full content of a volume, both for a new pod and whenever the driver polls for
-// changes.
+// Mount implements v1alpha1.CSIDriverProviderServer. It returns the full content of a volume, both for a new pod and whenever the
+// driver polls for changes.
 func (p *Provider) Mount(ctx context.Context, r *v1alpha1.MountRequest) (*v1alpha1.MountResponse, error) {
 	var parameters map[string]string
 	if json.Unmarshal([]byte(r.GetAttributes()), &parameters) != nil {
@@ -101,7 +103,8 @@ func (p *Provider) Mount(ctx context.Context, r *v1alpha1.MountRequest) (*v1alph
 	return p.mountResponse(ctx, files), nil
 }
 
-// warn reports ignored settings in the log and in a pod event, where the manifest's author will see them.
+// warn reports ignored settings in the log. It also records a Kubernetes Event on the pod, so that the manifest's author sees the
+// warning.
 func (p *Provider) warn(ctx context.Context, boundPod kube.BoundPod, message string, logger hclog.Logger) {
 	logger.Warn(message)
 	if p.Kube == nil {
@@ -111,7 +114,7 @@ func (p *Provider) warn(ctx context.Context, boundPod kube.BoundPod, message str
 	defer cancel()
 	object := kube.Object{APIVersion: "v1", Kind: "Pod", Namespace: boundPod.Namespace, Name: boundPod.Name, UID: boundPod.UID}
 	if err := p.Kube.Warn(ctx, object, "vault-csi-provider", "IgnoredParameters", message); err != nil {
-		logger.Warn("an event could not be recorded", "error", err)
+		logger.Warn("cannot record a Kubernetes Event on the pod", "error", err)
 	}
 }
 
@@ -123,8 +126,8 @@ type request struct {
 	spec   volume.Spec
 }
 
-// tokenSource returns a function that gets a service account token for the pod. It uses the token from the latest request, or
-// creates a new one.
+// tokenSource returns a function that gets a service account token for the pod. That function reuses the token from the latest
+// mount request, or asks Kubernetes for a new token.
 func (p *Provider) tokenSource(r request, tokenStore *pod.TokenStore) volume.TokenFunc {
 	return func(ctx context.Context) (string, error) {
 		token, fresh := tokenStore.Get(r.spec.Audience)
@@ -132,7 +135,7 @@ func (p *Provider) tokenSource(r request, tokenStore *pod.TokenStore) volume.Tok
 			return token, nil
 		}
 		if p.Kube == nil {
-			return "", fmt.Errorf("the driver sends no token for the audience %q: add it to tokenRequests in the driver's CSIDriver object", r.spec.Audience)
+			return "", fmt.Errorf("the driver sends no token for the audience %q: add that audience to tokenRequests in the driver's CSIDriver object", r.spec.Audience)
 		}
 		return p.Kube.CreateToken(ctx, r.pod, r.spec.Audience)
 	}
@@ -187,8 +190,8 @@ func (v *cachedVolume) refresh(ctx context.Context, tokens string) ([]volume.Fil
 	return v.Files(ctx)
 }
 
-// cacheVolume caches v under path until that path is deleted. If v replaces another volume, that volume's leases are
-// not revoked.
+// cacheVolume caches v, keyed by path, until the directory at path is deleted. If v replaces a cached volume, the old volume's
+// leases are not revoked.
 func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger) {
 	_, err := os.Stat(path)
 	p.mu.Lock()
@@ -196,7 +199,7 @@ func (p *Provider) cacheVolume(path string, v *cachedVolume, logger hclog.Logger
 	if err == nil && (evicted != nil || len(p.volumes) < p.MaxVolumes) {
 		p.volumes[path] = v
 	} else {
-		logger.Warn("cannot cache the pod's login: its leases will expire without renewal", "volumes", len(p.volumes), "error", err)
+		logger.Warn("cannot cache the pod's login: the pod's leases will not be renewed, and will expire", "volumes", len(p.volumes), "error", err)
 		evicted = v
 	}
 	p.mu.Unlock()
@@ -211,7 +214,7 @@ func (p *Provider) closeVolume(v *cachedVolume, revoke bool) {
 	}
 }
 
-// Run revokes the leases of deleted pods until ctx is done. After that, the leases of the remaining pods are left to expire.
+// Run revokes the leases of deleted pods until ctx is done. When Run stops, it does not revoke the leases of pods that still exist.
 func (p *Provider) Run(ctx context.Context) {
 	ticker := time.NewTicker(sweepInterval)
 	defer ticker.Stop()
@@ -230,7 +233,7 @@ func (p *Provider) Run(ctx context.Context) {
 	}
 }
 
-// sweep closes the volumes whose path was deleted, and revokes their leases.
+// sweep closes each volume whose directory on the node has been deleted, and revokes that volume's leases.
 func (p *Provider) sweep() {
 	p.mu.Lock()
 	var gone []*cachedVolume
@@ -246,7 +249,8 @@ func (p *Provider) sweep() {
 	}
 }
 
-// mountResponse returns the files. Each file has a version that reveals nothing about the file's content.
+// mountResponse builds the response that delivers files to the driver. Each file has a version that reveals nothing about the
+// file's content.
 func (p *Provider) mountResponse(ctx context.Context, files []volume.File) *v1alpha1.MountResponse {
 	r := &v1alpha1.MountResponse{}
 	for _, f := range files {

@@ -30,7 +30,7 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// testEnv is a real server that trusts the test's tokens, and a provider on a socket.
+// testEnv holds a real server and a provider that listens on a socket. The server trusts the tokens that the test signs.
 type testEnv struct {
 	servers  *cluster.Cluster
 	provider *Provider
@@ -98,7 +98,7 @@ func connect(t testing.TB, path string) v1alpha1.CSIDriverProviderClient {
 	return v1alpha1.NewCSIDriverProviderClient(conn)
 }
 
-// setUpJWTAuth creates a role for a service account whose token the test signs itself.
+// setUpJWTAuth enables the JWT auth method and creates a role. It also signs a service account token that can log in to the role.
 func (w *testEnv) setUpJWTAuth(t testing.TB) {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -162,8 +162,8 @@ func TestProvider(t *testing.T) {
 	t.Run("refuses", func(t *testing.T) { testRefuses(t, w) })
 }
 
-// The driver gets the secrets that the SecretProviderClass lists, and later changes to them. Leases are kept until the pod is
-// deleted.
+// The driver gets the secrets that the SecretProviderClass lists, and gets the new values when those secrets change. Leases are
+// kept until the pod is deleted.
 func testFollows(t *testing.T, w *testEnv) {
 	if v, err := w.driver.Version(t.Context(), &v1alpha1.VersionRequest{Version: "v1alpha1"}); err != nil || v.GetRuntimeVersion() != "1.2.3" {
 		t.Errorf("version: %v, %v", v, err)
@@ -209,7 +209,8 @@ func testFollows(t *testing.T, w *testEnv) {
 	}
 }
 
-// With objectVersion, the pod still gets the latest version, as with Vault's provider. Only secretPath can pin a version.
+// The objectVersion field is ignored, as in Vault's provider: the pod gets the secret's latest version. Only secretPath can pin a
+// version.
 func testVersions(t *testing.T, w *testEnv) {
 	w.write(t, "secret/data/app", map[string]any{"data": map[string]any{"password": "latest"}})
 	files, _, err := w.mount(t, t.TempDir(), map[string]string{"objects": `

@@ -12,8 +12,8 @@ import (
 	"github.com/strongroom/strongroom/test/pgtest"
 )
 
-// A manual rotation reaches the provider's volumes at the next poll. It reaches the volumes of Strongroom's own driver
-// through an event.
+// After a static role is rotated manually, the provider's volumes get the new password at the next poll. Strongroom's own driver
+// updates its volumes when it receives the rotation event.
 func testStaticRole(t *testing.T, w *testEnv) {
 	pg := pgtest.StaticRole(t, "db", func(path string, body map[string]any) { w.write(t, path, body) })
 	w.write(t, "sys/policies/acl/static", map[string]any{"policy": `path "db/static-creds/app" { capabilities = ["read"] }`})

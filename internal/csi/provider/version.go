@@ -18,9 +18,9 @@ import (
 
 const keyName = "key"
 
-// Versioner computes the versions of files. The driver stores versions in the cluster, so a version must not let a reader guess
-// the file's content. Versions are therefore HMACs. All providers share the key through a Secret, so that versions do not change
-// when a provider restarts.
+// Versioner computes the versions of files. The driver stores these versions in Kubernetes objects, where others can read them.
+// Each version is an HMAC, so that it does not help anyone guess the file's content. All provider pods read the HMAC key from the
+// same Secret, so that versions do not change when a provider restarts.
 type Versioner struct {
 	Kube   *kube.Client // if nil, each process generates its own key
 	Secret string       // name of the Secret, in the provider's own namespace
@@ -37,8 +37,8 @@ func (s *Versioner) version(ctx context.Context, f volume.File) string {
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// loadKey returns the key. If the Secret is unavailable, it generates a key for this process. The only cost is that the driver
-// rewrites the files after a restart.
+// loadKey returns the key. If the Secret is unavailable, loadKey generates a key that only this process uses. The only drawback
+// is that the driver then rewrites the files when the provider restarts.
 func (s *Versioner) loadKey(ctx context.Context) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -83,5 +83,5 @@ func (s *Versioner) loadSharedKey(ctx context.Context) ([]byte, error) {
 			return nil, err
 		}
 	}
-	return nil, errors.New("the Secret " + s.Secret + " is being created and deleted concurrently")
+	return nil, errors.New("the Secret " + s.Secret + " keeps being created and deleted by other clients")
 }

@@ -23,18 +23,18 @@ type File struct {
 	Content []byte
 }
 
-// checkName rejects a name that escapes the volume, or that is reserved for the volume's own use.
+// checkName rejects a file name that points outside the volume. It also rejects names that start with "..", which Kubernetes reserves.
 func checkName(name string) error {
 	if !filepath.IsLocal(name) || path.Clean(name) != name || name == "." || strings.ContainsRune(name, 0) {
 		return fmt.Errorf("%q is not a valid file name: it must be a relative path without . or .. elements", name)
 	}
 	if strings.HasPrefix(name, "..") {
-		return fmt.Errorf("%q begins with two dots, which Kubernetes reserves", name)
+		return fmt.Errorf("%q begins with two dots, but Kubernetes reserves such file names", name)
 	}
 	return nil
 }
 
-// files converts the secrets of the objects to files. Errors never contain a secret value.
+// files converts secrets to files; secrets[i] is the secret that list[i] describes. Errors never contain a secret value.
 func files(list []Object, secrets []*api.Secret) ([]File, error) {
 	var all []File
 	for i := range list {
@@ -62,7 +62,7 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 	data := secretData(secret)
 	if o.Name != "" && o.Key == "" {
 		response := *secret
-		response.RequestID = "" // the ID differs for every read, even if the secret has not changed
+		response.RequestID = "" // omit the request ID, which would change the file on every read
 		text, err := json.Marshal(response)
 		return []File{{o.Name, mode, text}}, err
 	}
@@ -71,7 +71,7 @@ func (o *Object) files(secret *api.Secret) ([]File, error) {
 		names = map[string]string{}
 		for key := range data {
 			if err := checkName(key); err != nil {
-				return nil, fmt.Errorf("cannot use a key of the secret as a file name: %w; add the key to objects, and give it an objectName", err)
+				return nil, fmt.Errorf("cannot use a key of the secret as a file name: %w; list the key in the objects parameter, with a valid file name as its objectName", err)
 			}
 			names[key] = key
 		}

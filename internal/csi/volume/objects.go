@@ -16,11 +16,12 @@ func objectFields() []string {
 	return []string{"objectName", "secretPath", "secretKey", "method", "secretArgs", "encoding", "filePermission"}
 }
 
-// parseObjects parses the objects parameter. It returns warnings for unknown fields. Vault's provider ignores such fields, and
-// existing manifests contain fields from that provider's first releases and from other providers.
+// parseObjects parses the objects parameter. It returns warnings for unknown fields. They are not errors, because Vault's
+// provider ignores them. Existing manifests still contain fields that were meant for other providers, or for early releases of
+// Vault's.
 func parseObjects(text string) (list []Object, warnings []string, err error) {
 	var fields []map[string]any
-	// Read the names literally: the other decoder turns the key `on` into "true", and `1.10` into "1.1".
+	// Decode objectName and secretKey again as literal strings. yaml.Unmarshal would turn `on` into "true", and `1.10` into "1.1".
 	var names []struct {
 		Name string `yaml:"objectName"`
 		Key  string `yaml:"secretKey"`
@@ -45,16 +46,17 @@ func parseObjects(text string) (list []Object, warnings []string, err error) {
 	return list, warnings, nil
 }
 
-// checkField returns a warning for an ignored field. A misspelt field is an error, because ignoring a misspelt secretKey or
-// filePermission would expose more than intended.
+// checkField returns a warning for an ignored field. A misspelt field name is an error. Ignoring a misspelt secretKey or
+// filePermission could expose the whole secret, or make its file readable by more users.
 func checkField(field string, value any) (warning string, err error) {
 	if slices.ContainsFunc(objectFields(), func(known string) bool { return strings.EqualFold(known, field) }) {
 		return "", nil
 	}
 	if field == "objectVersion" {
-		// Honouring objectVersion would give an old password to a pod that has been using the current password.
+		// Vault's provider ignores objectVersion, so existing pods get the latest version. Honouring the field would switch those pods
+		// to an old password.
 		if version := fmt.Sprint(value); value != nil && !slices.Contains([]string{"", "0", "latest"}, version) {
-			return fmt.Sprintf("objectVersion does not pin a version: to pin one, add ?version=%s to secretPath", version), nil
+			return fmt.Sprintf("objectVersion is ignored: to read a specific version of the secret, add ?version=%s to secretPath", version), nil
 		}
 		return "", nil
 	}

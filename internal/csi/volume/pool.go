@@ -26,22 +26,23 @@ type connections struct {
 	http.RoundTripper
 }
 
-// maxConcurrentFills limits how many volumes of one server are filled at a time. A higher limit would use more memory without
-// finishing sooner.
+// maxConcurrentFills limits how many volumes may read their first secrets from the same server at a time. A higher limit would
+// use more memory, and the volumes would not be ready any sooner.
 const maxConcurrentFills = 32
 
-// AcquireSlot waits until another volume of this server may be filled. The caller must call done when it has filled the volume.
+// AcquireSlot waits until fewer than maxConcurrentFills volumes are reading their first secrets from the server. The caller must
+// call done when its own volume has read them.
 func (s *Spec) AcquireSlot(ctx context.Context) (done func(), err error) {
 	select {
 	case s.slots <- struct{}{}:
 		return func() { <-s.slots }, nil
 	case <-ctx.Done():
-		return nil, errors.New("the server is not responding: other volumes are also waiting for it")
+		return nil, errors.New("the server is not responding: other volumes are also waiting for a response")
 	}
 }
 
-// Join makes s share connections with all volumes that have the same server settings. It sets s.CertStamp, which changes when the
-// certificate files do. A volume with an outdated stamp must be reopened.
+// Join makes s share connections with all volumes that have the same server settings. Join also sets s.CertStamp, which
+// identifies the current version of the certificate files. A volume with an outdated CertStamp must be reopened.
 func (p *Pool) Join(s *Spec) error {
 	server := s.Server
 	server.Namespace = "" // the namespace is only a request header, so it does not affect the connection
@@ -72,7 +73,7 @@ func (p *Pool) Join(s *Spec) error {
 func certStampOf(s config.Server) string {
 	files := []string{s.CACert, s.ClientCert, s.ClientKey}
 	if s.CAPath != "" {
-		more, _ := filepath.Glob(filepath.Join(s.CAPath, "*")) // fails only for a malformed pattern
+		more, _ := filepath.Glob(filepath.Join(s.CAPath, "*")) // Glob fails only if the pattern is malformed
 		files = append(files, more...)
 	}
 	stamp := ""

@@ -29,7 +29,7 @@ type Spec struct {
 	slots chan struct{} // set by Pool.Join
 }
 
-// Object is one secret of a volume. Its JSON field names are those of a SecretProviderClass.
+// Object is one secret of a volume. Its JSON field names match the fields in a SecretProviderClass's objects parameter.
 type Object struct {
 	Name     string         `json:"objectName"` // file name; if empty, each key of the secret becomes a file
 	Path     string         `json:"secretPath"`
@@ -43,7 +43,7 @@ type Object struct {
 // DefaultMode is the mode of a file without filePermission.
 const DefaultMode = 0o644
 
-// Mode is the permission of a file: a number, or a string of octal digits. See settings.ParseMode.
+// Mode holds a file's permission bits. In JSON, it is a number or a string of octal digits. See settings.ParseMode.
 type Mode os.FileMode
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -91,7 +91,7 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 		}
 	}
 	if parameters["vaultCADirectory"] != "" && parameters["vaultCACertPath"] == "" {
-		s.Server.CACert = "" // a default CA file would take precedence over the directory
+		s.Server.CACert = "" // drop the default CA file, which would take precedence over vaultCADirectory
 	}
 	if value := parameters[skipVerify]; value != "" {
 		if s.Server.SkipVerify, err = strconv.ParseBool(value); err != nil {
@@ -113,8 +113,8 @@ func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings [
 	return s, append(warnings, ignored...), err
 }
 
-// ParseInline parses the attributes of an inline volume. Only the cluster administrator can choose the server, so connection
-// parameters are rejected.
+// ParseInline parses the attributes of an inline volume. Only the cluster administrator can choose the server, so ParseInline
+// rejects attributes that configure the connection.
 func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	s := defaults
 	for name := range serverParameters(&s.Server) {
@@ -129,7 +129,8 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	if len(unrecognized) > 0 {
 		return s, errors.New(unrecognized[0] + fmt.Sprintf(": the supported parameters are %s, %s, %s, %s and %s", roleName, secretPath, objects, authMount, namespace))
 	}
-	// Unknown fields are errors here. Tolerating them only helps manifests written for Vault, and those never use this driver.
+	// In an inline volume, unknown fields are errors. Ignoring them would only help manifests that were written for Vault, and no
+	// such manifest uses this driver.
 	ignored, err := s.parseCommon(attributes)
 	if err == nil && len(ignored) > 0 {
 		err = errors.New(ignored[0])
@@ -137,7 +138,8 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	return s, err
 }
 
-// checkUnknown returns a warning for each unknown parameter. A name that differs from a known one only in case is an error.
+// checkUnknown returns a warning for each unknown parameter. It returns an error if a name differs from a known parameter's name
+// only in capitalization.
 func checkUnknown(parameters map[string]string, known []string) (unrecognized []string, err error) {
 	for _, name := range slices.Sorted(maps.Keys(parameters)) {
 		if strings.Contains(name, "/") || name == "secretProviderClass" || slices.Contains(known, name) {
@@ -187,7 +189,7 @@ func (s *Spec) parseLogin(parameters map[string]string) error {
 // checkObjects validates the objects, and fills in their defaults.
 func (s *Spec) checkObjects() error {
 	if len(s.Objects) == 0 {
-		return fmt.Errorf("%s is missing: list the volume's secrets in it", objects)
+		return fmt.Errorf("%s is missing: this parameter must list the volume's secrets", objects)
 	}
 	names := map[string]bool{}
 	for i := range s.Objects {
@@ -229,5 +231,5 @@ func (o *Object) check() error {
 	return nil
 }
 
-// isWrite reports whether the secret is the response to a write.
+// isWrite reports whether the secret is fetched with a write request (PUT or POST).
 func (o *Object) isWrite() bool { return o.Method == "PUT" || o.Method == "POST" }

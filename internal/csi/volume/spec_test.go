@@ -91,7 +91,8 @@ func TestClassRefuses(t *testing.T) {
 	}
 }
 
-// Fields that Vault's provider ignores are ignored here too. A field gets a warning if a user might expect it to have an effect.
+// Fields that Vault's provider ignores are ignored here too. An ignored field causes a warning if a user might expect the field
+// to have an effect.
 func TestIgnoredFields(t *testing.T) {
 	for fields, want := range map[string]string{
 		`objectVersion: ""`:     "",

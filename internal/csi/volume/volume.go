@@ -24,7 +24,8 @@ const revokeTimeout = 5 * time.Second
 // TokenFunc returns a service account token for the pod.
 type TokenFunc func(ctx context.Context) (string, error)
 
-// Volume is the content of one volume. It logs in as the pod, renews the token and leases, and rereads secrets that change.
+// Volume keeps the content of one pod volume up to date. It logs in as the pod, renews the token and leases, and rereads secrets
+// that change.
 type Volume struct {
 	objects      []Object
 	session      *session.Session
@@ -33,7 +34,7 @@ type Volume struct {
 	cancel       context.CancelFunc
 	running      sync.WaitGroup
 
-	loginFailed chan struct{} // receives after a failed login
+	loginFailed chan struct{} // signaled after a failed login
 	mu          sync.Mutex
 	loginErr    error // error of the last failed login
 }
@@ -100,10 +101,10 @@ func (v *Volume) recordLoginError(err error) {
 	}
 }
 
-// Changed returns a channel that receives when the files may have changed.
+// Changed returns a channel that is signaled when the files may have changed.
 func (v *Volume) Changed() <-chan struct{} { return v.subscription.Attempted() }
 
-// Current returns the files without waiting. It returns an error if a secret has not been read yet or cannot be converted.
+// Current returns the files without waiting. It returns an error if a secret has not been read yet or cannot be converted to a file.
 func (v *Volume) Current() ([]File, error) {
 	secrets, complete, err := v.subscription.Secrets()
 	if !complete {
@@ -112,11 +113,11 @@ func (v *Volume) Current() ([]File, error) {
 	return files(v.objects, secrets)
 }
 
-// Refresh rereads all secrets without a lease.
+// Refresh rereads every secret that has no lease.
 func (v *Volume) Refresh(ctx context.Context) error { return v.subscription.Refresh(ctx) }
 
-// Files waits until all secrets have been read, and returns the files. If the server rejects a request or ctx is done, it returns
-// the cause immediately.
+// Files waits until all secrets have been read, and returns the files. If the server rejects a request or ctx is done, Files
+// returns an error immediately.
 func (v *Volume) Files(ctx context.Context) ([]File, error) {
 	for {
 		secrets, complete, err := v.subscription.Secrets()
@@ -146,7 +147,7 @@ func (v *Volume) Files(ctx context.Context) ([]File, error) {
 	}
 }
 
-// isPermanent reports whether waiting for a retry is pointless.
+// isPermanent reports whether err is an error that a retry will not fix.
 func isPermanent(err error) bool {
 	return err != nil && (render.IsPermanent(err) || remote.IsRejected(err) || errors.As(err, new(noTokenError)) || errors.As(err, new(*tls.CertificateVerificationError)))
 }
@@ -167,15 +168,15 @@ func (v *Volume) explain(err error) error {
 	if readErr := new(render.ReadError); errors.As(err, &readErr) {
 		for i := range v.objects {
 			if o := &v.objects[i]; o.Path == readErr.Path && len(o.Args) > 0 && !o.isWrite() {
-				text += " (secretArgs are not sent with GET: add method: PUT)"
+				text += " (secretArgs are not sent with GET: add \"method: PUT\" to this secret's entry in objects)"
 			}
 		}
 	}
 	return errors.New(text)
 }
 
-// Close stops updating the volume. If revoke is true, it revokes the token and its leases. Otherwise the files stay usable until
-// the leases expire.
+// Close stops updating the volume. If revoke is true, Close also revokes the volume's token and leases. Otherwise the files stay
+// usable until the leases expire.
 func (v *Volume) Close(revoke bool) error {
 	v.cancel()
 	v.running.Wait()

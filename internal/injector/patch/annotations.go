@@ -92,7 +92,7 @@ func (n *annotationSet) getList(name string) (values []string) {
 	return values
 }
 
-// withPrefix returns the values of the annotations FAMILY-NAME, keyed by NAME.
+// withPrefix returns the values of the annotations whose names start with family + "-". The map's keys are the rest of each name.
 func (n *annotationSet) withPrefix(family string) map[string]string {
 	values := map[string]string{}
 	for key, value := range n.explicit {
@@ -104,8 +104,8 @@ func (n *annotationSet) withPrefix(family string) map[string]string {
 	return values
 }
 
-// keyFor returns the annotation that applies to one secret: FAMILY-NAME if the pod has it, or else FAMILY, which applies to all
-// secrets.
+// keyFor returns the key of the annotation that applies to the named secret. The key is family + "-" + name if the pod sets that
+// annotation. Otherwise the key is family, which applies to all secrets.
 func (n *annotationSet) keyFor(family, name string) string {
 	n.read[family] = true
 	if _, ok := n.explicit[family+"-"+name]; ok {
@@ -114,7 +114,7 @@ func (n *annotationSet) keyFor(family, name string) string {
 	return family
 }
 
-// families returns the annotation names that take the name of a secret as a suffix.
+// families returns the prefixes of the per-secret annotations. A full annotation name ends with the secret's name.
 func families() []string {
 	return []string{
 		"agent-inject-secret", "agent-inject-template-file", "agent-inject-template", "agent-inject-file", "agent-inject-command", "agent-inject-perms",
@@ -122,7 +122,7 @@ func families() []string {
 	}
 }
 
-// check returns all recorded errors, plus one for each annotation that was never read.
+// check returns all recorded errors, plus an error for each annotation that the pod sets but the injector never read.
 func (n *annotationSet) check() error {
 	for _, key := range slices.Sorted(maps.Keys(n.explicit)) {
 		if n.read[key] {
@@ -139,7 +139,7 @@ func (n *annotationSet) check() error {
 			n.fail(key, "there is no secret %q: add %sagent-inject-secret-%s", name, Prefix, name)
 		}
 	}
-	// Both containers are built from the same annotations, so each can report the same error.
+	// The init container and the sidecar are built from the same annotations, so an error can be recorded twice.
 	seen := map[string]bool{}
 	return errors.Join(slices.DeleteFunc(n.errs, func(err error) bool {
 		repeated := seen[err.Error()]

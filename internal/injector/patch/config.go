@@ -11,15 +11,16 @@ import (
 )
 
 const (
-	home      = "/home/vault"          // home directory of the agent's user; an in-memory volume
+	home      = "/home/vault"          // the agent's home directory, which is an in-memory volume
 	tokenFile = home + "/.vault-token" // where the CLI in the agent's container finds the token
 )
 
-// configs returns the agent configurations for the init container, which exits once all files are written, and for the sidecar.
+// configs returns the agent configurations for the init container and the sidecar. The init container exits once all files are
+// written.
 func (d *builder) configs() (initConfig, sidecarConfig object) {
 	n := d.annotations
 	d.secretDir("secret-volume-path")         // mount this directory even if nothing is written to it
-	render := object{"revoke_on_exit": false} // revokeScript handles revocation
+	render := object{"revoke_on_exit": false} // any revocation is done by revokeScript, not by the agent
 	for key, annotation := range map[string]string{
 		"exit_on_retry_failure": "template-config-exit-on-retry-failure", "static_secret_render_interval": "template-static-secret-render-interval",
 		"max_connections_per_host": "template-max-connections-per-host", "lease_renewal_threshold": "template-lease-renewal-threshold",
@@ -31,7 +32,7 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 	auth := object{"method": d.method()}
 	sidecarConfig = object{
 		"auto_auth": auth, "template_config": render, "template": d.templates(), "pid_file": home + "/.pid",
-		// The startup probe quotes the last warning or error in the log.
+		// The startup probe prints the last warning or error from this log file.
 		"log_file": home + "/agent.log", "log_rotate_bytes": 1 << 20, "log_rotate_max_files": -1,
 	}
 	tokens := []string{tokenFile}
@@ -42,7 +43,7 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 	for _, file := range tokens {
 		sinks = append(sinks, object{"type": "file", "config": object{"path": file}})
 	}
-	// The listener is bound before the login, so an application can use the listener as soon as the token file exists.
+	// The agent opens its listener before it logs in. The listener is therefore ready by the time the token file exists.
 	auth["sink"], d.files = sinks, append(d.files, tokens...)
 	initConfig = maps.Clone(sidecarConfig)
 	initConfig["exit_after_auth"] = true
@@ -54,7 +55,7 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 }
 
 // cache returns the block for the persistent cache, or nil. With this cache, the sidecar takes over the init container's token
-// and leases. It also keeps them across its own restarts.
+// and leases. The token and leases also survive a restart of the sidecar.
 func (d *builder) cache() object {
 	const annotation = "agent-cache-exit-on-err"
 	n := d.annotations
@@ -63,7 +64,7 @@ func (d *builder) cache() object {
 	case revokesOnShutdown(n):
 		reason = "agent-revoke-on-shutdown turns the persistent cache off"
 	case n.get("auth-type") != "kubernetes" && !n.getBool("agent-cache-enable"):
-		reason = "with this auth-type, the persistent cache needs agent-cache-enable"
+		reason = "the persistent cache needs agent-cache-enable unless auth-type is kubernetes"
 	case d.tokenPath == "":
 		reason = "the persistent cache is encrypted with a service account token, and the pod has none"
 	default:
@@ -82,7 +83,7 @@ func (d *builder) method() object {
 	n := d.annotations
 	kind, mount := n.get("auth-type"), n.get("auth-path")
 	if n.explicit["auth-path"] == "" && kind != n.defaults["auth-type"] {
-		mount = "auth/" + kind // the default path applies only to the default method
+		mount = "auth/" + kind // the default auth-path applies only to the default auth-type
 	}
 	settings := object{}
 	switch kind { // Secret volumes are read-only, so the agent cannot delete credential files
@@ -108,7 +109,7 @@ func (d *builder) method() object {
 		n.warn("role", "has no effect: auth-config-%s takes precedence", key)
 	}
 	if key == "role" && settings[key] == nil {
-		n.fail("role", "the annotation is missing: set it to the role in %s that the agent logs in with", mount)
+		n.fail("role", "the annotation is missing: set it to the name of the role that the agent uses to log in at %s", mount)
 	}
 	method := object{"type": kind, "mount_path": mount, "config": settings}
 	for key, annotation := range map[string]string{"min_backoff": "auth-min-backoff", "max_backoff": "auth-max-backoff", "exit_on_err": "agent-auto-auth-exit-on-err"} {
@@ -119,8 +120,8 @@ func (d *builder) method() object {
 	return method
 }
 
-// encode returns c as JSON. It also validates c together with connection, so that an invalid configuration fails at admission
-// instead of when the agent starts.
+// encode returns c as JSON. It also validates c, merged with the settings in connection. An invalid configuration thus fails when
+// the pod is admitted, before the agent starts.
 func (d *builder) encode(c, connection object) string {
 	text, err := json.Marshal(c)
 	if err == nil && len(d.annotations.errs) == 0 {
@@ -138,5 +139,6 @@ func (d *builder) encode(c, connection object) string {
 	return string(text)
 }
 
-// positionPattern matches positions in the generated configuration, which mean nothing to the user.
+// positionPattern matches line and column numbers in errors. They refer to the generated configuration, so they mean nothing to
+// the user.
 var positionPattern = regexp.MustCompile(`( found in configuration)?( at )?annotations:\d+:\d+(: )?`)

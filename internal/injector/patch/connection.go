@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// setting maps an annotation to the corresponding environment variable and configuration key. The annotation configures
-// the agent's connection or process.
+// setting maps an annotation to the corresponding environment variable and configuration key. Each setting configures either the
+// agent's connection to the server or the agent process itself.
 type setting struct{ annotation, variable, block, key string }
 
 func settings() []setting {
@@ -31,8 +31,8 @@ func settings() []setting {
 }
 
 // connection returns the connection settings both as configuration blocks and as environment variables. The variables also let
-// commands in the agent's container reach the server. With a ConfigMap, only the pod's own annotations are used, not the
-// defaults.
+// commands in the agent's container reach the server. If the pod sets agent-configmap, connection uses only the pod's own
+// annotations and ignores the injector's defaults.
 func (d *builder) connection() (config object, variables []object) {
 	n, vault := d.annotations, object{}
 	config = object{"vault": vault}

@@ -16,8 +16,8 @@ const (
 	writeConfig = `printf %s "$VAULT_CONFIG" | base64 -d > ` + home + `/config.json`
 	agentLine   = `vault agent -config=` + home + `/config.json`
 	startScript = writeConfig + ` && exec ` + agentLine
-	// The output of readyScript becomes a pod event. It quotes the last warning or error in the agent's log. That entry may
-	// span several lines.
+	// readyScript is the startup probe. If it fails, Kubernetes shows its output in an Event on the pod. The script prints the last
+	// warning or error from the agent's log, even if that log entry spans several lines.
 	readyScript = `for file; do
   test -e "$file" && continue
   echo "$file does not exist yet."
@@ -29,9 +29,9 @@ const (
 done`
 )
 
-// revokeScript runs the agent and then revokes its token, because the agent does not revoke a token that is in a sink. A preStop
-// hook would be too early: it runs while the application is still shutting down. If the agent fails, a token that it shares with
-// the application is not revoked.
+// revokeScript returns a script that runs the agent and then revokes the agent's token. The agent itself does not revoke a token
+// that it has written to a sink. A preStop hook would revoke the token too early, because the hook runs while the application is
+// still shutting down. If the agent fails and the application shares the agent's token, the script does not revoke the token.
 func revokeScript(shared bool) string {
 	script := writeConfig + `
 rm -f ` + tokenFile + ` # the init container's token is not this agent's to revoke
@@ -48,19 +48,19 @@ if test "$stopped"; then code=0; until wait; do :; done; fi
 	return script + "test ! -s " + tokenFile + " || VAULT_TOKEN=`cat " + tokenFile + "` VAULT_CLIENT_TIMEOUT=5s vault token revoke -self || true\nexit $code"
 }
 
-// commands returns the command, arguments and environment of the init container and the sidecar. The script is in args, where
-// JSON patches for Vault's injector expect it.
+// commands returns the command, arguments and environment of the init container and the sidecar. The startup script goes in the
+// args field, because JSON patches written for Vault's injector expect it there.
 func (d *builder) commands() (initContainer, sidecar object) {
 	connection, variables := d.connection()
 	run := func(script, config string) object {
 		variable := object{"name": "VAULT_CONFIG", "value": base64.StdEncoding.EncodeToString([]byte(config))}
-		position := 0 // JSON patches address variables by index, so the order of the variables must not change
+		position := 0 // users' JSON patches refer to environment variables by index, so the order must not change
 		if d.annotations.get("agent-configmap") != "" {
 			position = len(variables)
 		}
 		return object{"command": []string{"/bin/sh", "-ec"}, "args": []string{script}, "env": slices.Insert(slices.Clone(variables), position, variable)}
 	}
-	server := object{} // settings that have no environment variable
+	server := object{} // connection settings that cannot be passed in an environment variable
 	if retry := connection["vault"].(object)["retry"]; retry != nil {
 		server["retry"] = retry
 	}
@@ -76,14 +76,14 @@ func (d *builder) commands() (initContainer, sidecar object) {
 		return run(startScript, d.encode(initConfig, connection)), run(script, d.encode(sidecarConfig, connection))
 	}
 	d.warnOfConfigMapConflicts()
-	// The ConfigMap's file is read second, so its own address takes precedence over the injector's.
+	// The agent reads the ConfigMap's file after these defaults, so a server address in the ConfigMap takes precedence.
 	server["address"] = cmp.Or(d.annotations.get("service"), d.annotations.defaults["service"])
 	defaults, _ := json.Marshal(object{"vault": server}) // cannot fail for strings and numbers
 	const withConfigMap = startScript + " -config=/vault/configs/"
 	return run(withConfigMap+"config-init.hcl", string(defaults)), run(withConfigMap+"config.hcl", string(defaults))
 }
 
-// warnOfConfigMapConflicts reports the annotations whose settings the ConfigMap replaces.
+// warnOfConfigMapConflicts warns about annotations that have no effect because the agent's configuration comes from a ConfigMap.
 func (d *builder) warnOfConfigMapConflicts() {
 	n, files := d.annotations, d.files
 	before, errs, warnings := map[string]bool{}, n.errs, n.warnings
@@ -97,15 +97,15 @@ func (d *builder) warnOfConfigMapConflicts() {
 		switch {
 		case !n.read[name] || before[name] || name == "secret-volume-path":
 		case strings.HasPrefix(name, "agent-inject-secret-") || strings.HasPrefix(name, "agent-inject-template-"):
-			n.fail(name, "conflicts with %sagent-configmap, whose ConfigMap defines the templates: remove one of the annotations", Prefix)
+			n.fail(name, "conflicts with %sagent-configmap, because the templates must then come from the ConfigMap: remove one of the two annotations", Prefix)
 		default:
-			n.warn(name, "has no effect: the ConfigMap in %sagent-configmap takes precedence", Prefix)
+			n.warn(name, "has no effect: the ConfigMap that %sagent-configmap names takes precedence", Prefix)
 		}
 	}
 }
 
 // container completes c with the fields that both agent containers share. It then applies the user's JSON patch. The patch
-// argument is the name of the annotation that holds it.
+// argument names the annotation that contains that JSON patch.
 func (d *builder) container(name string, c object, patch string) any {
 	n := d.annotations
 	c["name"], c["image"], c["volumeMounts"] = name, n.get("agent-image"), d.mounts
@@ -131,7 +131,7 @@ func (d *builder) container(name string, c object, patch string) any {
 	return json.RawMessage(encoded)
 }
 
-// resourceList returns the agent's resource limits or requests. An empty annotation omits that resource.
+// resourceList returns the agent's resource limits or requests. If a resource's annotation is empty, the result omits that resource.
 func (d *builder) resourceList(kind string) object {
 	all := object{}
 	for short, name := range map[string]string{"cpu": "cpu", "mem": "memory", "ephemeral": "ephemeral-storage"} {
@@ -148,15 +148,15 @@ func (d *builder) resourceList(kind string) object {
 	return all
 }
 
-// securityContext returns a context that meets the restricted Pod Security Standard. It returns nil to leave the choice to the
-// cluster.
+// securityContext returns a context that meets the restricted Pod Security Standard. It returns nil if the agent should have no
+// security context, so that the cluster's defaults apply.
 func (d *builder) securityContext() object {
 	n := d.annotations
 	number := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
 	user, group := parseAnnotation(n, "agent-run-as-user", number, "a numeric user ID"), parseAnnotation(n, "agent-run-as-group", number, "a numeric group ID")
 	same := n.getBool("agent-run-as-same-user")
-	// If the pod sets the agent's user or group, the agent gets a security context even if the injector's default is to set none.
-	// Only the pod's own agent-set-security-context annotation can then turn it off.
+	// A pod that sets the agent's user or group needs a security context, so that setting overrides the injector's default. Only the
+	// pod's own agent-set-security-context annotation can then disable the security context.
 	users := []string{"agent-run-as-user", "agent-run-as-group", "agent-run-as-same-user"}
 	named := n.explicit[users[0]]+n.explicit[users[1]] != "" || same && n.explicit[users[2]] != ""
 	if !n.getBool("agent-set-security-context") && (!named || n.explicit["agent-set-security-context"] != "") {
@@ -191,19 +191,20 @@ func (d *builder) probe() object {
 	return object{"exec": object{"command": command}, "periodSeconds": 1, "timeoutSeconds": 5, "failureThreshold": 1 << 30}
 }
 
-// revokesOnShutdown reports whether the sidecar revokes its token when the pod stops. A token from a file is never revoked,
-// because the agent does not own it.
+// revokesOnShutdown reports whether the sidecar revokes its token when the pod stops. With auth-type token_file, the token is
+// never revoked, because the agent did not create the token.
 func revokesOnShutdown(n *annotationSet) bool {
 	const annotation = "agent-revoke-on-shutdown"
 	if n.getBool(annotation) && n.get("auth-type") == "token_file" {
-		n.warn(annotation, "has no effect: the agent does not revoke a token that it was given")
+		n.warn(annotation, "has no effect: with auth-type token_file, the agent does not revoke the token")
 		return false
 	}
 	return n.getBool(annotation)
 }
 
-// lifecycle delays the revocation of the token, to give the application time to stop. A native sidecar stops after the
-// application anyway. The result is never nil, because JSON patches add hooks to it.
+// lifecycle delays the revocation of the token, to give the application time to stop. A native sidecar needs no delay, because
+// Kubernetes stops it after the application. lifecycle never returns nil, so that a user's JSON patch can add hooks to the
+// returned object.
 func lifecycle(n *annotationSet, native bool) object {
 	grace := parseAnnotation(n, "agent-revoke-grace", func(text string) (int, error) { return strconv.Atoi(strings.TrimSuffix(text, "s")) }, "a number of seconds")
 	if native || grace <= 0 || !revokesOnShutdown(n) || n.get("agent-configmap") != "" {

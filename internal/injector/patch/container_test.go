@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// JSON patches still work if they expect the whole command line in the container's command field, with no args.
+// Some JSON patches expect the whole command line in the container's command field, and no args field. These patches work too.
 func TestPatchesOfCommand(t *testing.T) {
 	const fromMap = "vault agent -config=/vault/configs/config.hcl"
 	for _, test := range []struct{ configMap, patch, want string }{
@@ -44,7 +44,7 @@ func TestDefaultsThatNoSecretNeeds(t *testing.T) {
 	inject(t, cluster(true), annotations{"agent-inject-token": "true", "preserve-secret-case": "true"})
 }
 
-// A script replaces the vault binary here. The tests in test/charts use the real agent and server.
+// This test uses a shell script in place of the vault binary. The tests in test/charts use the real agent and server.
 func TestRevokeScript(t *testing.T) {
 	const login = `echo own > "$HOME/.vault-token"; `
 	for _, test := range []struct {

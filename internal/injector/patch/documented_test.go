@@ -11,16 +11,17 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// documented is an annotation of Vault's injector.
+// documented is a test case for one annotation that Vault's injector documents.
 type documented struct {
 	name         string
-	value, shows string      // a value, and what it adds to the pod or agent configuration (or removes, with a "!" prefix)
+	value, shows string      // an example value, and text that the pod or agent configuration must then contain ("!" prefix: must not)
 	fallback     string      // the default in Vault's injector; empty if there is none
-	needs        annotations // other annotations that it depends on
+	needs        annotations // other annotations that this annotation needs in order to take effect
 }
 
-// documentedAnnotations lists https://developer.hashicorp.com/vault/docs/platform/k8s/injector/annotations as of Vault 1.21, and
-// two annotations that the page omits. TestUntouched covers agent-inject and agent-inject-status.
+// documentedAnnotations lists the annotations that are documented for Vault 1.21 at
+// https://developer.hashicorp.com/vault/docs/platform/k8s/injector/annotations. It adds two annotations that the page omits. The
+// annotations agent-inject and agent-inject-status are tested in TestUntouched instead.
 func documentedAnnotations() []documented {
 	cache, template := annotations{"agent-cache-enable": "true"}, annotations{"agent-inject-template-DB": "text"}
 	return []documented{
@@ -180,7 +181,7 @@ func TestCancelledAnnotationsWarn(t *testing.T) {
 	}
 }
 
-// withSpec returns a pod with more fields in its spec.
+// withSpec returns the JSON of a test pod, with fields added to the pod's spec.
 func withSpec(t *testing.T, fields string, a annotations) []byte {
 	t.Helper()
 	all := annotations{"agent-inject": "true", "role": "app"}
@@ -189,7 +190,7 @@ func withSpec(t *testing.T, fields string, a annotations) []byte {
 }
 
 // With hostNetwork, the whole node can reach the listener on 127.0.0.1. The listener adds the agent's token to requests
-// only if the pod opts in.
+// only if the pod sets agent-cache-use-auto-auth-token.
 func TestHostNetworkKeepsTheToken(t *testing.T) {
 	for explicit, uses := range map[string]bool{omitted: false, "true": true} {
 		pod, change := apply(t, cluster(true), withSpec(t, `"hostNetwork": true`, annotations{"agent-cache-enable": "true", "agent-cache-use-auto-auth-token": explicit}))

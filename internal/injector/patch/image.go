@@ -2,12 +2,12 @@ package patch
 
 import "regexp"
 
-// foreignImage matches the images of Vault and OpenBao. The chart has the same check. A private repository called vault may
-// hold Strongroom's image, so in that case the image's tag determines the match.
+// foreignImage matches the images of Vault and OpenBao. The Helm chart checks images in the same way. A private repository named
+// "vault" may hold Strongroom's image, so it matches only if the tag looks like a Vault version.
 var foreignImage = regexp.MustCompile(`^(` +
-	`(.*/)?[^/:]*(openbao|vault-(enterprise|k8s|csi-provider))[^/:@]*(:[^/@]*)?` + // by its name
-	`|(.*[-_/])?(hashicorp|bitnami|chainguard)[a-z]*[-_/]vault(-fips)?(:[^/@]*)?` + // by its vendor
-	`|(.*[-_/])?vault(-fips)?:v?[12]\.\d+[^/@]*` + // by its version
+	`(.*/)?[^/:]*(openbao|vault-(enterprise|k8s|csi-provider))[^/:@]*(:[^/@]*)?` + // matches by image name
+	`|(.*[-_/])?(hashicorp|bitnami|chainguard)[a-z]*[-_/]vault(-fips)?(:[^/@]*)?` + // matches by vendor
+	`|(.*[-_/])?vault(-fips)?:v?[12]\.\d+[^/@]*` + // matches by version tag
 	`|(docker\.io/)?(library/)?vault(:latest)?` + // Docker Hub's former official image
 	`)(@.*)?$`)
 

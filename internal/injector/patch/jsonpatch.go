@@ -9,9 +9,9 @@ import (
 	jsonpatch "github.com/evanphx/json-patch/v5"
 )
 
-// patchContainer applies a user's JSON patch to an agent's container. Patches for Vault's injector expect the script in args.
-// Patches for Strongroom's first releases expect everything in command. A patch that does not fit the first layout is applied to
-// the second.
+// patchContainer applies a user's JSON patch to an agent's container. Patches written for Vault's injector expect the startup
+// script in the container's args field. Patches written for Strongroom's first releases expect the whole command line in the
+// command field. patchContainer tries the args layout first, and then the command layout.
 func patchContainer(c object, text string) ([]byte, error) {
 	steps, err := jsonpatch.DecodePatch([]byte(text))
 	if err != nil {
@@ -34,7 +34,8 @@ func patchContainer(c object, text string) ([]byte, error) {
 	return patched, err
 }
 
-// runsScript reports whether a container's command ends with a shell's -c, and its args start with a script.
+// runsScript reports whether a container passes a script to a shell. In that case command ends with a flag such as -c, and the
+// first element of args is the script.
 func runsScript(container []byte) bool {
 	var c struct{ Command, Args []string }
 	if json.Unmarshal(container, &c) != nil || len(c.Command) == 0 || len(c.Args) == 0 {
@@ -44,8 +45,8 @@ func runsScript(container []byte) bool {
 	return strings.HasPrefix(last, "-") && strings.HasSuffix(last, "c") && !strings.Contains(last, "=") && !strings.HasPrefix(c.Args[0], "-")
 }
 
-// withoutArgs returns the container with its whole command line in the command field. With a ConfigMap, that command line
-// runs the agent directly, without a shell.
+// withoutArgs returns the container with its whole command line in the command field. If the pod sets agent-configmap, that
+// command line runs the agent directly, without a shell.
 func withoutArgs(c object) object {
 	script := c["args"].([]string)[0]
 	c = maps.Clone(c)

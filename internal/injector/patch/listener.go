@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// listener returns the blocks for what the sidecar offers to the other containers: its cache, metrics and quit endpoint.
+// listener returns the configuration blocks for the sidecar's cache, metrics and quit endpoint. The pod's other containers use these.
 func listener(n *annotationSet, p *pod) object {
 	cache, quit := n.getBool("agent-cache-enable"), n.getBool("agent-enable-quit")
 	blocks := object{}
@@ -34,25 +34,26 @@ func listener(n *annotationSet, p *pod) object {
 	return blocks
 }
 
-// useAutoAuthToken returns the value of use_auto_auth_token, or "" to leave it unset. When that setting is enabled, any
-// client of the listener acts with the pod's role. With hostNetwork that includes every process on the node, so such a pod
-// must opt in.
+// useAutoAuthToken returns the value of use_auto_auth_token, or "" to leave it unset. When that setting is enabled, any client of
+// the listener can use the agent's token. With hostNetwork, every process on the node can reach the listener, so the pod must
+// enable the setting explicitly.
 func useAutoAuthToken(n *annotationSet, p *pod, cache bool) string {
 	const annotation = "agent-cache-use-auto-auth-token"
 	if value := n.get(annotation); value != "" || !cache {
 		return value
 	}
 	if p.Spec.HostNetwork {
-		n.warn("agent-cache-enable", "does not make the agent add its token to forwarded requests: with hostNetwork, every process on the node could use that token. Set %s to true or false", annotation)
+		n.warn("agent-cache-enable", "starts the listener, but the agent will not add its token to forwarded requests. With hostNetwork, every process on the node could use that token. Set %s to true or false", annotation)
 		return ""
 	}
 	if len(n.getList("agent-inject-containers")) > 0 {
-		n.warn("agent-cache-enable", "lets all containers use the agent's token, not only those in agent-inject-containers. Set %s to true or false", annotation)
+		n.warn("agent-cache-enable", "lets all containers use the agent's token, including containers that agent-inject-containers does not list. Set %s to true or false", annotation)
 	}
 	return "true"
 }
 
-// telemetry returns the telemetry block. An annotation may hold a JSON list or string, as for Vault's injector.
+// telemetry returns the telemetry block. As in Vault's injector, the value of a telemetry annotation may be a JSON list or a JSON
+// string.
 func telemetry(n *annotationSet) object {
 	settings := object{}
 	for name, text := range n.withPrefix("agent-telemetry") {

@@ -12,13 +12,13 @@ import (
 // Cluster holds the settings that apply to all pods.
 type Cluster struct {
 	Defaults map[string]string // default annotations, keyed by name without the prefix; see [Defaults]
-	Native   bool              // every kubelet supports native sidecars
+	Native   bool              // true if every kubelet supports native sidecars
 	CA       []byte            // default CA for agents, as PEM; if empty, they use the system's CAs
 
-	SkipImageCheck bool // accept images that are named like Vault's
+	SkipImageCheck bool // accept an agent image even if its name suggests Vault or OpenBao
 }
 
-// Change is the mutation of a pod.
+// Change describes how the injector modifies a pod.
 type Change struct {
 	Patch    []byte   // JSON patch
 	Kind     string   // init_only, sidecar_only or init_and_sidecar
@@ -57,7 +57,7 @@ type builder struct {
 	cluster     Cluster
 
 	secretDirs []string // directories that secrets are written to
-	files      []string // files that exist once the agent is ready
+	files      []string // files that the startup probe waits for
 	tokenPath  string   // path of the service account token; empty if the agent has none
 	volumes    []object
 	mounts     []object // the agent's volume mounts
@@ -68,13 +68,13 @@ func (d *builder) steps() (steps []operation, kind string) {
 	n, spec := d.annotations, d.pod.Spec
 	prePopulate, initOnly, native := n.getBool("agent-pre-populate"), n.getBool("agent-pre-populate-only"), n.getBool("agent-native-sidecar") && d.cluster.Native
 	if initOnly && !prePopulate {
-		n.fail("agent-pre-populate-only", "agent-pre-populate is false, so no agent would run: remove one of the two annotations")
+		n.fail("agent-pre-populate-only", "this annotation removes the sidecar, and agent-pre-populate=false removes the init container, so no agent would run: remove one of the two annotations")
 	}
 	d.addAgentVolumes()
 	initContainer, sidecarBase := d.commands()
 	shared := d.secretMounts()
 
-	// A native sidecar also does the init container's work, so the leases that are issued at startup stay in use.
+	// A native sidecar can replace the init container. One agent then obtains the leases at startup and goes on renewing them.
 	patched := n.get("agent-init-json-patch") != ""
 	singleAgent := native && prePopulate && !initOnly && n.get("agent-configmap") == "" && !patched
 	warnOfMissingContainer(n, prePopulate, initOnly)
@@ -110,7 +110,7 @@ func (d *builder) steps() (steps []operation, kind string) {
 	return append(steps, operation{"add", "/metadata/annotations/" + strings.ReplaceAll(Prefix, "/", "~1") + statusAnnotation, injected}), kind
 }
 
-// warnOfMissingContainer warns about annotations that configure a container that is not injected.
+// warnOfMissingContainer warns about annotations that have no effect because the init container or the sidecar is not injected.
 func warnOfMissingContainer(n *annotationSet, init, onlyInit bool) {
 	if !init {
 		n.warn("agent-init-json-patch", "has no effect: agent-pre-populate is false, so there is no init container")
@@ -130,8 +130,8 @@ func warnOfMissingContainer(n *annotationSet, init, onlyInit bool) {
 	}
 }
 
-// shareProcesses sets shareProcessNamespace. It does not override a pod that sets the field to false, because that pod
-// isolates its containers on purpose.
+// shareProcesses sets shareProcessNamespace. If the pod sets that field to false, it isolates its containers on purpose, so the
+// annotation cannot override the field.
 func shareProcesses(n *annotationSet, p *pod) []operation {
 	const annotation = "agent-share-process-namespace"
 	if n.get(annotation) == "" {
@@ -139,12 +139,12 @@ func shareProcesses(n *annotationSet, p *pod) []operation {
 	}
 	share := n.getBool(annotation)
 	if set := p.Spec.ShareProcessNamespace; share && set != nil && !*set {
-		n.fail(annotation, "the pod sets shareProcessNamespace: false: remove that field or this annotation")
+		n.fail(annotation, "the pod sets shareProcessNamespace to false: remove that field or this annotation")
 	}
 	return []operation{{"add", "/spec/shareProcessNamespace", share}}
 }
 
-// addInitContainers adds init containers after the existing ones or, with agent-init-first, before them.
+// addInitContainers adds init containers after the pod's existing ones. With agent-init-first, it adds them before the existing ones.
 func (d *builder) addInitContainers(containers []any) (steps []operation) {
 	existing := len(d.pod.Spec.InitContainers)
 	if !d.annotations.getBool("agent-init-first") || existing == 0 {

@@ -16,7 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// application is a pod as the API server sends it to the webhook.
+// application is the JSON of an example pod, in the form that the API server sends to the webhook.
 const application = `{
   "metadata": {"generateName": "app-", "annotations": %s},
   "spec": {
@@ -310,7 +310,7 @@ func TestContainerSettings(t *testing.T) {
 	}
 	pod, _ = inject(t, cluster(true), annotations{"agent-inject-token": "true", "agent-set-security-context": "false", "agent-revoke-on-shutdown": "true"})
 	agent = find(pod, "vault-agent")
-	if agent.SecurityContext != nil || agent.Lifecycle.PreStop != nil { // a hook would run before the application has stopped
+	if agent.SecurityContext != nil || agent.Lifecycle.PreStop != nil { // a preStop hook would run while the application is still shutting down
 		t.Errorf("%v, %v", agent.SecurityContext, agent.Lifecycle)
 	}
 }
@@ -373,7 +373,7 @@ func TestRefused(t *testing.T) {
 	}
 }
 
-// The probe's script works with this machine's shell.
+// The startup probe's script works in the shell of the machine that runs the test.
 func TestReadyScript(t *testing.T) {
 	dir := t.TempDir()
 	script := strings.ReplaceAll(readyScript, home, dir)

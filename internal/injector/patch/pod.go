@@ -6,10 +6,11 @@ import (
 	"strings"
 )
 
-// object is a part of a manifest.
+// object is a JSON object, such as a container in a pod's manifest.
 type object = map[string]any
 
-// pod holds the fields of a pod that the injector needs. Other fields are preserved, because changes are sent as a patch.
+// pod holds the fields of a pod that the injector needs. The pod's other fields are preserved, because the injector returns its
+// changes as a JSON patch.
 type pod struct {
 	Metadata struct{ Annotations map[string]string }
 	Spec     struct {
@@ -48,7 +49,7 @@ func (p *pod) allContainers() []container {
 	return append(append([]container(nil), p.Spec.InitContainers...), p.Spec.Containers...)
 }
 
-// findMount returns the first volume mount in which the field named key equals value, or nil. It searches all containers.
+// findMount searches all of the pod's containers, and returns the first volume mount m for which m[key] == value, or nil.
 func (p *pod) findMount(key, value string) object {
 	for _, c := range p.allContainers() {
 		for _, m := range c.VolumeMounts {
@@ -70,7 +71,8 @@ type operation struct {
 	Value any    `json:"value"`
 }
 
-// appendOps returns the operations that append values to the list at path. If length is 0, they create the list.
+// appendOps returns the operations that append values to the list at path. length is the list's current length; if it is 0, the
+// operations create the list.
 func appendOps[T any](path string, length int, values ...T) (steps []operation) {
 	if len(values) == 0 {
 		return nil

@@ -84,7 +84,7 @@ func (d *builder) checkTemplate(name, text, left, right string) {
 	}
 }
 
-// destination returns the path that a secret is written to, in a directory that the application mounts.
+// destination returns the path that a secret is written to. The application's containers mount that path's directory.
 func (d *builder) destination(name string) string {
 	n := d.annotations
 	dir := d.secretDir(n.keyFor("secret-volume-path", name))
@@ -103,7 +103,7 @@ func (d *builder) destination(name string) string {
 	return file
 }
 
-// secretDir returns the directory that an annotation specifies for secrets, and records that the directory needs an in-memory volume.
+// secretDir returns the secrets directory that the annotation names. It also records that this directory needs an in-memory volume.
 func (d *builder) secretDir(annotation string) string {
 	text := d.annotations.get(annotation)
 	dir := path.Clean(text)

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Mount paths of service account tokens. The first is Kubernetes' default. The agent uses the second for the volume in
-// agent-service-account-token-volume-name, if no container of the pod mounts that volume.
+// Mount paths of service account tokens. serviceAccountDir is Kubernetes' default. vaultTokenDir is for the volume that
+// agent-service-account-token-volume-name names. It is used only if no container of the pod mounts that volume.
 const (
 	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 	vaultTokenDir     = "/var/run/secrets/vault.hashicorp.com/serviceaccount"
@@ -32,7 +32,7 @@ func (d *builder) addAgentVolumes() {
 	d.copyMounts()
 }
 
-// appendMount adds a mount unless it already exists. Kubernetes rejects two mounts at one path.
+// appendMount adds a mount unless it already exists, because Kubernetes rejects two mounts at one path.
 func appendMount(mounts []object, m object) []object {
 	if slices.ContainsFunc(mounts, func(other object) bool { return other["name"] == m["name"] && other["mountPath"] == m["mountPath"] }) {
 		return mounts
@@ -40,7 +40,7 @@ func appendMount(mounts []object, m object) []object {
 	return append(mounts, m)
 }
 
-// copyMounts gives the agent the mounts of another container.
+// copyMounts gives the agent the volume mounts of the container that agent-copy-volume-mounts names.
 func (d *builder) copyMounts() {
 	const annotation = "agent-copy-volume-mounts"
 	name := d.annotations.get(annotation)
@@ -53,7 +53,7 @@ func (d *builder) copyMounts() {
 		}
 		for _, m := range c.VolumeMounts {
 			if m["subPathExpr"] != nil {
-				d.annotations.fail(annotation, "a mount of %s has a subPathExpr, which cannot be copied because it depends on that container's environment", name)
+				d.annotations.fail(annotation, "a volume mount of the container %s cannot be copied: its subPathExpr depends on that container's environment variables", name)
 			}
 			if m["mountPath"] != serviceAccountDir {
 				d.mounts = appendMount(d.mounts, m)
@@ -64,8 +64,8 @@ func (d *builder) copyMounts() {
 	d.annotations.fail(annotation, "the pod has no container %q", name)
 }
 
-// mountServiceAccountToken mounts the pod's service account token in the agent. If the pod does not mount one and the auth
-// method is kubernetes, the agent gets its own projected token.
+// mountServiceAccountToken mounts the pod's service account token into the agent container. If the pod mounts no token and the
+// auth method is kubernetes, the agent gets its own token in a projected volume.
 func (d *builder) mountServiceAccountToken() {
 	const annotation = "agent-service-account-token-volume-name"
 	defaultMount := d.pod.findMount("mountPath", serviceAccountDir)

@@ -23,15 +23,16 @@ const usage = `Usage: strongroom tls ensure -secret=NAME [options]
             -dns-name='*.vault-internal' -ip-address=127.0.0.1
 
   The Secret NAME, of type kubernetes.io/tls, contains tls.crt, tls.key and ca.crt. Clients must trust the CAs in ca.crt. The Secret NAME-ca
-  contains the CA and its key, which only this command needs. Servers load a new certificate from the mounted Secret.
+  contains the CA and its key; only this command needs that Secret. Servers load each new certificate from the mounted Secret NAME.
 
   A new certificate is created when the old one expires within -renew-before, when the names change, or when you pass -force. The CA is
   valid ten times as long as a certificate. A new CA is added to ca.crt first, and issues certificates only after -renew-before has
   passed. This gives you time to update copies of ca.crt.
 
   Run this command during installation, and once a day from a cron job. Concurrent runs are safe. The pod's service account needs the
-  verbs get, create and update on secrets in the namespace. Outside Kubernetes, set -kubeconfig. If something else created a Secret with
-  this name, the command reports an error and changes nothing. If the CA's key was stolen, delete both Secrets and run the command again.
+  verbs get, create and update on secrets in the namespace. Outside Kubernetes, set -kubeconfig. If the Secret NAME exists but this
+  command did not create it, the command reports an error and changes nothing. If the CA's key was stolen, delete both Secrets and run the
+  command again.
 
 Options:
 

@@ -145,7 +145,7 @@ func judge(leaf *kube.Secret, authorities []*authority, r Request, now time.Time
 	case !slices.ContainsFunc(authorities, func(a *authority) bool { return c.CheckSignatureFrom(a.cert) == nil }):
 		return c, "the old certificate's CA no longer exists"
 	case !r.Names.covers(c):
-		return c, "the names have changed"
+		return c, "the DNS names or IP addresses have changed"
 	case !now.Before(c.NotAfter.Add(-r.RenewBefore)):
 		return c, "the old certificate expires on " + c.NotAfter.UTC().Format(time.DateOnly)
 	case r.Force:
@@ -163,7 +163,7 @@ func ensureAuthorities(ctx context.Context, store Store, r Request, now time.Tim
 	certs, _, err := parse(s.Data[caKey])
 	_, keys, keyErr := parse(s.Data[caKeysKey])
 	if err = errors.Join(err, keyErr); err != nil || len(certs) != len(keys) {
-		return nil, fmt.Errorf("tlssecret: the Secret %s/%s is damaged: delete it, then give clients the new ca.crt from the Secret %s", r.Namespace, s.Name, r.Name)
+		return nil, fmt.Errorf("tlssecret: the Secret %s/%s is damaged: delete it so that a new CA is created, then give clients the new ca.crt from the Secret %s", r.Namespace, s.Name, r.Name)
 	}
 	var all []*authority
 	for i, c := range certs {

@@ -90,7 +90,7 @@ func (d *device) submit(record []byte, first int) (*batch, <-chan struct{}, erro
 	case d.closed:
 		return nil, nil, errClosed
 	case !d.began.IsZero() && time.Since(d.began) > d.settings.timeout:
-		return nil, nil, fmt.Errorf("it has not finished a write for %v", time.Since(d.began).Truncate(time.Second))
+		return nil, nil, fmt.Errorf("the device has not finished a write for %v", time.Since(d.began).Truncate(time.Second))
 	case d.pending != nil && len(d.pending.records)+len(record) > maxPending:
 		if d.room == nil {
 			d.room = make(chan struct{})
@@ -164,7 +164,7 @@ func (d *device) wait(ctx context.Context, h *handed, begun time.Time) error {
 		select {
 		case <-h.batch.done: // while another device was waited for
 		default:
-			return fmt.Errorf("it took longer than %v", d.settings.timeout)
+			return fmt.Errorf("writing the record took longer than %v", d.settings.timeout)
 		}
 	case <-ctx.Done():
 		return ctx.Err()

@@ -97,7 +97,7 @@ func (f *file) settle() error {
 		return fmt.Errorf("the audit directory cannot be used: %w", cause(err))
 	}
 	if folder != within && !strings.HasPrefix(folder, strings.TrimSuffix(within, "/")+"/") {
-		return errors.New("file_path follows a symbolic link out of the audit directory; this is allowed only in the server's configuration")
+		return errors.New("file_path follows a symbolic link out of the audit directory; only a device that is declared in the server's configuration may do that")
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func (f *file) check() error {
 	target := filepath.Join(folder, filepath.Base(f.path))
 	if info, err := os.Lstat(target); err == nil && info.Mode()&fs.ModeSymlink != 0 {
 		if !f.trusted {
-			return errors.New("file_path is a symbolic link, which is allowed only in the server's configuration")
+			return errors.New("file_path is a symbolic link; only a device that is declared in the server's configuration may use one")
 		}
 		if target, err = filepath.EvalSymlinks(target); err != nil {
 			return fmt.Errorf("file_path: %w", cause(err))
@@ -125,7 +125,7 @@ func (f *file) check() error {
 			d = resolved
 		}
 		if d, err = filepath.Abs(d); err == nil && (target == d || strings.HasPrefix(target, strings.TrimSuffix(d, "/")+"/")) {
-			return errors.New("file_path is in a directory for binaries, configuration or the server's data: choose a separate directory, such as /var/log/strongroom")
+			return errors.New("file_path is in a directory that holds binaries, configuration files or the server's data: choose a separate directory, such as /var/log/strongroom")
 		}
 	}
 	f.mayCreateDir = false // if it disappears later, its volume may be gone
@@ -192,7 +192,7 @@ func (f *file) accept(opened *os.File, mode fs.FileMode) error {
 		return errors.New("file_path is an executable file: choose another file")
 	case f.trusted:
 	case !f.plain:
-		return errors.New("file_path is not a regular file; other file types are allowed only in the server's configuration")
+		return errors.New("file_path is not a regular file; only a device that is declared in the server's configuration may use other file types")
 	default:
 		if err := looksLikeLog(f.path, info.Size()); err != nil {
 			return err

@@ -49,7 +49,7 @@ func (o *options) reference(name, value string, trusted bool) string {
 		return value
 	}
 	if !trusted {
-		o.fail("%s uses %s://, which is allowed only in the server's configuration", name, kind)
+		o.fail("%s uses %s://, which is allowed only for a device that is declared in the server's configuration", name, kind)
 		return ""
 	}
 	if kind == "env" {

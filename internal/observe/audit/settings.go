@@ -141,7 +141,7 @@ func (l *Log) sink(s Spec, trusted bool) (sink, settings, error) {
 		return nil, c, fmt.Errorf("unknown audit device type %q: use file, socket, syslog or http", s.Type)
 	}
 	if c.prefix != "" && !trusted && !l.options.AllowPrefix {
-		o.fail("option \"prefix\" is allowed only in the server's configuration, unless the configuration sets allow_audit_log_prefixing = true")
+		o.fail("option \"prefix\" cannot be set through the API unless the server's configuration sets allow_audit_log_prefixing = true")
 	}
 	return to, c, o.err()
 }

@@ -95,7 +95,7 @@ func (s *socket) send(records []byte, ends []int, deadline time.Time) error {
 	start := 0
 	for _, end := range ends {
 		if _, err := s.conn.Write(records[start:end]); err != nil {
-			return fmt.Errorf("a record of %d bytes: %w", end-start, err)
+			return fmt.Errorf("send a record of %d bytes: %w", end-start, err)
 		}
 		start = end
 	}

@@ -24,21 +24,21 @@ type Report struct {
 	Interval     int64        `json:"interval" help:"Seconds."`
 	Requests     []*uint64    `json:"requests" help:"Requests that finished in the interval, summed over all nodes that have data for that interval."`
 	Denied       []*uint64    `json:"denied" help:"Responses with status 403."`
-	ClientErrors []*uint64    `json:"client_errors" help:"Other 4xx responses, and requests that the client cancelled."`
+	ClientErrors []*uint64    `json:"client_errors" help:"Responses with a 4xx status other than 403, and requests that the client cancelled."`
 	ServerErrors []*uint64    `json:"server_errors" help:"5xx responses."`
 	P50          []*float64   `json:"latency_p50" help:"Median request latency in milliseconds. Null if there were no requests."`
 	P99          []*float64   `json:"latency_p99" help:"99th percentile of request latency in milliseconds. Null if there were no requests."`
 	Leases       []*int       `json:"leases" help:"Number of leases, including token leases."`
-	Tokens       []*int       `json:"tokens" help:"Tokens that have an expiry time."`
+	Tokens       []*int       `json:"tokens" help:"Number of tokens that have an expiry time."`
 	Nodes        []NodeReport `json:"nodes" help:"The current members, sorted by ID."`
 }
 
 // NodeReport is one member's part of a Report.
 type NodeReport struct {
 	ID       string    `json:"node_id"`
-	State    string    `json:"state" enum:"active,standby,sealed,unreachable,unsupported" help:"The current state. An unsupported node runs a release that keeps no history."`
+	State    string    `json:"state" enum:"active,standby,sealed,unreachable,unsupported" help:"The node's current state. \"unsupported\" means that the node runs a release that keeps no metrics history."`
 	Requests []*uint64 `json:"requests" help:"Requests that clients sent to this node."`
-	Lag      []*uint64 `json:"lag" help:"How far this node lagged behind, in committed Raft entries. Null while the node was active or unreachable."`
+	Lag      []*uint64 `json:"lag" help:"Number of committed Raft entries by which this node lagged behind. Null while the node was active or unreachable."`
 }
 
 // Node is a member and the history that it sent, if any.
