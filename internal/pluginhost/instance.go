@@ -68,7 +68,7 @@ func (i *Instance) Use(ctx context.Context, use func(*Attachment) error) error {
 		i.calls--
 	}()
 	if busy {
-		return &CallError{NotSent: true, Err: fmt.Errorf("%d requests are already waiting for it", maxCalls)}
+		return &CallError{NotSent: true, Err: fmt.Errorf("%d requests are already waiting for the plugin", maxCalls)}
 	}
 	a, err := i.attach(ctx)
 	if err != nil {
@@ -88,13 +88,13 @@ func (i *Instance) attach(ctx context.Context) (*Attachment, error) {
 		select {
 		case <-pending.done:
 		case <-ctx.Done():
-			return nil, fmt.Errorf("it is still starting: %w", ctx.Err())
+			return nil, fmt.Errorf("the plugin is still starting: %w", ctx.Err())
 		}
 		if pending.err != nil {
 			return nil, pending.err
 		}
 	}
-	return nil, errors.New("it keeps exiting right after it starts")
+	return nil, errors.New("the plugin keeps exiting right after it starts")
 }
 
 // next returns the running attachment, the error of a recent start, or an attempt to wait for.

@@ -32,7 +32,7 @@ func DefaultTimeouts() Timeouts {
 }
 
 // ErrClosed is why an instance does not start after Close.
-var ErrClosed = errors.New("it was stopped, because its mount has changed or this node is no longer active")
+var ErrClosed = errors.New("the plugin was stopped, because its mount has changed or this node is no longer active")
 
 // Pool runs the processes of Instances. Instances of a plugin that supports multiplexing share a process.
 // Safe for concurrent use.
@@ -188,7 +188,7 @@ func (p *Pool) ping(w *worker, c Command) {
 		err := w.process.Conn.Invoke(ctx, "/grpc.health.v1.Health/Check", &pluginwire.Text{Value: "plugin"}, &pluginwire.Empty{})
 		cancel()
 		if err != nil && w.ctx.Err() == nil {
-			c.Log.Warn("the plugin is not responding; killing it, and restarting it when it is needed", "error", err)
+			c.Log.Warn("the plugin is not responding, so it is being killed; it will be restarted when it is needed", "error", err)
 			w.kill()
 		}
 	}

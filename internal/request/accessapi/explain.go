@@ -117,7 +117,7 @@ func (e *explainer) explainVerdict(grants []accessreport.Grant) {
 	case len(grants) > 0:
 		g := grants[0]
 		e.out.Rules, e.out.Conditions = g.Rules, g.Conditions
-		e.out.Summary = fmt.Sprintf("The role alone is not enough. Its rule applies only %s. Log in with the role, then check the token that you get.", strings.Join(g.Phrases(), " and "))
+		e.out.Summary = fmt.Sprintf("The role alone does not guarantee access. The matching policy rule applies only %s. Log in with the role, then check the token that you get.", strings.Join(g.Phrases(), " and "))
 	case e.holder.token != nil && e.holder.token.Wraps:
 		e.out.Summary = `This is a wrapping token. Run "vault unwrap" to get what it wraps.`
 	default:
@@ -167,11 +167,11 @@ func (e *explainer) explainDenial() {
 	case rule.Capabilities&policy.Deny != 0 || rule.Capabilities == 0:
 		e.out.Summary = fmt.Sprintf("The rule %q denies all access.", rule.Path)
 	case !rule.Allows(op):
-		e.out.Summary = fmt.Sprintf("The rule %q applies, and it lacks %s.", rule.Path, op)
+		e.out.Summary = fmt.Sprintf("The rule %q applies, but it lacks the %s capability.", rule.Path, op)
 	case !e.suffices(rule):
-		e.out.Summary = fmt.Sprintf("The rule %q has %s, but this path also needs sudo.", rule.Path, op)
+		e.out.Summary = fmt.Sprintf("The rule %q has the %s capability, but this path also needs sudo.", rule.Path, op)
 	default:
-		e.out.Summary = fmt.Sprintf(`The rule %q has %s, but a templated rule overrides it. The template's value is empty or contains "/", "*" or "+".`, rule.Path, op)
+		e.out.Summary = fmt.Sprintf(`The rule %q has the %s capability, but a templated rule overrides that rule. The template's value is empty or contains "/", "*" or "+".`, rule.Path, op)
 	}
 	if rule != nil {
 		e.out.Rules = e.show(rule)

@@ -28,7 +28,7 @@ func (e *explainer) addHints(path string, deciding *policy.Rule) {
 	op := e.target.Operation
 	rules, _ := e.set.acl.Rules()
 	if i := slices.IndexFunc(rules, func(r policy.Rule) bool { return e.suffices(&r) && r.Matches(op, path) }); i >= 0 && !e.suffices(deciding) {
-		e.hint("hidden_rule", &rules[i], "The rule %q has %s, but %q is more specific and hides it. Rules for different paths are not combined.", rules[i].Path, op, deciding.Path)
+		e.hint("hidden_rule", &rules[i], "The rule %q has the %s capability, but the more specific rule %q takes precedence. Rules for different paths are not combined.", rules[i].Path, op, deciding.Path)
 	}
 	if m := e.query.mount; m != nil && m.Entry.Type == "kv" && (deciding == nil || deciding.Capabilities.String() != "deny") {
 		e.hintAtKV(e.prefix+m.Entry.Path, path)
@@ -61,7 +61,7 @@ func (e *explainer) hintAtKV(mount, path string) {
 			e.hint("extra_data", r, "%s is KV version 1, which has no %s in its paths. Remove that segment from the rule %q.", mount, sectionFor(op), r.Path)
 		}
 	case section == "metadata/" && op.Lists():
-		advice := fmt.Sprintf("KV version 2 lists folders below %smetadata/, so the policy needs %s there.", mount, op)
+		advice := fmt.Sprintf("KV version 2 lists folders through the path %smetadata/, so the policy needs the %s capability there.", mount, op)
 		r := misplacedAt(name)
 		if r == nil {
 			r = misplacedAt("data/" + name)
@@ -114,9 +114,9 @@ func (e *explainer) hintAtNearest(rules []policy.Rule, path string) {
 	advice := ""
 	switch written := nearest.Path; {
 	case written == path+"/*" || written == path+"/+":
-		advice = " It matches only the paths below the requested path, not the requested path itself."
+		advice = " That rule matches only subpaths of the requested path, not the path itself."
 	case strings.HasPrefix(path, strings.TrimSuffix(written, "/")+"/"):
-		advice = ` It needs "/*" at the end to match the paths below it.`
+		advice = ` To match subpaths, the rule's path must end in "/*".`
 	case hasLiteralStar(nearest):
 		advice = " " + literalStarAdvice
 	case (&policy.Rule{Path: strings.ToLower(written)}).Matches(e.target.Operation, strings.ToLower(path)):
@@ -168,11 +168,11 @@ func (e *explainer) hintAtTemplate(p *policy.Policy, r policy.Rule, path string)
 		if ok && (&policy.Rule{Path: filled}).Matches(e.target.Operation, path) {
 			return
 		}
-		if reason = `a value is missing or empty, or contains "/", "*" or "+"`; ok {
+		if reason = `a value in the template is missing or empty, or contains "/", "*" or "+"`; ok {
 			reason = fmt.Sprintf("it expands to %q", filled)
 		}
 	} else if e.holder.Kind == accessreport.Role {
-		reason = "no login with this role has the required values, or another rule overrides this one"
+		reason = "no login with this role supplies the values that the template needs, or another rule overrides the templated rule"
 	}
 	if accessor := e.unknownAccessor(&r); accessor != "" && !e.holder.self {
 		reason = "no auth method has the accessor " + accessor

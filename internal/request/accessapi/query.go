@@ -22,9 +22,9 @@ const (
 
 func queryFields() []engine.Field {
 	return []engine.Field{
-		{Name: "path", Required: true, Help: "Path of a secret as used with vault kv, such as secret/app, or an API path."},
+		{Name: "path", Required: true, Help: "Either an API path, or a secret's path in the form that the vault kv commands take, such as secret/app."},
 		{Name: "capability", Help: "One of " + capabilities + ". The default is read, or list for a path that ends in a slash."},
-		{Name: "path_type", Help: `How to interpret a path in KV version 2: "kv" adds data/ or metadata/, and "api" does not. By default, that segment is added if it is missing.`},
+		{Name: "path_type", Help: `How to interpret a KV version 2 path. "kv" inserts data/ or metadata/ after the mount, and "api" uses the path as given. By default, data/ or metadata/ is inserted only where it is missing.`},
 	}
 }
 
@@ -141,7 +141,7 @@ func (q *query) warnIfSecretName(ctx context.Context, tx *storage.Tx, name strin
 	}
 	for first, err := range lister.SecretNames(ctx, engineRequest(tx.Store(), q.place, q.mount), name) {
 		if err == nil && (first == name || strings.HasSuffix(name, "/")) {
-			q.warnings = append(q.warnings, fmt.Sprintf("This report is about the API path. %s also has a secret or folder named %q: to check that secret or folder, use -mount (path_type=kv).", q.mount.Entry.Path, name))
+			q.warnings = append(q.warnings, fmt.Sprintf("This report treats the path as an API path. %s also has a secret or folder named %q: to check that item, use the -mount flag (path_type=kv in the API).", q.mount.Entry.Path, name))
 		}
 		return err
 	}

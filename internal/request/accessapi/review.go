@@ -64,7 +64,7 @@ func (r *reviewer) checkPolicy(p policy.Salvaged) error {
 		r.add("unreadable_policy", h, "The policy cannot be parsed, so it denies everything. Rewrite the policy.")
 	}
 	for _, path := range p.Denied {
-		r.add("unreadable_policy", h, "The rule %q cannot be parsed, so it denies its path. Rewrite the rule.", path)
+		r.add("unreadable_policy", h, "The rule %q cannot be parsed, so access to that path is denied. Rewrite the rule.", path)
 	}
 	for _, rule := range p.Rules {
 		if problem := r.ruleProblem(&rule); problem != "" {
@@ -123,7 +123,7 @@ func (r *reviewer) checkHolder(h *holder) error {
 		}
 	}
 	if len(h.role.Wildcards) > 0 {
-		r.add("wildcard_role", h, "The role allows any value for %s. List the values that the role needs.", strings.Join(h.role.Wildcards, " and "))
+		r.add("wildcard_role", h, "The role allows any value for %s. Replace the wildcard with the values that the role needs.", strings.Join(h.role.Wildcards, " and "))
 	}
 	return nil
 }

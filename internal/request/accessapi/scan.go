@@ -86,7 +86,7 @@ func (s *scope) visitRoles(ctx context.Context, visit visitor) (err error) {
 		case m.Entry.Auth() && m.System:
 			err = s.visitTokenRoles(ctx, m, visit)
 		case m.Entry.Auth():
-			s.warn("The roles of " + s.Here.Path + path + " are not included, because a plugin cannot report its roles. The mount's service tokens are included.")
+			s.warn("The roles of " + s.Here.Path + path + " are not included, because a plugin cannot report its roles. Service tokens issued by that auth method are included.")
 		}
 		if err != nil {
 			return err

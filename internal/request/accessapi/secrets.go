@@ -48,7 +48,7 @@ func loadSecrets(ctx context.Context, s *scope, mounts []mounted, prefixes prefi
 			continue
 		}
 		if m.Mounted == nil {
-			s.warn("Secrets in some child namespaces are not included: those namespaces are locked, or your token may not run this report there.")
+			s.warn("Secrets in some child namespaces are not included: those namespaces are locked, or your token is not allowed to run this report in them.")
 			continue
 		}
 		lister, ok := m.Engine.(engine.SecretLister)

@@ -30,7 +30,7 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 	}
 	report := whoReport{Who: accessreport.Who{Request: q.report, Open: q.needsNoPolicy(), Grants: []accessreport.Grant{}}, limit: limit, tokens: tokenGroups{}}
 	if q.Deniable() {
-		q.warnings = append(q.warnings, "This path is allowed without a policy, but a deny rule can block access. To check one token or role, use explain.")
+		q.warnings = append(q.warnings, "This path is allowed without a policy, but a deny rule can block access. To check one token or role, use sys/access/explain.")
 	}
 	if caveat := q.caveat(); caveat != "" {
 		q.warnings = append(q.warnings, caveat)
@@ -41,7 +41,7 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 			return nil, err
 		}
 		if place == nil {
-			q.warnings = append(q.warnings, fmt.Sprintf("Access from the namespace %s is not included, because your token may not run this report there.", cmp.Or(n.Path, "root")))
+			q.warnings = append(q.warnings, fmt.Sprintf("Access granted in the namespace %s is not included, because your token is not allowed to run this report there.", cmp.Or(n.Path, "root")))
 			continue
 		}
 		k := newChecker(newScope(c, place), q)
@@ -57,7 +57,7 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 func (q *query) caveat() string {
 	switch {
 	case q.mount == nil && !q.privileged:
-		return "The path was checked as an API path, because your token may not see the mounts in the path's namespace."
+		return "The path was checked as an API path, because your token is not allowed to see the mounts in the path's namespace."
 	case q.mount != nil && q.mount.Personal:
 		return "Each token has its own cubbyhole, and cannot read another token's cubbyhole."
 	}

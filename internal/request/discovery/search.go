@@ -26,7 +26,7 @@ const (
 type SearchResults struct {
 	Results    []Item `json:"results" help:"The results, with the best matches first."`
 	Total      int    `json:"total" help:"Number of matches, including those beyond the limit."`
-	Incomplete bool   `json:"incomplete" help:"Whether some names were not searched. A warning gives the reason."`
+	Incomplete bool   `json:"incomplete" help:"Whether the search skipped some names. A warning gives the reason."`
 }
 
 // source is one collection of one mount, as the caller sees it.

@@ -18,7 +18,7 @@ const maxUsable = 5000
 type UsableItem struct {
 	Item
 	Wildcard bool     `json:"wildcard" help:"Whether the name is a pattern that contains + or ends in *."`
-	Literal  string   `json:"literal" help:"The name up to its first wildcard."`
+	Literal  string   `json:"literal" help:"The part of the name before its first wildcard."`
 	Actions  []string `json:"actions" help:"Actions that the token may perform on the item."`
 }
 

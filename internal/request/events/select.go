@@ -110,7 +110,7 @@ func checkMatch(n *grammar.MatchExpression) error {
 			return fmt.Errorf("the filter compares the boolean field %s with %q", name, n.Value.Raw)
 		}
 	case op == grammar.MatchIsNil || op == grammar.MatchIsNotNil:
-		return fmt.Errorf("the filter checks whether %s is nil, but a string is never nil: check whether it is empty", name)
+		return fmt.Errorf("the filter checks whether %s is nil, but a string is never nil: use the operator 'is empty' instead", name)
 	case op == grammar.MatchMatches || op == grammar.MatchNotMatches:
 		if _, err := regexp.Compile(n.Value.Raw); err != nil {
 			return fmt.Errorf("cannot parse the filter's pattern for %s: %w", name, err)

@@ -62,7 +62,7 @@ func (c *completion) store(ctx context.Context, tx *storage.Tx, leaseID string) 
 	book := lease.Open(lease.Namespace(leaseID))
 	rec, _, err := book.Get(ctx, tx, leaseID)
 	if err == nil && rec == nil && c.replaced() {
-		return errors.New("the secret's lease was revoked in the meantime")
+		return errors.New("the secret's lease was revoked during the request")
 	}
 	if err == nil && rec != nil {
 		err = book.Complete(tx, rec, seconds(c.granted.TTL), c.asked.Revoke)

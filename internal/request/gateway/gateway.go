@@ -221,7 +221,7 @@ func (g *Gateway) external(ctx context.Context, v *visit) (*Response, error) {
 		return nil, err
 	}
 	if err := v.Tx.Commit(ctx); err != nil {
-		return nil, engine.Errorf(engine.Internal, "the request took effect but could not be recorded: %v", err)
+		return nil, engine.Errorf(engine.Internal, "the request took effect, but the server could not store the result: %v", err)
 	}
 	return resp, nil
 }

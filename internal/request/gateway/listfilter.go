@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/core/policy"
 )
 
-var errUnfilterable = engine.Invalidf("the policy has list_scan_response_keys_filter_path for this path, but the response is not a plain list of keys: " +
-	"give the path a rule without the filter")
+var errUnfilterable = engine.Invalidf("the policy sets list_scan_response_keys_filter_path for this path, but that filter works only on a response that is just a list of keys: " +
+	"remove that filter from the policy's rule for this path")
 
 // listFilter removes the keys that the caller cannot use from the response to a list or scan.
 type listFilter struct {

@@ -80,7 +80,7 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 	source.Mount = nil
 	rest, params := match(&source)
 	if here != v.Here || source.Mount != v.Mount || source.route != v.route {
-		return nil, engine.Invalidf("the source must be a path of the same kind on the mount %s. To copy data elsewhere, read it from the snapshot and write it to the new path", v.Mount.Entry.Path)
+		return nil, engine.Invalidf("the source must be the same kind of item as the destination, and must also be on the mount %s. To copy data elsewhere, read it from the snapshot and write it to the new path", v.Mount.Entry.Path)
 	}
 	source.engReq = &engine.Request{Operation: engine.Read, Path: rest}
 	if err := source.decode(params); err != nil {

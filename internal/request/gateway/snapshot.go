@@ -50,7 +50,7 @@ func (v snapshotVisit) admit() error {
 	case op == engine.Update && recovery.Recover != nil:
 		return v.admitRecover(recovery)
 	case op == engine.Update && supported && v.Mount.Entry.Type == "kv":
-		return engine.Invalidf("a KV version 2 secret is recovered at %sdata/PATH, with its metadata; the live data was not touched", v.Mount.Entry.Path)
+		return engine.Invalidf("to recover a KV version 2 secret and its metadata, use the path %sdata/PATH; the live data was not touched", v.Mount.Entry.Path)
 	}
 	return UnsupportedInSnapshot
 }
@@ -104,8 +104,8 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Stor
 	// Policies for today's mount were not written for its predecessor, whose owner may have been someone else.
 	// Neither may the administrator of a new namespace grant access to the old one of that name.
 	if !v.sudo || tree.ByID(v.Home.Here.ID) == nil {
-		return "", engine.Errorf(engine.Denied, "permission denied: %s was a different mount when the snapshot was taken. "+
-			"Access to the earlier mount's data requires sudo on this path, and a token from a namespace that existed at that time", v.Mount.Entry.Path)
+		return "", engine.Errorf(engine.Denied, "permission denied: a different mount was at %s when the snapshot was taken. "+
+			"Access to the earlier mount's data requires sudo on this path. Your token must also belong to a namespace that exists in the snapshot", v.Mount.Entry.Path)
 	}
 	if v.system() {
 		return strings.Replace(v.Mount.Prefix, v.Namespace, ns.ID, 1), nil
@@ -125,9 +125,9 @@ func (v snapshotVisit) checkPredecessor(ctx context.Context, old *mount.Entry) e
 	case err != nil:
 		return err
 	case v.Routing.Has(old.UUID) || stored && !disabled:
-		return engine.Invalidf("the mount at %s in the snapshot has since been moved: use its current path", old.Path)
+		return engine.Invalidf("the mount that was at %s when the snapshot was taken has been moved: use the mount's current path", old.Path)
 	case old.Type != now.Type:
-		return engine.Invalidf("%s has the type %s in the snapshot: enable a mount of that type there", old.Path, old.Type)
+		return engine.Invalidf("in the snapshot, the mount at %s has the type %s: enable a mount of that type at that path", old.Path, old.Type)
 	case old.Options["version"] == "2" && now.Options["version"] != "2":
 		return engine.Invalidf(`%s is KV version 2 in the snapshot: run "vault kv enable-versioning %[1]s" first`, old.Path)
 	}

@@ -15,7 +15,7 @@ type unsupportedParameter struct {
 	advice     string
 }
 
-const snapshotAdvice = "send the ID as a query parameter, as -snapshot-id does"
+const snapshotAdvice = "send the snapshot ID as a query parameter, as the CLI's -snapshot-id flag does"
 
 // unsupportedParameters lists them. TestVaultParameters in internal/server finds those that are missing.
 func unsupportedParameters() []unsupportedParameter {
@@ -26,20 +26,20 @@ func unsupportedParameters() []unsupportedParameter {
 		{on("cert"), []string{"lease"}, "", "use token_ttl"},
 		{on("jwt", "oidc"), []string{"distributed_claim_access_token"}, "", "have the provider put the groups into the token"},
 		{on("ldap/config"), []string{"password_policy"}, "", "config/rotate-root generates a random password"},
-		{on("ldap/config", "openldap/config"), []string{"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy"}, "", "write to rotate-root on your own schedule"},
-		{on("ldap/config", "openldap/config"), []string{"userfilter"}, "({{.UserAttr}}={{.Username}})", "narrow userdn, or give each static role a dn"},
+		{on("ldap/config", "openldap/config"), []string{"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy"}, "", "schedule your own job that writes to rotate-root"},
+		{on("ldap/config", "openldap/config"), []string{"userfilter"}, "({{.UserAttr}}={{.Username}})", "set userdn to a narrower base DN, or set the dn parameter on each static role"},
 		{on("ldap", "openldap"), []string{"rotation_schedule", "rotation_window", "rotation_policy"}, "", "give the static role a rotation_period"},
 		{on("ldap/config", "openldap/config"), []string{"ttl", "max_ttl"}, "", "give each static role a rotation_period"},
 		{on("ldap/config", "openldap/config"), []string{"self_managed"}, "", "the server changes all passwords as the binddn user"},
-		{on("database"), []string{"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy"}, "", "write to rotate-root on your own schedule"},
+		{on("database"), []string{"rotation_period", "rotation_schedule", "rotation_window", "rotation_policy"}, "", "schedule your own job that writes to rotate-root"},
 		{on("database"), []string{"skip_import_rotation", "skip_static_role_import_rotation"}, "", "a new static role always gets a new password"},
-		{on("database"), []string{"self_managed_password"}, "", "give the connection a user that may change the role's password"},
-		{on("identity"), []string{"scim_client_id"}, "", "store the ID in the metadata instead"},
+		{on("database"), []string{"self_managed_password"}, "", "configure the connection with a database user that is allowed to change the role's password"},
+		{on("identity"), []string{"scim_client_id"}, "", "store the SCIM client ID in the metadata parameter instead"},
 		{on("transit"), []string{"iv"}, "", "AES-CBC keys are not supported"},
 		{on("transit"), []string{"hybrid_key_type_ec", "hybrid_key_type_pqc"}, "", "hybrid keys are not supported"},
 		{on("transit"), []string{"mac_length"}, "", "CMAC keys are not supported"},
 		{on("system"), []string{"entropy_source"}, "platform", "passwords use the operating system's random generator"},
-		{on("system/policy/{name...}", "system/policies/acl/{name...}"), []string{"dry_run"}, "", "sys/access/dry-run/NAME previews a policy"},
+		{on("system/policy/{name...}", "system/policies/acl/{name...}"), []string{"dry_run"}, "", "to preview a policy, use sys/access/dry-run/NAME"},
 		{on("system/capabilities-self"), []string{"namespace"}, "root", "send the header X-Vault-Namespace"},
 	}
 }

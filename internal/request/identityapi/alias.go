@@ -15,11 +15,11 @@ import (
 // aliasInput has the parameters of an alias of an entity.
 type aliasInput struct {
 	ID   string `param:"id" help:"ID of the alias."`
-	Name string `param:"name" help:"The caller's name in the auth method."`
+	Name string `param:"name" help:"The name that identifies the user or client in the auth method."`
 	aliasTarget
 	Entity     string             `param:"entity_id" help:"Legacy name for canonical_id." of:"canonical_id"`
 	Custom     *map[string]string `param:"custom_metadata" help:"Custom metadata, which templated policies can use."`
-	ExternalID string             `param:"external_id" help:"The caller's ID in an external system. It can only be set at creation."`
+	ExternalID string             `param:"external_id" help:"ID of the user or client in an external system. It can only be set at creation."`
 	Issuer     string             `param:"issuer" help:"The external system that issued external_id. It can only be set at creation."`
 }
 

@@ -22,8 +22,8 @@ type entityInput struct {
 type merger struct {
 	From  []string `param:"from_entity_ids" help:"IDs of the entities to merge from."`
 	To    string   `param:"to_entity_id" help:"ID of the entity to merge into."`
-	Force bool     `param:"force" help:"If several entities have a second factor for one MFA method, keep only the first factor found. The search starts with to_entity_id."`
-	Keep  []string `param:"conflicting_alias_ids_to_keep" help:"IDs of the aliases to keep if two of the entities have an alias in the same mount."`
+	Force bool     `param:"force" help:"If several of the entities are enrolled in the same MFA method, keep only the first enrolment found. The entity in to_entity_id is checked first."`
+	Keep  []string `param:"conflicting_alias_ids_to_keep" help:"IDs of the aliases to keep. Needed when two of the entities each have an alias in the same mount."`
 }
 
 // entityRoutes serve identity/entity

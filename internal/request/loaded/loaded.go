@@ -44,7 +44,7 @@ type Status struct {
 	CreatedAt string `json:"created_at" help:"When the snapshot was loaded."`
 	ExpiresAt string `json:"expires_at" help:"When the snapshot will be unloaded."`
 	TakenAt   string `json:"taken_at,omitempty" help:"When the snapshot was taken."`
-	Schedule  string `json:"auto_config_name,omitempty" help:"The schedule that the snapshot was loaded from."`
+	Schedule  string `json:"auto_config_name,omitempty" help:"Name of the automated snapshot configuration whose storage the snapshot was loaded from."`
 	URL       string `json:"url,omitempty"`
 	Error     string `json:"error,omitempty"`
 }
@@ -133,7 +133,7 @@ func (s *Slot) fill(e *entry, r io.Reader) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.current != e {
-		return engine.Invalidf("while the snapshot was loading, it was unloaded or the active node changed: load the snapshot again")
+		return engine.Invalidf("the snapshot did not finish loading, because it was unloaded or the active node changed: load the snapshot again")
 	}
 	if err != nil {
 		return err

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-var errReadOnly = errors.New("loaded: a snapshot cannot be written")
+var errReadOnly = errors.New("loaded: a loaded snapshot is read-only")
 
 // store is a table as a read-only storage.Store. Every entry has the version storage.Uncached, so the caches
 // of engines neither keep a snapshot's value nor return a live one for it.

@@ -26,9 +26,9 @@ func (a *API) authenticatorRoutes() []engine.Route {
 		Path: "mfa/authenticators/{method_id}", Help: "Set up or replace the caller's authenticator app. A request without the secret parameter returns a new secret and stores nothing.", Self: true,
 		Fields: []engine.Field{
 			methodField(),
-			{Name: "secret", Help: "The new secret, in base32. Take it from the URL that the first request returns."},
+			{Name: "secret", Help: "The new secret, in base32. Take it from the URL that this endpoint returns when you omit this parameter."},
 			{Name: "code", Help: "Current code for the new secret."},
-			{Name: "current_code", Help: "Code from the app being replaced. When adding an app, use a code from one of the caller's existing apps."},
+			{Name: "current_code", Help: "Code from the app being replaced. To add an app for another MFA method, send a code from an app that the caller already has."},
 			{Name: "current_method_id", Help: "ID of the method that current_code belongs to. Only needed when adding an app."},
 		},
 		Answers: engine.Answers{engine.Update: engine.Maybe{Data: mfa.Enrolment{}}}, Write: call.Handle(a.setUpAuthenticator),
@@ -37,8 +37,8 @@ func (a *API) authenticatorRoutes() []engine.Route {
 
 var errNoEntityHere = engine.Invalidf("the request's token has no entity in this namespace: log in with an auth method of this namespace")
 
-// hasEntityHere reports whether the caller has an entity in the request's namespace. The result is false in a descendant of the
-// token's namespace, because the caller's factors belong to the token's own namespace.
+// hasEntityHere reports whether the caller has an entity in the request's namespace. The result is false if the request's
+// namespace is below the token's namespace. The caller's MFA factors belong only to the token's namespace.
 func hasEntityHere(c *call.Call) bool { return c.Identity != nil && c.Home.Here == c.Here }
 
 func listAuthenticators(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {

@@ -12,7 +12,8 @@ import (
 
 const authenticators = "identity/mfa/authenticators/"
 
-// signIn logs ada in and returns her token. It then waits until her app shows an unused code.
+// signIn logs in as the user ada and returns the token. Before returning, it waits until her authenticator app shows an unused
+// code.
 func (p *person) signIn() string {
 	p.t.Helper()
 	resp, err := p.validate(p.beginLogin(), p.method, p.code(0))
@@ -23,7 +24,7 @@ func (p *person) signIn() string {
 	return resp.Auth.ClientToken
 }
 
-// newApp returns a copy of p whose app has a newly proposed secret for method.
+// newApp requests a new TOTP secret for method, and returns a copy of p whose authenticator app uses that secret.
 func (p *person) newApp(token, method string) *person {
 	p.t.Helper()
 	u, err := url.Parse(activetest.Data(p.t, p.s.Must(token, engine.Update, authenticators+method, `{}`))["url"].(string))
@@ -97,7 +98,7 @@ func TestFirstAuthenticator(t *testing.T) {
 			t.Error("the list lacks her app")
 		}
 		p.reset()
-		s.Fails(engine.NotFound, "", token, engine.List, authenticators, "") // she has no app, and may not set one up
+		s.Fails(engine.NotFound, "", token, engine.List, authenticators, "") // the user has no authenticator app, and may not set one up
 		p.allowSelfEnrolment(true)
 		if enrolled() != false {
 			t.Error("the list shows a deleted app")
@@ -115,8 +116,8 @@ func TestFirstAuthenticator(t *testing.T) {
 	})
 }
 
-// A child token, such as one given to a job, must not be able to set up the user's second factor. Neither must a token that
-// leaks long after the login.
+// A child token, such as one given to a job, must not be able to set up the user's second factor. A token that leaks long after
+// the login must not be able to do so either.
 func TestFirstAuthenticatorNeedsARecentLogin(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		s, token := p.s, p.signIn()

@@ -28,7 +28,7 @@ func (p *person) reset() {
 	p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-destroy", `{"method_id":"`+p.method+`","entity_id":"`+p.entity+`"}`)
 }
 
-// storeSecret writes a TOTP record in the format of an earlier release, and gives the secret to p's app.
+// storeSecret writes a TOTP record in the format of an earlier release. It also loads the secret into p's authenticator app.
 func (p *person) storeSecret(entity, secret, more string) {
 	p.t.Helper()
 	tx := storage.Begin(p.s.Store)
@@ -39,8 +39,8 @@ func (p *person) storeSecret(entity, secret, more string) {
 	p.secret = secret
 }
 
-// Earlier releases stored an unfinished enrolment in the user's TOTP record. Such a record is not a factor, and does not block
-// enrolment.
+// Earlier releases stored an unfinished enrolment in the user's TOTP record. That record does not count as a second factor, and
+// does not block a new enrolment.
 func TestStoredUnfinishedEnrolmentIsIgnored(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.storeSecret(p.entity, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", `,"unproved":true`)
@@ -52,8 +52,8 @@ func TestStoredUnfinishedEnrolmentIsIgnored(t *testing.T) {
 	})
 }
 
-// Earlier releases left a merged entity's factor in storage, and let the user enrol again. The newer factor takes precedence,
-// and a reset deletes both factors.
+// After an entity merge, earlier releases left the old entity's second factor in storage and let the user enrol another. The
+// newer factor takes precedence, and an MFA reset deletes both factors.
 func TestStoredFactorOfAMergedEntity(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		old := p.code(0)
@@ -72,8 +72,8 @@ func TestStoredFactorOfAMergedEntity(t *testing.T) {
 	})
 }
 
-// In earlier releases, a reset did not delete the record of a merged entity. The secret in that record must not work, because it
-// may be on a lost phone.
+// In earlier releases, an MFA reset did not delete the MFA record of an entity that had been merged into another. The secret in
+// that record must not work, because it may be on a lost phone.
 func TestFactorLeftByAnEarlierMergeStaysInvalid(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		from, to := p.entity, p.create("identity/entity", `{}`, "id")
@@ -85,7 +85,7 @@ func TestFactorLeftByAnEarlierMergeStaysInvalid(t *testing.T) {
 	})
 }
 
-// A user who has a factor must send a code for that factor to generate another secret.
+// A user who already has a second factor can generate another TOTP secret only by sending a code for the existing factor.
 func TestGenerateNeedsAnExistingFactor(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.s.Must(p.s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "identity/mfa/method/totp/generate" { capabilities = ["update"] }`)+`}`)
@@ -138,7 +138,8 @@ func TestConcurrentFirstEnrolments(t *testing.T) {
 	})
 }
 
-// TOTP routes reject the ID of a passkey method, and passkey routes reject the ID of a TOTP method. The method stays unchanged.
+// TOTP routes reject the ID of a passkey method, and passkey routes reject the ID of a TOTP method. A rejected request does not
+// change the method.
 func TestRoutesRefuseAMethodOfAnotherType(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		p.s.Must(p.s.Root, engine.Update, "sys/policy/p", `{"policy":`+activetest.Quote(`path "identity/*" { capabilities = ["create", "read", "update", "delete"] }`)+`}`)
@@ -178,8 +179,8 @@ func TestRoutesRefuseAMethodOfAnotherType(t *testing.T) {
 	})
 }
 
-// Deleting a passkey cancels the pending addition of another passkey, because the deleted passkey may have authorized that
-// addition.
+// Deleting a passkey cancels any unfinished registration of another passkey, because the deleted passkey may have authorized that
+// registration.
 func TestDeletingAPasskeyCancelsAnAddition(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		const own = "identity/mfa/passkeys"

@@ -108,7 +108,7 @@ func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	return saveMethod(ctx, c, req, m)
 }
 
-// loadOrNewMethod returns the method with the request's method_id, or a new method if the request has no ID.
+// loadOrNewMethod loads the method that the request's method_id names. If method_id is empty, it returns a new method.
 func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, methodType string) (*mfa.Method, error) {
 	id := req.Data.String("method_id")
 	if id == "" {
@@ -146,8 +146,8 @@ func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.M
 // anyType is the method type for routes that accept every method.
 const anyType = ""
 
-// checkType rejects a method whose type does not match the route. Handlers assume that the method has the route's type. Policies
-// assume it too, because the type is part of the request path.
+// checkType rejects a method whose type does not match the route. Handlers assume that the method has the route's type. ACL
+// policies make the same assumption, because the type is part of the request path.
 func checkType(m *mfa.Method, methodType string) error {
 	if methodType != anyType && m.Type() != methodType {
 		return engine.Invalidf("there is no MFA method %q of type %s: its type is %s, so use the paths under identity/mfa/method/%[3]s", m.ID, methodType, m.Type())

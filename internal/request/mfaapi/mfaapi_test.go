@@ -22,17 +22,18 @@ import (
 
 const login = "auth/userpass/login/ada"
 
-// person is the test user ada, with her authenticator app and the MFA method that userpass logins require.
+// person is the test user ada. It holds her authenticator app's secret, and the MFA method that every userpass login requires.
 type person struct {
 	t      testing.TB
 	s      *activetest.Server
 	store  *activetest.Counting
 	entity string
 	method string
-	secret string // secret in her app
+	secret string // the TOTP secret in the user's authenticator app
 }
 
-// inBubble runs f in a synctest bubble. ada has an authenticator app, and every userpass login requires a code from that app.
+// inBubble runs f in a synctest bubble. The test user ada has an authenticator app, and every userpass login requires a code from
+// that app.
 func inBubble(t *testing.T, f func(t *testing.T, p *person)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -68,7 +69,7 @@ func (p *person) enrol() {
 	}
 }
 
-// code returns the code that her app shows after the given delay.
+// code returns the code that p's authenticator app will show after the given delay.
 func (p *person) code(after time.Duration) string {
 	p.t.Helper()
 	code, err := totp.GenerateCodeCustom(p.secret, time.Now().Add(after), totp.ValidateOpts{Period: 30, Digits: otp.DigitsSix})
@@ -260,7 +261,7 @@ func TestEnforcementHoldsBelow(t *testing.T) {
 	})
 }
 
-// Users can generate their own secret, but this does not replace an existing secret.
+// Users can generate their own TOTP secret, but the request never replaces an existing secret.
 func TestGenerateOwn(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		resp, err := p.loginWithHeader(p.method + ":" + p.code(0))

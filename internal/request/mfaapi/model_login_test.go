@@ -16,7 +16,7 @@ import (
 
 // This file has the actions of the account owners and of the attacker (thief) in TestModel.
 
-// credential is an authenticator app, or the devices with the passkeys for one method.
+// credential is a user's enrolment in one MFA method: a TOTP secret or a set of passkeys.
 type credential struct {
 	method  *method
 	secret  string
@@ -46,7 +46,7 @@ func (w *world) firstProof(c *credential) string {
 	return code
 }
 
-// prove returns an enrolled credential's proof for a pending login.
+// prove uses the enrolled credential c to compute the MFA proof for a pending login.
 func (w *world) prove(request string, c *credential) string {
 	if c.secret != "" {
 		return w.firstProof(c)
@@ -118,8 +118,8 @@ func (w *world) ownerLogsIn(a *account) {
 	}
 }
 
-// chooseMethods picks the first method of each constraint, as the web UI does. It skips an enrolment if another chosen method
-// already satisfies that constraint.
+// chooseMethods picks the first method of each constraint, as the web UI does. It drops a method that needs enrolment if the
+// other chosen methods already satisfy every constraint.
 func (w *world) chooseMethods(required *openapi.MFARequirement, factors map[*method]*credential) []*method {
 	constraints := slices.Collect(maps.Values(required.Constraints))
 	var chosen []*method
@@ -159,12 +159,12 @@ func (w *world) ownerAddsPasskey(token string, c *credential) {
 	w.reached["owner adds a passkey"]++
 }
 
-// thief is an attacker who knows all passwords and keeps every token and secret that the passwords give access to. The attacker
+// thief is an attacker who knows all passwords. It keeps every token and TOTP secret that it obtains with them. The attacker
 // never uses a user's current factor.
 type thief struct {
 	logins []*stolenLogin
 	tokens []stolenToken
-	apps   []*credential // from unfinished enrolments and revoked factors
+	apps   []*credential // TOTP secrets that the attacker got from unfinished enrolments and revoked factors
 }
 
 type stolenLogin struct {
@@ -195,8 +195,8 @@ func (w *world) thiefBegins() {
 	w.thief.logins = append(w.thief.logins, l)
 }
 
-// thiefFinishes tries to finish the recent logins. It usually abandons a first enrolment, so that some enrolments stay
-// unfinished.
+// thiefFinishes tries to finish the attacker's most recent pending logins. If a login began a user's first enrolment, the
+// attacker usually abandons it, so that some enrolments stay unfinished.
 func (w *world) thiefFinishes() {
 	w.thief.logins = last(w.thief.logins, 5)
 	for _, l := range w.thief.logins {
@@ -218,8 +218,8 @@ func (w *world) thiefFinishes() {
 	}
 }
 
-// thiefAttacks tries the attacker's codes and passkey responses against a user who has a factor. It sends each in a separate
-// request. One more request combines the codes and responses for all enrolments that this login began.
+// thiefAttacks tries the attacker's codes and passkey responses against a user who has a factor. It sends each code or response
+// in a separate request. It also sends one request that tries to complete all of this login's unfinished enrolments at once.
 func (w *world) thiefAttacks(l *stolenLogin) {
 	together := object{}
 	payloads := []object{together}
@@ -256,7 +256,8 @@ func (w *world) thiefGenerates() {
 	}
 }
 
-// thiefEnrolled records that the attacker enrolled a user's first factor. The model treats the first person to enrol as the owner.
+// thiefEnrolled records that the attacker enrolled a user's first factor. The model then treats the attacker as the account's
+// owner.
 func (w *world) thiefEnrolled(e *entity, c *credential) {
 	e.factors[c.method] = c
 	w.thief.apps = without(w.thief.apps, c)

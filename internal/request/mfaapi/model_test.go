@@ -18,7 +18,7 @@ import (
 // TestModel runs random actions by an administrator, several account owners and an attacker who knows all passwords. It checks:
 //   - Once an owner has a factor, the attacker can neither complete a login that requires MFA nor add a factor.
 //     This lasts until an administrator resets the owner's factors.
-//   - An owner can log in if, for every enforcement, they are enrolled in one of its methods or can enrol themselves.
+//   - An owner can log in if every enforcement has a method that the owner is enrolled in, or may self-enrol in.
 //
 // To repeat a failure, run its subtest: -run TestModel/seed=7.
 func TestModel(t *testing.T) {
@@ -53,20 +53,23 @@ type method struct {
 	selfEnrol           bool
 }
 
-// entity models a user. ids holds the entity's ID, followed by the IDs of the entities merged into it.
+// entity models a user. The ids field holds the entity's own ID, followed by the IDs of the entities that were merged into this
+// one.
 type entity struct {
 	ids     []string
 	factors map[*method]*credential
 }
 
-// account is a login name. Its password is an AppRole role ID, which is much cheaper to check than a bcrypt hash.
+// account is a user's account in one auth method. An AppRole role ID stands in for the password, because a role ID is much
+// cheaper to check than a bcrypt hash.
 type account struct {
 	mount, accessor, name string
 	entity                *entity // if nil, the next login creates an entity
 	alias                 string  // ID
 }
 
-// enforcement applies to an entity ID or to an accessor. If both are empty, it applies to all logins.
+// enforcement applies to an entity ID or to an accessor. If entity and accessor are both empty, the enforcement applies to all
+// logins.
 type enforcement struct {
 	namespace, name  string
 	methods          []*method
@@ -133,7 +136,7 @@ func (w *world) run(steps int) {
 	}
 }
 
-// checkStored waits for the next TOTP period, then compares the number of stored factors with the model's.
+// checkStored waits for the next TOTP period. It then checks that the server stores as many factors as the model expects.
 func (w *world) checkStored() {
 	time.Sleep(modelPeriod * time.Second)
 	synctest.Wait()
@@ -153,7 +156,8 @@ func (w *world) checkStored() {
 
 type object = map[string]any
 
-// do sends a request and logs it, to help debug a failure. It returns client errors, and fails the test on any other error.
+// do sends a request and logs it, to help debug a failure. It returns Denied and Invalid errors, and fails the test on any other
+// error.
 func (w *world) do(namespace, token string, op engine.Operation, path string, body object) (*gateway.Response, error) {
 	w.t.Helper()
 	var text []byte
@@ -171,7 +175,7 @@ func (w *world) do(namespace, token string, op engine.Operation, path string, bo
 	return resp, err
 }
 
-// must returns the data of a request that has to succeed.
+// must fails the test if the request failed, and otherwise returns the response's data.
 func (w *world) must(resp *gateway.Response, err error) object {
 	w.t.Helper()
 	if err != nil {
@@ -188,8 +192,8 @@ func (w *world) admin(namespace string, op engine.Operation, path string, body o
 	return w.must(w.do(namespace, w.s.Root, op, path, body))
 }
 
-// adminIf sends a request as the administrator. The request must succeed if allowed is true, and fail otherwise. adminIf returns
-// allowed.
+// adminIf sends a request as the administrator. The request must succeed if allowed is true, and fail otherwise. The result is
+// the value of allowed.
 func (w *world) adminIf(allowed bool, namespace string, op engine.Operation, path string, body object) bool {
 	w.t.Helper()
 	if _, err := w.do(namespace, w.s.Root, op, path, body); allowed != (err == nil) {
@@ -224,7 +228,7 @@ func (w *world) newEntity(id string) *entity {
 	return e
 }
 
-// login sends a's password. It checks that a token is issued if and only if no enforcement applies.
+// login logs in to the account a with only the password. It checks that a token is issued if and only if no enforcement applies.
 func (w *world) login(a *account) *gateway.Response {
 	w.t.Helper()
 	resp, err := w.do(w.namespace, "", engine.Update, "auth/"+a.mount+"/login", object{"role_id": a.name})

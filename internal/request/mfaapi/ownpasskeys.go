@@ -20,14 +20,14 @@ type ownKey struct {
 
 func (a *API) ownPasskeyRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "mfa/passkeys", Help: "List or add the caller's passkeys. Adding takes three writes. The first returns a challenge for an existing passkey. The second returns a challenge to create the new passkey, and the third stores that passkey.",
+		{Path: "mfa/passkeys", Help: "List or add the caller's passkeys. Adding a passkey takes three writes. The first write returns a challenge for an existing passkey. The second write returns a challenge for creating the new passkey. The third write stores the new passkey.",
 			Fields: []engine.Field{
 				methodField(),
 				{Name: "answer", Help: "The browser's response to the last challenge, as a JSON string. Omit it in the first request."},
-				{Name: "name", Help: "Name of the new passkey. Send it with the last request."},
+				{Name: "name", Help: "Name of the new passkey. Send the name with the third write, which stores the passkey."},
 			},
 			Answers: engine.Answers{engine.List: engine.Named[ownKey]{}, engine.Update: engine.Maybe{Data: passkey.Options{}}}, List: call.Handle(listOwnPasskeys), Write: call.Handle(a.addOwnPasskey)},
-		{Path: "mfa/passkeys/{id}", Help: "Delete one of the caller's passkeys. The last passkey for a method cannot be deleted.", Fields: []engine.Field{{Name: "id", Help: "ID of the passkey, as listed."}},
+		{Path: "mfa/passkeys/{id}", Help: "Delete one of the caller's passkeys. A user's only remaining passkey in an MFA method cannot be deleted.", Fields: []engine.Field{{Name: "id", Help: "ID of the passkey, as shown in the list at identity/mfa/passkeys."}},
 			Answers: engine.Answers{engine.Delete: engine.Nothing{}}, Delete: call.Handle(deleteOwnPasskey)},
 	}
 }

@@ -51,7 +51,8 @@ func writePasskeyMethod(ctx context.Context, c *call.Call, req *engine.Request) 
 	return saveMethod(ctx, c, req, m)
 }
 
-// challenge returns a handler that gives a pending login a challenge to use or create a passkey.
+// challenge returns a handler that issues a WebAuthn challenge for a pending login. The challenge is for registering a passkey if
+// create is true, and otherwise for using one.
 func (a *API) challenge(create bool) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		return a.updatePendingLogin(ctx, c, req, mfa.WebAuthn, func(w *loginState, m mfa.Method) (any, error) {

@@ -20,8 +20,8 @@ func (p *person) usePasskeys(settings string) {
 	p.enforce(`"auth_method_types":"userpass"`)
 }
 
-// requestChallenge returns the WebAuthn options for a login. endpoint is "self-enroll" to create a passkey, or "challenge" to use
-// one.
+// requestChallenge returns the WebAuthn options for a login. Set endpoint to "self-enroll" to create a passkey, or to "challenge"
+// to use one.
 func (p *person) requestChallenge(endpoint, id string) map[string]any {
 	p.t.Helper()
 	resp := p.s.Must("", engine.Update, "identity/mfa/method/webauthn/"+endpoint, `{"mfa_request_id":"`+id+`","mfa_method_id":"`+p.method+`"}`)
@@ -99,7 +99,7 @@ func TestLessonPasskeysAreForTheirSiteAndDevice(t *testing.T) {
 	})
 }
 
-// A user who has one of an enforcement's factors cannot use the password alone to enrol another factor.
+// A user who is enrolled in one of an enforcement's methods cannot enrol in another method with only the password.
 func TestLessonNoEnrolmentBesideAFactor(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		codes := p.method

@@ -78,7 +78,7 @@ func (a *API) enrolAtLogin(ctx context.Context, c *call.Call, req *engine.Reques
 	})
 }
 
-// destroy returns a handler that deletes an entity's factor for a method of the given type.
+// destroy returns a handler that deletes an entity's enrolment in one MFA method. The method must have the type methodType.
 func destroy(methodType string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		m, err := requireMethod(ctx, c, req.Data.String("method_id"), methodType)

@@ -21,7 +21,8 @@ func (a *API) LoginRoutes() []engine.Route {
 
 var errInvalidRequestID = engine.Errorf(engine.Denied, "login MFA: the mfa_request_id is unknown, already used, or older than 5 minutes: log in again")
 
-// validate completes a pending login. It applies the current configuration, including changes since the first factor was passed.
+// validate completes a pending login. It applies the current MFA configuration, even if that configuration changed after the
+// login began.
 func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	codes, err := parsePayload(req.Data.Raw("mfa_payload"))
 	if err != nil {
@@ -51,7 +52,8 @@ type loginState struct {
 	needs  []mfa.Constraint
 }
 
-// loadPendingLogin returns the login that mfa_request_id identifies. req is a request to sys/ or identity/, which share storage.
+// loadPendingLogin returns the login that mfa_request_id identifies. The request may be to sys/ or to identity/, because those
+// two mounts share storage.
 func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Request) (*loginState, error) {
 	id := req.Data.String("mfa_request_id")
 	if id == "" {
@@ -61,11 +63,11 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 	if err != nil {
 		return nil, err
 	}
-	if p == nil || c.Routing.ByUUID(p.Mount) == nil { // the auth method may have been disabled since
+	if p == nil || c.Routing.ByUUID(p.Mount) == nil { // the auth method may have been disabled since the login began
 		return nil, errInvalidRequestID
 	}
 	mount := c.Routing.ByUUID(p.Mount).Entry
-	// If the alias has moved, the factors of its former entity must not complete this login.
+	// If the alias has moved to another entity, the former entity's MFA credentials must not complete this login.
 	e, err := c.Identities.EntityByLogin(ctx, c.Tx, mount.Accessor, p.Grant.Alias)
 	if err != nil {
 		return nil, err
@@ -81,8 +83,8 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 	return &loginState{p, id, c.Person(caller.Entity), needs}, err
 }
 
-// updatePendingLogin calls update with the request's pending login and MFA method. The method's type must be methodType.
-// updatePendingLogin then stores the login and responds with the result of update.
+// updatePendingLogin calls update with the request's pending login and MFA method. The method must have the type methodType.
+// After update returns, the login is stored, and update's result becomes the response.
 func (a *API) updatePendingLogin(ctx context.Context, c *call.Call, req *engine.Request, methodType string, update func(*loginState, mfa.Method) (any, error)) (*engine.Response, error) {
 	w, err := a.loadPendingLogin(ctx, c, req)
 	if err != nil {

@@ -20,8 +20,8 @@ type oldDevice struct {
 	Local                         bool
 }
 
-// importAuditDevices imports the audit devices during an in-place import. In any other import, their files and sockets are on
-// other machines, so the function only reports the commands that enable the devices.
+// importAuditDevices imports the audit devices during an in-place import. In any other import, the devices' files and sockets are
+// on other machines. The function then only reports the command that enables each device.
 func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	for _, table := range []string{"audit", "local-audit"} {
 		devices, err := readTableEntries[oldDevice](r.source, ns.prefix+"core/"+table)
@@ -42,7 +42,7 @@ func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespa
 
 func (r settingsImporter) importAuditDevice(ctx context.Context, ns *oldNamespace, w *batchWriter, d *oldDevice, apiPath string) error {
 	if r.Audit.Declares(d.Path) {
-		r.report.Note(apiPath, "the audit device in this server's configuration replaces the old server's device, and produces different hashes")
+		r.report.Note(apiPath, "this server's configuration file defines an audit device at this path. That device replaces the old server's device, and produces different hashes")
 		return nil
 	}
 	salt, err := r.snapshot.Get(ns.prefix + "audit/" + d.UUID + "/salt") // the salt is absent until the device writes its first record
@@ -52,7 +52,7 @@ func (r settingsImporter) importAuditDevice(ctx context.Context, ns *oldNamespac
 	spec := audit.Spec{Path: d.Path, Type: d.Type, Description: d.Description, Options: d.Options, Local: d.Local, ID: "imported/" + d.UUID, Salt: slices.Clone(salt)}
 	err = w.do(ctx, func(tx *storage.Tx) error { return r.Audit.AdoptDevice(ctx, tx, spec) })
 	if rejection, ok := errors.AsType[*audit.Invalid](err); ok {
-		r.report.Alert(apiPath, fmt.Sprintf("not imported, so this device stops recording: %s. Fix the problem, then enable the device with this command: %s", strings.ReplaceAll(rejection.Text, "\n", "; "), d.enableCommand()))
+		r.report.Alert(apiPath, fmt.Sprintf("not imported, so this audit device will record nothing on this cluster: %s. Fix the problem, then enable the device with this command: %s", strings.ReplaceAll(rejection.Text, "\n", "; "), d.enableCommand()))
 		return nil
 	}
 	r.report.Counts["audit devices"]++
@@ -94,7 +94,7 @@ func (r settingsImporter) importAuditedHeaders(ctx context.Context, ns *oldNames
 	for _, name := range slices.Sorted(maps.Keys(headers)) {
 		apiPath := "sys/config/auditing/request-headers/" + name
 		if ns.moved {
-			if !slices.Contains([]string{"correlation-id", "user-agent", "x-correlation-id"}, name) { // every cluster records these
+			if !slices.Contains([]string{"correlation-id", "user-agent", "x-correlation-id"}, name) { // every cluster already records these three headers
 				r.report.AddLoss(apiPath, reasonClusterWide)
 			}
 			continue
@@ -102,7 +102,7 @@ func (r settingsImporter) importAuditedHeaders(ctx context.Context, ns *oldNames
 		err := w.do(ctx, func(tx *storage.Tx) error {
 			hashed, err := r.Audit.AdoptHeader(ctx, tx, name, headers[name])
 			if err == nil && hashed != headers[name].HMAC {
-				r.report.Note(apiPath, "audit records now show a hash of this header, not its value")
+				r.report.Note(apiPath, "this cluster's audit records will show a hash of this header, not its value")
 			}
 			return err
 		})

@@ -13,7 +13,7 @@ import (
 // These are the reasons for not importing a cluster-wide setting.
 const (
 	reasonClusterWide = "not imported into a namespace, because this setting applies to the whole cluster. Set it in the root namespace"
-	reasonAlreadySet  = "not imported: this cluster keeps its existing setting"
+	reasonAlreadySet  = "not imported: this cluster already has its own value for this setting"
 )
 
 // importCORS imports the CORS configuration.
@@ -61,8 +61,8 @@ func (r settingsImporter) importUIHeaders(ctx context.Context, ns *oldNamespace,
 	return nil
 }
 
-// importBrowserSetting imports the setting at apiPath, unless it is invalid. The set function returns false if the cluster already
-// has a different value.
+// importBrowserSetting imports the setting at apiPath, unless it is invalid. The set argument applies the setting, and returns
+// false if the cluster already has a different value.
 func (r settingsImporter) importBrowserSetting(ctx context.Context, ns *oldNamespace, w *batchWriter, apiPath string, invalid error, set func(*browser.Settings) bool) error {
 	switch {
 	case ns.moved:

@@ -14,8 +14,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// cubbyholeMount returns the old mount at cubbyhole/. If the data is damaged and lacks that mount, the function returns an empty
-// mount that matches no records.
+// cubbyholeMount returns the old mount at cubbyhole/. If a damaged snapshot lacks that mount, the function returns an empty mount
+// whose storage prefix matches no records.
 func (ns *oldNamespace) cubbyholeMount() *oldMount {
 	for _, m := range ns.mounts {
 		if m.mountType() == "cubbyhole" {
@@ -28,7 +28,7 @@ func (ns *oldNamespace) cubbyholeMount() *oldMount {
 // cubbyholeRoot returns the storage prefix of all old cubbyholes.
 func (ns *oldNamespace) cubbyholeRoot() string { return ns.cubbyholeMount().storagePrefix(ns) }
 
-// cubbyholePrefix returns the storage prefix of a token's old cubbyhole.
+// cubbyholePrefix returns the storage prefix of a token's cubbyhole on the old server.
 func (ns *oldNamespace) cubbyholePrefix(t *storedToken) string {
 	id := t.CubbyholeID
 	if id == "" { // a token with a custom ID, or from before Vault 1.0
@@ -78,7 +78,7 @@ func (r tokenImporter) importWrapped(ctx context.Context, ns *oldNamespace, w *b
 		r.report.AddLoss(ns.path+"auth/token/accessors/"+t.Accessor, "the wrapping token is not imported: its response cannot be read. Wrap the response again")
 		return false, nil
 	}
-	t.Path = cmp.Or(wrapped.Path, t.Path) // the paths differ after a rewrap, and clients check the original path
+	t.Path = cmp.Or(wrapped.Path, t.Path) // a rewrap changes the token's path, but clients check the original creation path
 	return true, w.do(ctx, func(tx *storage.Tx) error {
 		ns.tokens.AdoptAnswer(tx, t, payload)
 		return nil

@@ -40,14 +40,16 @@ func flattenValues(into map[string]string, apiPath string, v any) map[string]str
 	return into
 }
 
-// Every value that Vault returned is the same after the import, and only the mount lossy-database has reported losses.
+// After the import, this server returns the same values that Vault did. The import reports losses only for the mount
+// "lossy-database".
 func TestEnginesOfVault(t *testing.T) {
 	old := vaultdata.Load(t, "engines")
 	var values struct{ Responses map[string]any }
 	if err := json.Unmarshal(old.Values, &values); err != nil {
 		t.Fatal(err)
 	}
-	// These fields may differ: they have no effect on this server, list their values in another order, or are rounded to seconds.
+	// These fields may differ from the old server's responses. Some have no effect on this server, and the others are reordered
+	// or rounded to seconds.
 	differs := []string{"acme_account_safety_buffer", "tidy_acme", "revocation_queue_safety_buffer", "min_startup_backoff_duration", "max_startup_backoff_duration",
 		"usage", "revocation_time_rfc3339"}
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
@@ -59,7 +61,7 @@ func TestEnginesOfVault(t *testing.T) {
 			t.Errorf("lost %q, want %q", lost, want)
 		}
 		s.Fails(engine.NotFound, "", s.Root, engine.Read, "lossy-database/roles/app", "")
-		s.Must(s.Root, engine.Patch, "pki/issuer/mid", `{"issuer_name":"mid"}`) // chains are computed again
+		s.Must(s.Root, engine.Patch, "pki/issuer/mid", `{"issuer_name":"mid"}`) // this write makes the engine rebuild the CA chains
 		for path, response := range values.Responses {
 			got := flattenValues(map[string]string{}, path, activetest.Data(t, s.Must(s.Root, engine.Read, path, "")))
 			for apiPath, want := range flattenValues(map[string]string{}, path, response) {
@@ -75,7 +77,7 @@ func TestEnginesOfVault(t *testing.T) {
 	})
 }
 
-// acmeTransport serves an ACME client's requests from s.
+// acmeTransport passes an ACME client's requests to the test server s.
 type acmeTransport struct{ s *activetest.Server }
 
 func (a acmeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -91,7 +93,7 @@ func (a acmeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: resp.Raw.Status, Header: resp.Raw.Header, Body: io.NopCloser(bytes.NewReader(resp.Raw.Body)), Request: r}, nil
 }
 
-// lego registered these accounts with Vault.
+// The ACME client lego registered the accounts in this test with Vault.
 func TestACMEAccountsOfVault(t *testing.T) {
 	old := vaultdata.Load(t, "engines")
 	der := func(name string) []byte { block, _ := pem.Decode([]byte(old.Value(t, name))); return block.Bytes }

@@ -41,9 +41,9 @@ func FromExport(ctx context.Context, c Config, from Records, o Options) (*takeov
 type exportImporter struct {
 	*importRun
 	uuids         []string                   // UUIDs of the imported mounts
-	mounts        map[string]*takeover.Mount // report entries of the imported mounts, by UUID
-	builtinUUIDs  map[string]string          // maps the UUID of each built-in mount in the old root namespace to its UUID in the destination
-	parents       map[string]string          // maps tokens outside the root namespace to their parents, both as ID.namespace
+	mounts        map[string]*takeover.Mount // the import report's entry for each imported mount, by UUID
+	builtinUUIDs  map[string]string          // UUIDs of the old root namespace's built-in mounts, mapped to the destination's UUIDs
+	parents       map[string]string          // parent of each token outside the root namespace; keys and values have the form ID.namespace
 	droppedTokens int                        // number of tokens not imported: those of the old root namespace, and their descendants
 }
 
@@ -145,7 +145,7 @@ func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, o
 }
 
 // isTokenDropped reports whether the import skips a token. A token is skipped if it is missing from the export or belongs to the
-// old root namespace. So are all of its descendants.
+// old root namespace. The descendants of a skipped token are skipped too.
 func (p *exportImporter) isTokenDropped(id, nsID string) bool {
 	if nsID == namespace.RootID {
 		return true
@@ -166,11 +166,12 @@ func (p *exportImporter) finishReport() {
 		}
 	}
 	if p.droppedTokens > 0 {
-		p.report.AddLoss(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they or their ancestors belong to the old root namespace. A token cannot move to another namespace, because its ID encodes the namespace. Their clients must log in again", p.droppedTokens))
+		p.report.AddLoss(p.dest.Path+"auth/token/", fmt.Sprintf("%d tokens are not imported: they or their ancestors belong to the old root namespace. A token cannot move to another namespace, because its ID encodes the namespace. Clients that use these tokens must log in again", p.droppedTokens))
 	}
 }
 
-// detachLease clears the lease's reference to the old quotas. It also clears the lease's owner if the owning token is not imported.
+// detachLease clears the lease's reference to a quota of the old cluster. It also clears the lease's owner if the owning token is
+// not imported.
 func (p *exportImporter) detachLease(l *lease.Lease, nsID string) {
 	l.Quota = ""
 	id, ownerNS, ok := strings.Cut(l.Owner, ".")

@@ -48,7 +48,7 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 		}
 		return p.importNamespaceRecord(ctx, w, nsID, rest, value)
 	}
-	return nil // specific to the old cluster, or already read by planExport
+	return nil // any other record is specific to the old cluster, or planExport has already read it
 }
 
 // put writes one record.
@@ -59,8 +59,8 @@ func (w *batchWriter) put(ctx context.Context, key string, value []byte) error {
 	})
 }
 
-// mapNamespace returns the ID that a namespace of the export has in this cluster, and the suffix to append to that namespace's
-// lease IDs.
+// mapNamespace converts a namespace ID from the export to the ID in this cluster. It also returns the suffix to append to that
+// namespace's lease IDs.
 func (p *exportImporter) mapNamespace(nsID string) (id, suffix string) {
 	if nsID == namespace.RootID {
 		return p.dest.ID, lease.Suffix(p.dest.ID)
@@ -75,7 +75,7 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 	part, name, _ := strings.Cut(rest, "/")
 	switch part {
 	case "mounts", "audit":
-		return nil // saveTables writes the tables
+		return nil // saveTables writes the mount table; audit settings are not imported from an export
 	case "quota":
 		if name == "rules" && nsID == namespace.RootID {
 			p.report.AddLoss("sys/quotas", "not imported: quotas apply to the whole cluster. Set them in the root namespace")
@@ -107,7 +107,7 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 	return w.put(ctx, "ns/"+id+"/"+rest, value)
 }
 
-// keepsToken reports whether a record of a namespace's token store is imported. From the old root namespace, only roles are
+// keepsToken reports whether to import a record from a namespace's token store. From the old root namespace, only token roles are
 // imported.
 func (p *exportImporter) keepsToken(nsID, name string, value []byte) bool {
 	kind, id, _ := strings.Cut(name, "/")
@@ -140,7 +140,7 @@ func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWrite
 	})
 }
 
-// importLease stores a lease, whose ID encodes its namespace. The lease record of a token is empty.
+// importLease stores a lease. A lease's ID encodes the lease's namespace. For a token's lease, value is empty.
 func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, leaseID string, value []byte) error {
 	id, suffix := p.mapNamespace(nsID)
 	if len(value) == 0 {
@@ -163,7 +163,8 @@ func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, 
 	return w.put(ctx, "ns/"+id+"/lease/id/"+leaseID+suffix, text)
 }
 
-// importDueKey stores an entry of the due index. The entry's key has the format kind/time/item.
+// importDueKey stores an entry of lease/due/, the index of expiry times and scheduled work. The entry's key has the format
+// kind/time/item.
 func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key string) error {
 	parts := strings.SplitN(key, "/", 3)
 	if len(parts) != 3 {

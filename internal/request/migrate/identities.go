@@ -22,7 +22,7 @@ const (
 	typeLocalAliases = "type.googleapis.com/identity.LocalAliases"
 )
 
-// oldEntity is an entity with the settings of its TOTP secrets, keyed by method ID.
+// oldEntity is an entity together with the settings of its TOTP secrets. The secrets field is keyed by MFA method ID.
 type oldEntity struct {
 	*identity.Entity
 	secrets map[string]*mfa.TOTPConfig
@@ -99,8 +99,8 @@ func (r *source) readLocalAliases(buckets string) (map[string][]identity.Alias, 
 	})
 }
 
-// importEntity stores e. If its name is not valid here, the entity is renamed. A renamed entity is also disabled, because policy
-// templates may depend on the name.
+// importEntity stores e. If this server does not accept e's name, the entity is renamed. A renamed entity is also disabled,
+// because policy templates may depend on the name.
 func (r identityImporter) importEntity(ctx context.Context, tx *storage.Tx, ns *oldNamespace, e *identity.Entity) error {
 	ns.policies.recordAssigned(e.Policies)
 	r.report.Counts["entities"]++
@@ -113,8 +113,8 @@ func (r identityImporter) importEntity(ctx context.Context, tx *storage.Tx, ns *
 	return refuseImport(err, "the entity "+e.ID)
 }
 
-// importGroup stores g. If its name is not valid here, the group is renamed. If a policy template may depend on that name, the
-// import fails instead.
+// importGroup stores g. If this server does not accept g's name, the group is renamed. But if the namespace's policy templates
+// may depend on group names, the import fails instead.
 func (r identityImporter) importGroup(ctx context.Context, tx *storage.Tx, ns *oldNamespace, g *identity.Group) error {
 	ns.policies.recordAssigned(g.Policies)
 	r.report.Counts["groups"]++
@@ -127,16 +127,16 @@ func (r identityImporter) importGroup(ctx context.Context, tx *storage.Tx, ns *o
 	return refuseImport(err, "the group "+g.ID)
 }
 
-// refuseImport turns a validation error into an error that fails the whole import. It is for objects that can be neither stored
-// nor skipped.
+// refuseImport turns a validation error into an error that fails the whole import. Use it when an object cannot be stored and is
+// not safe to skip.
 func refuseImport(err error, label string) error {
 	if engine.KindOf(err) == engine.Invalid {
-		return engine.Invalidf("nothing was imported, because %s is not valid here: %v. Change or delete it on the old server, and import again", label, err)
+		return engine.Invalidf("nothing was imported, because %s is not valid on this server: %v. Change or delete it on the old server, and import again", label, err)
 	}
 	return err
 }
 
-// importGroups imports the groups, and returns the group IDs of each entity.
+// importGroups imports the groups. It returns a map from each entity's ID to the IDs of that entity's groups.
 func (r identityImporter) importGroups(ctx context.Context, ns *oldNamespace, w *batchWriter, buckets string) (map[string][]string, error) {
 	all, members := map[string]*identity.Group{}, map[string][]string{}
 	if err := r.eachPackedItem(typeGroup, buckets, func(_ string, message []byte) error {
@@ -181,7 +181,7 @@ func (r *source) countOrReport(label, apiPath string, err error) error {
 func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, message []byte) error) error {
 	return r.eachRecord(prefix, func(_ string, bucket []byte) error {
 		return takeover.EachField(bucket, func(f takeover.Field) error {
-			if f.ID != 2 && f.ID != 3 { // the items are in a list, or in a map on newer servers
+			if f.ID != 2 && f.ID != 3 { // field 2 lists the items; newer servers use a map in field 3
 				return nil
 			}
 			id, packed, err := readPair(f.Bytes)

@@ -13,7 +13,7 @@ import (
 )
 
 // importLeases imports the leases of secrets. It includes expired and irrevocable leases, because their secrets still work until
-// this server revokes the leases. Token leases are read with the tokens.
+// this server revokes the leases. The leases of tokens are read when the tokens are imported.
 func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error {
 	if err := r.snapshot.Skip(ns.prefix + "sys/expire/token/"); err != nil {
 		return err
@@ -49,7 +49,7 @@ func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error
 	return w.flush(ctx)
 }
 
-// convertLease converts an old lease. It does not set the owner.
+// convertLease converts a lease from the old server. It does not set the token that owns the lease.
 func (r tokenImporter) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lease, error) {
 	e := ns.findMount(old.Path)
 	if e == nil {
@@ -72,8 +72,8 @@ func (r tokenImporter) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lea
 	return l, nil
 }
 
-// bindToToken makes l expire no later than its token, because the old server would have revoked them together. The raw argument
-// is that token's ID.
+// bindToToken makes l expire no later than its token, because the old server would have revoked the lease with the token. The raw
+// argument is that token's ID.
 func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldNamespace, l *lease.Lease, raw string, keys token.OldKeys) (err error) {
 	if parent, expires, ok := keys.BatchParent(raw); ok {
 		raw = parent
@@ -84,7 +84,7 @@ func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldN
 	case node.state == tokenRevoked:
 		capExpiry(l, time.Now().Unix())
 	case node.state == tokenWithheld:
-		capExpiry(l, node.expires) // the token's client can still use the secret until then
+		capExpiry(l, node.expires) // the client can still use the secret until its token would have expired
 	default:
 		tokens := node.ns.tokens
 		l.Owner, err = tokens.Lend(ctx, tx, &token.Token{ID: tokens.IDOf(raw)}, ns.id)
@@ -113,7 +113,7 @@ func (ns *oldNamespace) findMount(path string) *mount.Entry {
 	return nil
 }
 
-// prepareEngine returns the engine of the mount e. The engine is cached until releasePrepared.
+// prepareEngine returns the engine of the mount e. The engine is cached until releasePrepared is called.
 func (r tokenImporter) prepareEngine(ns *oldNamespace, e *mount.Entry) (*mount.Mounted, error) {
 	if m := r.prepared[e.UUID]; m != nil {
 		return m, nil

@@ -12,8 +12,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// defaultLockout is Vault's lockout duration for a mount that does not set one. The old server's configuration file is not
-// available here.
+// defaultLockout is Vault's lockout duration for a mount that does not set one. The old server's configuration file may set
+// another duration, but the import cannot read that file.
 const defaultLockout = 15 * time.Minute
 
 // importLockouts imports the users who are still locked out. A record's key contains the namespace, mount accessor and alias. The

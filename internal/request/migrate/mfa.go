@@ -20,7 +20,8 @@ type mfaImporter struct {
 	writer *batchWriter
 }
 
-// importConfig imports the methods and enforcements that are stored in ns. Each record specifies the namespace that it belongs to.
+// importConfig imports the methods and enforcements that are stored in ns. A record stored in ns can belong to another namespace,
+// which the record identifies.
 func (r mfaImporter) importConfig(ctx context.Context, ns *oldNamespace) error {
 	if err := r.eachRecord(ns.prefix+"sys/login-mfa/method/", func(_ string, value []byte) error { return r.importMethod(ctx, ns, value) }); err != nil {
 		return err
@@ -28,7 +29,7 @@ func (r mfaImporter) importConfig(ctx context.Context, ns *oldNamespace) error {
 	return r.eachRecord(ns.prefix+"sys/login-mfa/enforcement/", func(_ string, value []byte) error { return r.importEnforcement(ctx, ns, value) })
 }
 
-// owner returns the imported namespace with the given old ID, or nil. A record without an ID belongs to ns.
+// owner returns the imported namespace with the given old ID, or nil. If id is empty, it returns ns.
 func (r mfaImporter) owner(ns *oldNamespace, id string) *oldNamespace {
 	if id == "" {
 		return ns
@@ -74,8 +75,8 @@ func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value [
 	}))
 }
 
-// readTOTP parses the settings of a method, or the settings that an entity's secret was generated with. The first six fields of
-// both messages are the same.
+// readTOTP parses TOTP settings, either of a method or of an entity's secret. The protobuf messages for both have the same first
+// six fields.
 func readTOTP(b []byte, isMethod bool) (*mfa.TOTPConfig, error) {
 	m := &mfa.TOTPConfig{Algorithm: "SHA1"}
 	err := takeover.EachField(b, func(f takeover.Field) error {
@@ -114,7 +115,7 @@ func (r mfaImporter) importEnforcement(ctx context.Context, ns *oldNamespace, va
 	}
 	apiPath := ns.path + "identity/mfa/login-enforcement/" + e.Name
 	if slices.ContainsFunc(e.Methods, func(id string) bool { return r.mfaMethods[id].TOTP == nil }) {
-		r.report.Alert(apiPath, "the enforcement requires an MFA method that is not imported, so logins that depend on that method are refused. Add a TOTP or passkey method to the enforcement")
+		r.report.Alert(apiPath, "one of the enforcement's MFA methods is not imported, so logins that depend on that method are refused. Add a TOTP or passkey method to the enforcement")
 	}
 	r.report.Counts["MFA enforcements"]++
 	return r.writer.do(ctx, func(tx *storage.Tx) error {
@@ -153,8 +154,8 @@ func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err erro
 	return e, namespaceID, err
 }
 
-// importSecrets imports an entity's TOTP secrets. Only the secrets that the entity lists are valid, because the old server may
-// keep the key of a destroyed secret.
+// importSecrets imports an entity's TOTP secrets. It imports only the secrets that the entity lists, because a destroyed secret's
+// key may remain in the old server's storage.
 func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *oldEntity) error {
 	for id, settings := range e.secrets {
 		m, ok := r.mfaMethods[id]
@@ -180,7 +181,7 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 	return nil
 }
 
-// readSecret parses one entry of an entity's secrets, and returns the method's ID and the secret's settings.
+// readSecret parses one entry in an entity's map of MFA secrets. It returns the MFA method's ID and the secret's settings.
 func readSecret(entry []byte) (method string, settings *mfa.TOTPConfig, err error) {
 	id, secret, err := readPair(entry)
 	if err != nil {

@@ -25,9 +25,9 @@ import (
 
 // Config describes the cluster that receives an import.
 type Config struct {
-	Store storage.Store // an open barrier
-	// Scratch is an empty store that holds the import until it is committed. If Scratch is nil, the import writes directly to
-	// Store. Leave it nil only if the cluster is not in use yet. The caller must then discard the cluster after an error.
+	Store storage.Store // the cluster's storage, behind an unsealed barrier
+	// Scratch is an empty store that holds the imported data until the import commits. If Scratch is nil, the import writes
+	// directly to Store. Leave Scratch nil only if the cluster is not in use yet, and discard that cluster if the import fails.
 	Scratch storage.Store
 	Mounts  *mount.Manager
 	Plugins *catalog.Catalog
@@ -39,8 +39,8 @@ type Config struct {
 type Options struct {
 	DryRun     bool // write nothing
 	FailOnLoss bool // write nothing if anything would be lost
-	// Namespace is the path of the existing namespace that receives the old root namespace and its descendants. If it is empty,
-	// the import goes to the root namespace of a new cluster.
+	// Namespace is the path of an existing namespace. The import puts the old root namespace and its descendants there. If it is
+	// empty, the import goes to the root namespace of a new cluster.
 	Namespace string
 	// InPlace means that this cluster replaces the old one on the same machines, so the old cluster's audit devices are imported
 	// too.
@@ -52,12 +52,12 @@ type importRun struct {
 	Config
 	*source
 	options  Options
-	store    storage.Store             // receives the writes; it is the staging field if that is set, and otherwise Config.Store
+	store    storage.Store             // receives the import's writes: the same as staging, or Config.Store if staging is nil
 	staging  *stage.Store              // nil if Config.Scratch is nil
 	prepared map[string]*mount.Mounted // engines that convert leases and logins, by mount UUID
 }
 
-// Run imports an unsealed snapshot. If it fails, the cluster is unchanged.
+// Run imports an unsealed snapshot. If the import fails, the cluster is unchanged.
 func Run(ctx context.Context, c Config, snapshot *foreign.Snapshot, o Options) (*takeover.Report, error) {
 	if c.Audit == nil {
 		return nil, errors.New("migrate: Config.Audit is missing: pass the session's audit journal")
@@ -69,13 +69,13 @@ func Run(ctx context.Context, c Config, snapshot *foreign.Snapshot, o Options) (
 		}
 		return r.importAll(ctx)
 	})
-	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // the error identifies the record, so the wrapping context adds nothing
+	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // the RecordError already identifies the record, so drop the errors that wrap it
 		return nil, damage
 	}
 	return report, err
 }
 
-// importAll imports everything that the plan method has found.
+// importAll imports everything that r.plan has found.
 func (r *importRun) importAll(ctx context.Context) error {
 	for _, ns := range r.namespaces {
 		for _, m := range ns.mounts {

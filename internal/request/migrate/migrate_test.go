@@ -34,8 +34,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// The snapshot in testdata is from OpenBao 2.6.2. answers.json has that server's API responses by path, and given.json has the
-// values that the server issued to clients.
+// The snapshot in testdata is from OpenBao 2.6.2. The file answers.json has that server's API responses by path. The file
+// given.json has the values that the server issued to clients.
 const testdataDir = "testdata/openbao-2.6.2/"
 
 func readTestdata[T any](t testing.TB, name string) (out T) {
@@ -150,14 +150,14 @@ func roundTripJSON(t *testing.T, v any) (out any) {
 	return out
 }
 
-// unsupportedParameters exist only on the old server. They were not set there.
+// unsupportedParameters exist only on the old server. None of them was set when the test data was recorded.
 var unsupportedParameters = []string{
 	"current_metadata_version", "metadata_cas_required", "oauth2_metadata", "oidc_disable_confirmation", "token_policies_template_claims",
 	"token_strictly_bind_ip", "override_allowed_server_names", "status", "ocsp_ca_certificates", "ocsp_enabled", "ocsp_fail_open", "ocsp_query_all_servers", "ocsp_servers_override", "use_pre111_group_cn_behavior",
 }
 
-// differences lists the values of the old response that are missing or different in the new one. It treats null, an empty list and
-// an empty object as equal.
+// differences lists the values in the old server's response that are missing or different in this server's response. It treats
+// null, an empty list and an empty object as equal.
 func differences(apiPath string, before, after any) []string {
 	old, ok := before.(map[string]any)
 	if now, both := after.(map[string]any); ok && both {

@@ -13,13 +13,14 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 )
 
-// planMount adds m to the mount table of ns, or reports why it is not imported.
+// planMount adds m to the mount table of ns, or reports why m is not imported.
 func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount) error {
 	e, apiPath := m.entry(), ns.path+m.apiPath()
 	if e.Fixed() {
 		return r.tuneBuiltin(ns, m, e)
 	}
-	// Clear the path even if m is not imported. The policies, tokens and leases for m must not apply to another mount at that path.
+	// Clear the path even if m is not imported. Otherwise, the policies, tokens and leases imported for m could apply to an
+	// existing mount at that path.
 	if err := r.clearMountPath(ctx, ns, e); err != nil {
 		return err
 	}
@@ -58,11 +59,11 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 }
 
 func unknownTuningReason(m *oldMount) string {
-	return fmt.Sprintf("it is tuned with %s, which this server does not support. These settings may restrict access. Reset them on the old server, and import again", strings.Join(m.Config.unknown, ", "))
+	return fmt.Sprintf("it has tuning settings that this server does not support: %s. These settings may restrict access. Reset them on the old server, and import again", strings.Join(m.Config.unknown, ", "))
 }
 
-// tuneBuiltin applies the settings of m to one of the server's built-in mounts. The mount keeps its UUID, because no engine owns
-// its data.
+// tuneBuiltin applies the settings of m to one of the server's built-in mounts. The built-in mount keeps its UUID in this
+// cluster, because no engine owns that mount's data.
 func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) error {
 	if len(m.Config.unknown) > 0 { // a built-in mount cannot be left out of the import
 		return engine.Invalidf("nothing was imported: the built-in mount %s%s cannot be skipped, and %s", ns.path, e.Path, unknownTuningReason(m))
@@ -75,7 +76,7 @@ func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) er
 	if untuned, _ := defaults.Find(e.Path); untuned != nil && !sameJSON(existing.Config, untuned.Config) && !sameJSON(existing.Config, e.Config) {
 		return engine.Invalidf("nothing was imported: %s%s is already tuned on this cluster, and an import never overwrites settings. Reset the mount's settings, and tune the mount again after the import", ns.path, e.Path)
 	}
-	if existing.Config = e.Config; !ns.moved { // in a non-root destination, the old accessor may clash with one in the root namespace
+	if existing.Config = e.Config; !ns.moved { // an import into a non-root namespace drops the old accessor, which the root namespace may already use
 		existing.Accessor, existing.Description = e.Accessor, e.Description
 	}
 	return nil
@@ -99,7 +100,7 @@ func (r *importRun) isUnusedBuiltin(ns *oldNamespace, m *oldMount) (bool, error)
 	return true, nil
 }
 
-// importMount runs the import of the engine that serves m.
+// importMount has the engine that serves m import m's data.
 func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMount) error {
 	apiPath, prefix := ns.path+m.apiPath(), m.storagePrefix(ns)
 	if m.lossReason != "" {
@@ -107,7 +108,7 @@ func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMou
 	}
 	e, ok := ns.table.Find(m.apiPath())
 	if !ok || e.Fixed() {
-		return nil // the server imports the records of built-in mounts itself
+		return nil // built-in mounts are imported by other steps of this package, not by an engine
 	}
 	mounted, err := r.Mounts.Prepare(ns.id, *e)
 	if err != nil {

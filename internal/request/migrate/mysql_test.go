@@ -13,12 +13,12 @@ import (
 )
 
 // The test recreates the users and passwords that Vault left in its database. The imported lease and passwords must work with
-// them.
+// those users.
 func TestMySQLOfVault(t *testing.T) {
 	old, db := vaultdata.Load(t, "mysql"), mysqltest.New(t)
 	user := old.Value(t, "user")
 	db.Query(t, fmt.Sprintf("CREATE USER keeper IDENTIFIED BY '%s', app IDENTIFIED BY '%s', '%s'@'127.0.0.%%'; GRANT ALL ON *.* TO keeper WITH GRANT OPTION", old.Value(t, "root"), old.Value(t, "static"), user))
-	db.Query(t, "CREATE USER keeper@'10.%' IDENTIFIED BY 'other', app@'10.%' IDENTIFIED BY 'other'") // Vault never changed these
+	db.Query(t, "CREATE USER keeper@'10.%' IDENTIFIED BY 'other', app@'10.%' IDENTIFIED BY 'other'") // Vault never changed these accounts' passwords
 	const otherHosts = "SELECT authentication_string FROM mysql.user WHERE Host = '10.%' ORDER BY User"
 	before := db.Query(t, otherHosts)
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
@@ -30,7 +30,7 @@ func TestMySQLOfVault(t *testing.T) {
 		if details["tls_server_name"] != "db" || details["tls_skip_verify"] != true || details["tls_ca"] == nil || details["tls_certificate_key"] != nil {
 			t.Errorf("connection details %v", details)
 		}
-		s.Must(s.Root, engine.Update, "database/config/my", fmt.Sprintf(`{"connection_url":%q}`, db.URL())) // only the port differs
+		s.Must(s.Root, engine.Update, "database/config/my", fmt.Sprintf(`{"connection_url":%q}`, db.URL())) // the URL differs from the imported one only in its port
 		s.Must(s.Root, engine.Update, "sys/leases/renew", fmt.Sprintf(`{"lease_id":%q}`, old.Value(t, "lease")))
 		s.Must(s.Root, engine.Update, "sys/leases/revoke", fmt.Sprintf(`{"lease_id":%q,"sync":true}`, old.Value(t, "lease")))
 		if hosts := db.Hosts(t, user); len(hosts) > 0 {

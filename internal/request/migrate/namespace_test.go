@@ -37,7 +37,7 @@ func exportRecords(t *testing.T, s *activetest.Server) migrate.Records {
 	}
 }
 
-// checkOrgNamespace compares the responses in the namespace org with those of the old root namespace.
+// checkOrgNamespace checks that the namespace "org" returns the same responses as the old server's root namespace did.
 func checkOrgNamespace(t *testing.T, s *activetest.Server, report *takeover.Report) {
 	t.Helper()
 	responses := readTestdata[map[string]any](t, "answers.json")

@@ -25,7 +25,7 @@ type oldOIDC struct {
 	Type              int           `json:"type"` // client type; 1 means public
 	ClientCredentials bool          `json:"client_credentials"`
 	AuthorizationCode *bool         `json:"authorization_code"` // OpenBao only
-	TokenTTL          time.Duration `json:"token_ttl"`          // set only for a role
+	TokenTTL          time.Duration `json:"token_ttl"`          // only roles have this field
 }
 
 // oldSigningKey is a named OIDC key. Its previous key pairs are stored separately, under public_keys/.
@@ -65,7 +65,7 @@ func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *b
 		name := strings.TrimPrefix(key, identityPrefix+"oidc_tokens/named_keys/")
 		k, err := r.readSigningKey(key, identityPrefix)
 		if err != nil {
-			if name == "default" { // if this key were skipped, the built-in default key would allow every client
+			if name == "default" { // if this key were skipped, the built-in default key would replace it and allow every client
 				return refuseImport(engine.Invalidf("%v", err), ns.path+"identity/oidc/key/default")
 			}
 			r.report.AddLoss(ns.path+"identity/oidc/key/"+name, "not imported, so the roles and clients that use this key get no tokens: "+err.Error())
@@ -128,7 +128,8 @@ func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key strin
 }
 
 // readSigningKey reads and converts a named key. If the key was never used, readSigningKey generates its first key pairs. It
-// returns nil for the default key if that key is unused and allows all clients. This server's built-in default key is then used.
+// returns nil if the key is named "default", was never used and allows all clients. This server's built-in default key is then
+// used.
 func (r identityImporter) readSigningKey(key, identityPrefix string) (*oidc.Key, error) {
 	var old oldSigningKey
 	if _, err := r.readJSON(key, &old); err != nil {

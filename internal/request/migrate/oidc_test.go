@@ -99,8 +99,8 @@ func patchedSnapshot(t *testing.T, values map[string][]byte) *foreign.Snapshot {
 	return unsealSnapshot(t, repack(t, storedRecords(t), openSnapshot(t), values))
 }
 
-// repack builds a snapshot from the encrypted records in all and the plaintext records in values. It encrypts values with a key of
-// the given snapshot.
+// repack builds a snapshot from two maps of records. The map "all" is already encrypted. The map "values" is plaintext, and
+// repack encrypts it with a key of the snapshot "from".
 func repack(t *testing.T, all map[string][]byte, from *foreign.Snapshot, values map[string][]byte) *bytes.Buffer {
 	t.Helper()
 	for term, key := range from.EncryptionKeys() {

@@ -24,7 +24,7 @@ type oldToken struct {
 	Created        int64             `json:"creation_time"` // Unix seconds
 	TTL            time.Duration     `json:"ttl"`
 	ExplicitMaxTTL time.Duration     `json:"explicit_max_ttl"`
-	Role           string            `json:"role"` // a role of auth/token/; a login's role is in Meta
+	Role           string            `json:"role"` // the token role, if any; an auth method's role is in Meta instead
 	Period         time.Duration     `json:"period"`
 	EntityID       string            `json:"entity_id"`
 	BoundCIDRs     []string          `json:"bound_cidrs"`
@@ -98,8 +98,8 @@ func (r *source) readToken(ns *oldNamespace, key string) (*storedToken, error) {
 	}
 	t := &storedToken{name: path.Base(key)}
 	// Four fields are safe to ignore. The type is redundant, because only service tokens are stored. The namespace_id is redundant,
-	// because the storage key identifies the namespace. The external_id is the token's long format, and internal_meta is only
-	// informational.
+	// because the storage key identifies the namespace. The external_id is the same token in its longer format. The internal_meta
+	// is only informational.
 	if t.unknown, err = takeover.Decode(value, &t.oldToken, "type", "namespace_id", "external_id", "internal_meta"); err != nil || t.ID == "" {
 		return nil, takeover.Malformed("the record at %s", key)
 	}
@@ -121,8 +121,8 @@ func stricterLimit[T ~int | ~int64](a, b T) T {
 	return min(a, b)
 }
 
-// revoked reports whether the old server would reject the token at the time given by now. The old server would then also revoke the
-// token, its children and its leases.
+// revoked reports whether the old server would reject the token at the time given by now. On rejecting a token, the old server
+// also revokes it, along with its children and leases.
 func (t *storedToken) revoked(now time.Time) bool {
 	switch {
 	case t.NumUses < 0:

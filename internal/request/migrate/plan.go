@@ -79,30 +79,29 @@ func (r *importRun) openDestination(ctx context.Context, ns *oldNamespace) (err 
 	return nil
 }
 
-// clearMountPath removes an empty mount at the path of e. It fails if that mount has data, or if the data of e is already in the
-// cluster.
+// clearMountPath removes any existing mount at e's path. It fails if that mount has data, or if e's data is already in the cluster.
 func (r *importRun) clearMountPath(ctx context.Context, ns *oldNamespace, e mount.Entry) error {
 	if apiPath, ok := r.dest.mounts[e.UUID]; ok {
 		return engine.Invalidf("nothing was imported: the mount %s%s already exists in this cluster at %s; you can import the same data into a cluster only once", ns.path, e.Path, apiPath)
 	}
 	if disabled, err := mount.Disabled(ctx, r.Store, e.UUID); err != nil {
 		return err
-	} else if disabled { // the sweeper would delete the imported data too
+	} else if disabled { // the cleanup of the disabled mount would delete the imported data too
 		return engine.Invalidf("nothing was imported: an earlier copy of the mount %s%s is still being deleted; wait until its leases are revoked", ns.path, e.Path)
 	}
 	if existing, ok := ns.table.Find(e.Path); ok {
 		if empty, err := r.requireEmpty(ctx, mount.DataPrefix(existing.UUID)); err != nil {
 			return err
 		} else if !empty {
-			return engine.Invalidf("nothing was imported: an engine with data is already mounted at %s%s; disable it, or import into a new cluster", ns.path, e.Path)
+			return engine.Invalidf("nothing was imported: the mount at %s%s already contains data; disable that mount, or import into a new cluster", ns.path, e.Path)
 		}
 		ns.table.Entries = slices.DeleteFunc(ns.table.Entries, func(x mount.Entry) bool { return x.Path == e.Path })
 	}
 	return nil
 }
 
-// saveTables writes the mount tables and the new namespaces. It runs last, so that a namespace change made earlier during the
-// import causes no conflict.
+// saveTables writes the mount tables and the new namespaces. It runs last, so that a change to the cluster's namespaces while the
+// earlier steps run causes no write conflict.
 func (r *importRun) saveTables(ctx context.Context) error {
 	var adopted []namespace.Adopted
 	w := &batchWriter{store: r.store}

@@ -21,7 +21,7 @@ type policyUse struct {
 	stored         map[string]bool // the names of the old server's policies
 	assigned       []string        // policy names that entities and groups refer to, but that the old server does not store
 	templated      []*policy.Policy
-	usesGroupNames bool // a template may depend on the name of a group
+	usesGroupNames bool // true if a policy template may depend on a group's name
 }
 
 // recordAssigned records that an entity or group has these policies.
@@ -76,18 +76,18 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 var errSentinel = engine.Invalidf("nothing was imported: the old server has Sentinel policies, and this server cannot enforce them. Replace them with ACL policies first")
 
 // importPolicy stores one policy. A policy is never skipped, because its restrictions would then stop applying to the tokens
-// that have the policy. Any part that this server cannot interpret denies access instead.
+// that have the policy. If this server cannot interpret part of the policy, that part denies access instead.
 func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNamespace, name string, p oldPolicy) error {
 	apiPath, text, parsed := ns.path+"sys/policies/acl/"+name, p.Raw, policy.Salvage(name, p.Raw)
 	_, parseErr := policy.Parse(name, text)
 	switch {
 	case parsed.DeniesAll:
-		r.report.Alert(apiPath, fmt.Sprintf("the policy cannot be parsed, so tokens that have it are denied every request until you rewrite the policy: %v", parseErr))
+		r.report.Alert(apiPath, fmt.Sprintf("the policy cannot be parsed: %v. Until you rewrite the policy, every request by a token with this policy is denied", parseErr))
 	case !p.Expiration.IsZero():
 		text = denyPaths(parsed.Policy)
-		r.report.Alert(apiPath, "the policy would expire at "+p.Expiration.UTC().Format(time.RFC3339)+", but policies cannot expire on this server. The imported policy denies all of its paths instead. Write the policy again, and delete it at the expiry time")
+		r.report.Alert(apiPath, "the policy would expire at "+p.Expiration.UTC().Format(time.RFC3339)+", but policies cannot expire on this server. Instead, the imported policy denies every path that the old policy names. To restore access, write the policy again without an expiry. Delete the policy yourself when it should expire")
 	case len(parsed.Denied) > 0:
-		r.report.Alert(apiPath, fmt.Sprintf("the policy uses a feature that this server cannot enforce, so tokens that have the policy are denied %s until you rewrite it. The policy's other rules still apply", strings.Join(parsed.Denied, ", ")))
+		r.report.Alert(apiPath, fmt.Sprintf("the policy uses a feature that this server cannot enforce. Until you rewrite the policy, its tokens are denied access to %s. The policy's other rules still apply", strings.Join(parsed.Denied, ", ")))
 	case parseErr != nil:
 		r.report.Note(apiPath, fmt.Sprintf("the policy works as before, but this server will reject the same text if you write the policy again: %v", parseErr))
 	case len(parsed.Rules) > 0:
@@ -106,8 +106,9 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 	return nil
 }
 
-// storePolicy stores a policy. It fails the import if this cluster has a different policy with that name, because either the
-// existing or the imported tokens would then get the wrong rules. Only an unmodified default policy is replaced.
+// storePolicy stores a policy. It fails the import if this cluster has a different policy with that name. Keeping either policy
+// would give the other policy's tokens the wrong rules. The exception is this cluster's default policy, which is replaced if it
+// is unmodified.
 func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Store, name, text string) error {
 	existing, found, err := acls.Text(ctx, tx, name)
 	if err != nil {

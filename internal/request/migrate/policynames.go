@@ -12,7 +12,7 @@ import (
 )
 
 // checkExistingPolicies fails the import if an imported object refers to a policy that only this cluster has. On the old server,
-// that name granted nothing. The check marks records as read, so it must run after the unread records have been reported.
+// the reference granted nothing. The check marks records as read, so it must run after the unread records have been reported.
 func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace) error {
 	existing, err := acl.Open(ns.id, ns.identities).Names(ctx, storage.Begin(r.store))
 	if err != nil {
@@ -48,8 +48,8 @@ func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace)
 	return nil
 }
 
-// grantedPolicies returns the policy names and patterns in a stored JSON object. It works for any auth method, because the names of
-// fields that list policies always contain "policies".
+// grantedPolicies returns the policy names and patterns in a stored JSON object. It works for any auth method, because a field
+// that lists policies always has "policies" in its name.
 func grantedPolicies(record []byte) (names []string) {
 	var fields map[string]json.RawMessage
 	_ = json.Unmarshal(record, &fields) // a record that is not a JSON object has no policies
@@ -62,7 +62,8 @@ func grantedPolicies(record []byte) (names []string) {
 	return names
 }
 
-// matchesPolicy reports whether pattern can match name. It treats everything from the first to the last "*" as one wildcard.
+// matchesPolicy reports whether pattern can match name. In pattern, everything from the first "*" to the last "*" counts as one
+// wildcard.
 func matchesPolicy(pattern, name string) bool {
 	parts := strings.Split(strings.ToLower(strings.TrimSpace(pattern)), "*")
 	if len(parts) == 1 {

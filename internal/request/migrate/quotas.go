@@ -29,7 +29,7 @@ type oldQuota struct {
 // rule converts the quota to this server's format.
 func (q *oldQuota) rule() quota.Rule {
 	path := q.Mount + q.Suffix
-	if q.Namespace != namespace.RootID { // the paths of other namespaces end in a slash
+	if q.Namespace != namespace.RootID { // q.Namespace is then a namespace path that ends in a slash
 		path = q.Namespace + path
 	}
 	rule := quota.Rule{ID: q.ID, Type: q.Type, Name: strings.ToLower(q.Name), Path: path, Role: q.Role, Inheritable: q.Inheritable, MaxLeases: q.MaxLeases}
@@ -48,13 +48,13 @@ func (q *oldQuota) rule() quota.Rule {
 	return rule
 }
 
-// reportQuotas reports the quotas as lost. They cannot be imported into a namespace.
+// reportQuotas reports the quotas as lost. Quotas apply to the whole cluster, so an import into a non-root namespace skips them.
 func (r *importRun) reportQuotas() error {
 	for key, err := range r.snapshot.ListKeys("sys/quotas/") {
 		if err != nil {
 			return err
 		}
-		if strings.Count(key, "/") > 2 { // a quota, whose key is its API path
+		if strings.Count(key, "/") > 2 { // the record is a quota, and its storage key is also its API path
 			r.report.AddLoss(key, reasonClusterWide)
 		}
 	}
@@ -104,7 +104,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 		case sameJSON(rules.Config, quota.DefaultConfig()):
 			rules.Config = old
 		case !sameJSON(rules.Config, old):
-			r.report.AddLoss("sys/quotas/config", "not imported: this cluster keeps its existing settings")
+			r.report.AddLoss("sys/quotas/config", "not imported: this cluster keeps its existing quota settings")
 		}
 		for _, q := range all {
 			other := q.Name
@@ -112,7 +112,7 @@ func (r *importRun) importQuotas(ctx context.Context, ns *oldNamespace) error {
 				other = rules.Put(q)
 			}
 			if other != "" {
-				r.report.AddLoss("sys/quotas/"+q.Type+"/"+q.Name, "not imported: this cluster's quota "+other+" has the same name or path, and is kept")
+				r.report.AddLoss("sys/quotas/"+q.Type+"/"+q.Name, "not imported: this cluster's quota "+other+" has the same name or path, and stays in effect")
 				continue
 			}
 			r.report.Counts["quotas"]++

@@ -24,11 +24,12 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// patch replaces old with new in the records whose keys begin with prefix. With old == "" it stores new at prefix.
+// patch replaces old with new in the records whose keys begin with prefix. If old is empty, the patch stores new as a record
+// whose key is prefix.
 type patch struct{ prefix, old, new string }
 
-// loadRestricted loads the Vault test data that contains access restrictions. Patches add the records that Vault can write only
-// with a licence or a cloud account.
+// loadRestricted loads the Vault test data that contains access restrictions. The patches argument adds records that Vault would
+// write only with a licence or a cloud account.
 func loadRestricted(t *testing.T, patches ...patch) *vaultdata.Cluster {
 	t.Helper()
 	c := vaultdata.Load(t, "restricted")
@@ -79,8 +80,8 @@ func wantDangerous(t *testing.T, report *takeover.Report, path, text string) {
 	}
 }
 
-// Service tokens, batch tokens and members of nested groups stay restricted by a policy even if this server cannot enforce that
-// policy as written.
+// A policy still restricts its holders even if this server cannot enforce the policy as written. The test covers service tokens,
+// batch tokens and members of nested groups.
 func TestPolicyHoldersGetNoMore(t *testing.T) {
 	for name, tc := range map[string]struct {
 		patches []patch
@@ -122,7 +123,7 @@ func TestExpiringPolicyGrantsNothing(t *testing.T) {
 	}
 }
 
-// A policy of the new cluster never applies to imported tokens, users, roles, entities or groups.
+// A policy that existed in the cluster before the import never applies to imported tokens, users, roles, entities or groups.
 func TestOwnPoliciesGrantNothing(t *testing.T) {
 	c := loadRestricted(t)
 	for name, want := range map[string]string{"wide": "another policy named", "of-token": "a token refers to", "of-user": "user of auth/userpass/ refers to",
@@ -137,7 +138,7 @@ func TestOwnPoliciesGrantNothing(t *testing.T) {
 	}
 }
 
-// The import fails if this server can neither enforce a restriction nor leave out the restricted object.
+// The import fails if an object has a restriction that this server cannot enforce, and the object cannot be skipped.
 func TestUnknownRestrictionsRefuseTheImport(t *testing.T) {
 	for want, patches := range map[string][]patch{
 		"Sentinel policies":        {{"sys/policy-egp/hours", "", "{}"}},
@@ -185,7 +186,7 @@ func TestLoginMFAIsImported(t *testing.T) {
 		c := loadRestricted(t, patches...)
 		c.Run(t, func(t *testing.T, s *activetest.Server) {
 			report, method := c.Import(t, s), c.Value(t, "method")
-			for user, mount := range map[string]string{"ada": "strict", "bob": "userpass", "cy": "userpass"} { // enforced by mount, by entity, by group
+			for user, mount := range map[string]string{"ada": "strict", "bob": "userpass", "cy": "userpass"} { // MFA is enforced for ada by mount, for bob by entity, and for cy by group
 				if passwordLogin(s, mount, user) != "" {
 					t.Errorf("%s: the password of %s is enough", kind, user)
 				}
@@ -381,8 +382,8 @@ func TestOwnMountDoesNotReplaceALostOne(t *testing.T) {
 	})
 }
 
-// During an in-place import, there is no active node yet. The first active node loads the lockouts, and later active nodes do not
-// restore the lockout of a user who was unlocked.
+// During an in-place import, there is no active node yet. The first active node loads the imported lockouts. If a user is then
+// unlocked, later active nodes do not lock that user out again.
 func TestLockoutsSurviveATakeoverInPlace(t *testing.T) {
 	c := loadRestricted(t)
 	c.Run(t, func(t *testing.T, s *activetest.Server) {

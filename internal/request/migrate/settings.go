@@ -8,23 +8,23 @@ import (
 	"strings"
 )
 
-// internalPrefixes are the key prefixes of two kinds of record: those that describe the old servers and their keys, and copies
-// of other records. Skipping these records is not a loss.
+// internalPrefixes are the key prefixes of records that describe the old servers and their keys. The list also covers records
+// that are copies of other records. Skipping these records is not a loss.
 var internalPrefixes = []string{
 	"core/activation-flags", "core/autoloaded-license", "core/autopilot/", "core/canary-keyring", "core/cluster/", "core/hsm/", "core/index-header-hmac-key",
 	"core/initialize-lock", "core/keyring", "core/leader", "core/license", "core/lock", "core/master", "core/plugin-catalog-initialized", "core/poison-pill", "core/raft/",
 	"core/recovery-", "core/replication/", "core/root-key", "core/seal-", "core/shamir-kek", "core/unseal-keys-backup", "core/upgrade/", "core/versions/", "core/wrapping/",
 	"sys/billing/", "sys/counters/", "sys/mfa/totpkeys/", "sys/sscGenCounter", "sys/uiconfig_plaintext",
-	// Each mount in use has been read or reported by now. The remaining records belong to disabled mounts and to the cubbyholes of
-	// revoked tokens.
+	// When this list is applied, the import has already read or reported every enabled mount. Any other record under these two
+	// prefixes belongs to a disabled mount or to a revoked token's cubbyhole.
 	"auth/", "logical/",
 }
 
 // settingsImporter imports the server-wide settings: audit, CORS, UI headers and lockouts.
 type settingsImporter struct{ *importRun }
 
-// importSettings imports the server-wide settings, and reports the records that are still unread. It runs after everything else is
-// read.
+// importSettings imports the server-wide settings, and reports any record of the snapshot that the import has not read. It must
+// therefore run after the other records have been imported.
 func (r *importRun) importSettings(ctx context.Context) error {
 	w, s := &batchWriter{store: r.store}, settingsImporter{r}
 	for _, ns := range r.namespaces {
@@ -44,19 +44,19 @@ func (r *importRun) importSettings(ctx context.Context) error {
 	return r.checkExistingPolicies(ctx, r.namespaces[0])
 }
 
-// reportEmpty reports the empty files of the file backend. A crash or a full disk can leave an empty file, either as a record or as
-// a temporary file.
+// reportEmpty reports each empty file in Vault's file storage backend. A crash or a full disk can leave a record's file or a
+// temporary file empty.
 func (r *source) reportEmpty() {
 	for _, key := range r.snapshot.EmptyKeys() {
 		report := r.report.AddLoss
-		if strings.HasPrefix(key, "sys/policy/") { // the policy may have denied access
+		if strings.HasPrefix(key, "sys/policy/") { // the lost policy may have had deny rules
 			report = r.report.Alert
 		}
 		report("sys/raw/"+key, "not imported: the record's file is empty, so Vault cannot read it either. Restore the file from a backup, or delete the file if a crash left it behind")
 	}
 }
 
-// reportUnsupported reports the known settings that are never imported, and skips the records in internalPrefixes.
+// reportUnsupported reports each known setting that the import does not support. It also skips the records under internalPrefixes.
 func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
 	for _, known := range []struct {
 		prefix, path, text string
@@ -86,7 +86,8 @@ func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace,
 	return nil
 }
 
-// reportUnread reports the unread records below prefix, and marks them as read. It adds one entry at apiPath for each feature.
+// reportUnread reports the unread records below prefix, and marks them as read. It adds one report entry for each feature, and
+// lists the entries under apiPath.
 func (r *source) reportUnread(prefix, apiPath string, report func(path, reason string)) error {
 	counts := map[string]int{}
 	for key, err := range r.snapshot.Unread(prefix) {
@@ -96,12 +97,13 @@ func (r *source) reportUnread(prefix, apiPath string, report func(path, reason s
 		counts[featureName(strings.TrimPrefix(key, prefix))]++
 	}
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		report(apiPath, fmt.Sprintf("not imported: data for %q, which this server cannot read (records: %d). Check whether you use that feature", name, counts[name]))
+		report(apiPath, fmt.Sprintf("not imported: this server cannot read the stored data for %q (number of records: %d). Check whether you use that feature", name, counts[name]))
 	}
 	return r.snapshot.Skip(prefix)
 }
 
-// featureName returns the first segment of a storage key that identifies a feature.
+// featureName returns the segment of a storage key that names the feature. It skips leading UUIDs and generic segments such as
+// "core" and "sys".
 func featureName(key string) string {
 	const uuidLength = 36
 	segments := strings.Split(key, "/")
