@@ -20,31 +20,31 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// source is the old cluster.
+// source reads the old cluster's data from a snapshot.
 type source struct {
 	snapshot   *foreign.Snapshot
 	dest       *destination
 	report     *takeover.Report
 	namespaces []*oldNamespace
 	tokenTree  tokenTree
-	byID       map[string]*oldNamespace // by old namespace ID
+	byID       map[string]*oldNamespace // keyed by the namespace's ID on the old server
 
-	mfaMethods map[string]mfa.Method // the imported methods, by ID
+	mfaMethods map[string]mfa.Method // the imported MFA methods, by ID
 }
 
-// oldNamespace is a namespace of the old cluster that is being imported.
+// oldNamespace is a namespace to import from the old cluster.
 type oldNamespace struct {
 	id, path string // "root" and "", or "a1b2C3" and "team/"
 	prefix   string // storage prefix: "", or "namespaces/<uuid>/"
 	adopted  *namespace.Adopted
-	moved    bool // the old root namespace, imported into a non-root namespace
+	moved    bool // true if this is the old root namespace and the destination is not the root namespace
 	mounts   []*oldMount
 	table    mount.Table // the mount table after the import
 
 	policies   policyUse
 	tokens     *token.Store
 	identities *identity.Store
-	issuers    map[string]string // new UUIDs of the auth methods, by path
+	issuers    map[string]string // maps each auth method's path to its mount UUID on this server
 }
 
 // oldMount is an entry of the old server's mount tables.
@@ -88,7 +88,7 @@ type oldConfig struct {
 	} `json:"user_lockout_config"`
 	PluginName string `json:"plugin_name"` // the real type of a mount whose type is "plugin"
 
-	unknown []string // settings that this server does not support, and that may be restrictions
+	unknown []string // unsupported settings, any of which might restrict access
 }
 
 // UnmarshalJSON also fills c.unknown.
@@ -98,7 +98,7 @@ func (c *oldConfig) UnmarshalJSON(b []byte) error {
 	if err := errors.Join(json.Unmarshal(b, (*plain)(c)), json.Unmarshal(b, &all)); err != nil {
 		return err
 	}
-	// These settings only enable features that this server does not have.
+	// The following settings can be ignored, because they only enable features that this server does not have.
 	all.Drop("allowed_managed_keys", "delegated_auth_accessors", "identity_token_key", "override_pinned_version")
 	if c.unknown = unknownFields[oldConfig](all); c.TokenType < 0 || c.TokenType >= len(tunableTokenTypes) {
 		c.unknown = append(c.unknown, "token_type")
@@ -106,7 +106,7 @@ func (c *oldConfig) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
-// unknownFields returns the names of the fields of r that are non-zero and have no matching JSON field in the struct T.
+// unknownFields returns the names of r's fields that the struct T has no JSON tag for. Fields with zero values are skipped.
 func unknownFields[T any](r takeover.Record) (names []string) {
 	fields := reflect.VisibleFields(reflect.TypeFor[T]())
 	for name := range r {
@@ -140,7 +140,8 @@ func (m *oldMount) mountType() string {
 	return kind
 }
 
-// resolve returns the mount's type and options on this server. Old servers may store an alias such as kv-v2 as the type.
+// resolve returns the type and options that the mount will have on this server. The type that the old server stored may be an alias,
+// such as kv-v2.
 func (m *oldMount) resolve() (kind string, options map[string]string) {
 	if kind = strings.TrimPrefix(m.Type, "ns_"); kind == "plugin" && m.Config.PluginName != "" {
 		kind = m.Config.PluginName
@@ -156,7 +157,8 @@ func (m *oldMount) resolve() (kind string, options map[string]string) {
 	return kind, m.Options
 }
 
-// tunableTokenTypes lists the token types that a mount can be tuned to, indexed by their stored numbers.
+// tunableTokenTypes lists the token types that a mount can be tuned to. The index is the number that the old server stores for
+// the type.
 var tunableTokenTypes = []string{"", "service", "batch", "default-service", "default-batch"}
 
 // entry converts m to an entry of this server's mount table.
@@ -206,7 +208,7 @@ func (r *source) readNamespaces() error {
 	root := &oldNamespace{id: r.dest.ID, path: r.dest.Path, moved: !r.dest.Root()}
 	r.mfaMethods = map[string]mfa.Method{}
 	r.namespaces, r.byID = []*oldNamespace{root}, map[string]*oldNamespace{namespace.RootID: root}
-	for i := 0; i < len(r.namespaces); i++ { // the loop appends child namespaces
+	for i := 0; i < len(r.namespaces); i++ { // r.namespaces grows as the loop finds child namespaces
 		prefix := r.namespaces[i].prefix + "core/namespaces/"
 		for key, err := range r.snapshot.ListKeys(prefix) {
 			if err != nil {
@@ -234,7 +236,7 @@ func (r *source) readNamespaces() error {
 			if n.UnlockKey != "" {
 				sum := sha256.Sum256([]byte(n.UnlockKey))
 				child.adopted.Locked, child.adopted.UnlockKey = true, sum[:]
-				r.report.Note(path, "the namespace is still locked, and its unlock key is unchanged")
+				r.report.Note(path, "the namespace was locked on the old server, and stays locked. Its unlock key is unchanged")
 			}
 			r.namespaces, r.byID[n.ID] = append(r.namespaces, child), child
 		}
@@ -252,8 +254,8 @@ func (r *source) readNamespaces() error {
 	return r.requireTable("core/auth", "auth/")
 }
 
-// requireTable fails if there are records below prefix, but no mount table at key. Those records would otherwise be mistaken for
-// the remains of disabled mounts.
+// requireTable fails if the mount table at key is missing although mount data exists below prefix. That data would otherwise be
+// mistaken for the remains of disabled mounts.
 func (r *source) requireTable(key, prefix string) error {
 	for name, err := range r.snapshot.ListKeys(key) {
 		if err != nil || name == key || strings.HasPrefix(name, key+"/") {
@@ -269,7 +271,7 @@ func (r *source) requireTable(key, prefix string) error {
 	return nil
 }
 
-// eachRecord calls visit for every record below prefix, with the record's key relative to prefix, and its value.
+// eachRecord calls visit with the name and value of every record below prefix. The name is the record's key without the prefix.
 func (r *source) eachRecord(prefix string, visit func(name string, value []byte) error) error {
 	for key, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {

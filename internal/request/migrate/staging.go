@@ -66,11 +66,11 @@ func explainError(err error, h *destination) error {
 		return engine.Invalidf("nothing was imported: %s already has %s, and an import never overwrites data; delete the existing item, or import into a new cluster or namespace", h.displayName(), describeKey(exists.Key))
 	}
 	if full, ok := errors.AsType[*stage.DiskFullError](err); ok {
-		return engine.Invalidf("nothing was imported: on the server's data volume, %v; enlarge the volume and run the import again", full)
+		return engine.Invalidf("nothing was imported: %v; enlarge the server's data volume and run the import again", full)
 	}
 	switch {
 	case errors.Is(err, storage.ErrUnknownOutcome):
-		text := "the active node lost leadership while committing the import, so either everything or nothing was imported. Run the import again; the second attempt is rejected if the first attempt succeeded"
+		text := "the active node lost leadership while committing the import, so the outcome is unknown: either everything or nothing was imported. Run the import again. If the first attempt succeeded, the second is rejected"
 		return &engine.Error{Kind: engine.Unavailable, Text: text, Err: fmt.Errorf("%v", err)}
 	case errors.Is(err, storage.ErrConflict):
 		return engine.Invalidf("nothing was imported: the mounts, policies, identities or keys of %s changed during the import; run the import again", h.displayName())
@@ -78,8 +78,8 @@ func explainError(err error, h *destination) error {
 	return err
 }
 
-// requireEmpty reports whether the cluster has no key below prefix. If there is no such key, the commit later checks that
-// this is still true.
+// requireEmpty reports whether the cluster has no key below prefix. If there is none, the import's commit later checks
+// that no key has been added there.
 func (r *importRun) requireEmpty(ctx context.Context, prefix string) (bool, error) {
 	for _, err := range r.Store.Keys(ctx, prefix, "") {
 		return false, err

@@ -31,7 +31,7 @@ func (s steppedScratch) Apply(ctx context.Context, b storage.Batch) error {
 
 func (steppedScratch) Close() error { return nil }
 
-// importInSteps imports the cluster, and calls step before each batch.
+// importInSteps imports the old cluster into s, and calls step before each batch of writes.
 func importInSteps(t *testing.T, old *vaultdata.Cluster, s *activetest.Server, o migrate.Options, step func() error) error {
 	config := s.Config()
 	config.Scratch = func() (active.Scratch, error) { return steppedScratch{activetest.NewLazy(), step}, nil }
@@ -41,8 +41,8 @@ func importInSteps(t *testing.T, old *vaultdata.Cluster, s *activetest.Server, o
 	return err
 }
 
-// The store is unchanged until the commit, so the imported data is neither served nor swept before then. The store stays unchanged
-// if any step fails.
+// The store is unchanged until the commit, so neither requests nor background cleanup can see a partial import. If any step of
+// the import fails, the store stays unchanged.
 func TestImportIsAllOrNothing(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	for _, o := range []migrate.Options{{}, {Namespace: "team"}} {
@@ -74,8 +74,8 @@ func TestImportIsAllOrNothing(t *testing.T) {
 	}
 }
 
-// If a request conflicts with a running import, the request succeeds and the import changes nothing. Other requests do not
-// affect the import.
+// If a request conflicts with a running import, the request succeeds and the import changes nothing. A request that does not
+// conflict has no effect on the import.
 func TestRequestsDuringAnImport(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	for _, c := range []struct {
@@ -117,7 +117,8 @@ func TestRequestsDuringAnImport(t *testing.T) {
 	}
 }
 
-// A second import would revive revoked tokens, even after the mounts and identities of the first import are deleted.
+// Importing the same data again would revive revoked tokens. A second import is therefore refused, even if the mounts and
+// identities from the first import were deleted.
 func TestSecondImportIsRefused(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
@@ -137,8 +138,8 @@ func TestSecondImportIsRefused(t *testing.T) {
 	})
 }
 
-// An earlier release's unfinished import blocks further imports into the same namespace. An import into another namespace deletes
-// the unfinished import's orphaned data, but not the data of a live mount.
+// If an earlier release left an import unfinished, further imports into that namespace are refused. An import into another namespace
+// deletes the data that the unfinished import left behind. Data that belongs to an enabled mount is kept.
 func TestLeftoversOfAnEarlierRelease(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	old.Run(t, func(t *testing.T, s *activetest.Server) {
@@ -160,7 +161,7 @@ func TestLeftoversOfAnEarlierRelease(t *testing.T) {
 	})
 }
 
-// Settings that an operator made before an import are kept. An import that would need to replace them fails.
+// An import fails if it would have to overwrite settings that an operator changed before the import.
 func TestOwnSettingsAreNotOverwritten(t *testing.T) {
 	old := vaultdata.Load(t, "names")
 	for _, c := range []struct{ path, body, refusal string }{

@@ -43,8 +43,8 @@ type batchWriter struct {
 	tx    *storage.Tx
 }
 
-// commitBytes is the size at which a batch is committed, so a batch can exceed it by one write. An import's memory use is bounded
-// by a small multiple of commitBytes.
+// commitBytes is the size at which a batch is committed. The last write can take the batch past this size. An import's memory use
+// is bounded by a small multiple of commitBytes.
 const commitBytes = 2 << 20
 
 func (w *batchWriter) do(ctx context.Context, do func(tx *storage.Tx) error) error {
@@ -73,7 +73,7 @@ type target struct {
 	run       *importRun
 	ns        *oldNamespace
 	mount     *mount.Mounted
-	mountPath string // path of the mount, with its namespace
+	mountPath string // path of the mount, prefixed with the namespace's path
 	writer    *batchWriter
 }
 
@@ -86,7 +86,7 @@ func (t *target) Do(ctx context.Context, do func(ctx context.Context, req *engin
 	})
 }
 
-// committer adds its writes to the import's current batch.
+// committer adds an engine's writes to the import's current batch.
 type committer struct{ req *engine.Request }
 
 // Commit implements engine.Committer.

@@ -16,7 +16,7 @@ import (
 // tokenImporter imports tokens and their leases.
 type tokenImporter struct{ *importRun }
 
-// importTokensAndRoles imports a namespace's valid tokens, their cubbyholes, and its token roles.
+// importTokensAndRoles imports a namespace's token roles and valid tokens, including the tokens' cubbyholes.
 func (r tokenImporter) importTokensAndRoles(ctx context.Context, ns *oldNamespace) error {
 	if err := r.readTokenTree(); err != nil {
 		return err
@@ -33,7 +33,8 @@ func (r tokenImporter) importTokensAndRoles(ctx context.Context, ns *oldNamespac
 	if err := r.importTokenRoles(ctx, ns, w, prefix+"roles/"); err != nil {
 		return err
 	}
-	// Indexes are rebuilt, and the remaining cubbyholes belong to tokens that are not imported.
+	// Skip the old token indexes, because the import rebuilds them. Also skip the remaining cubbyholes, which
+	// belong to tokens that are not imported.
 	for _, prefix := range []string{prefix + "accessor/", prefix + "parent/", prefix + "salt", ns.cubbyholeRoot()} {
 		if err := r.snapshot.Skip(prefix); err != nil {
 			return err
@@ -71,8 +72,8 @@ func (r tokenImporter) importTokens(ctx context.Context, ns *oldNamespace, w *ba
 	})
 }
 
-// reportMovedTokens reports the old root namespace's tokens when the destination is not the root namespace. These tokens are lost,
-// because a token's ID encodes its namespace.
+// reportMovedTokens reports the tokens that are lost when the old root namespace is imported into a non-root namespace. A token
+// cannot move to another namespace, because its ID encodes its namespace.
 func (r tokenImporter) reportMovedTokens(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
 	valid := 0
 	err := r.eachToken(ns, func(old *storedToken) error {
@@ -98,11 +99,11 @@ func (r tokenImporter) importToken(ctx context.Context, ns *oldNamespace, w *bat
 		t.ExplicitMaxTTL = stricterLimit(t.ExplicitMaxTTL, seconds(old.lease.Auth.ExplicitMaxTTL))
 	}
 	issuer, ok := ns.findMount(old.Path), true
-	if issuer == nil || !issuer.Auth() || t.Wraps { // a wrapping token has the path of the wrapped request
+	if issuer == nil || !issuer.Auth() || t.Wraps { // a wrapping token's Path is that of the request whose response it wraps
 		if issuer, ok = ns.table.Find("auth/token/"); !ok {
 			return fmt.Errorf("nothing is mounted at %sauth/token/", ns.path)
 		}
-		if t.Renewable && !t.Wraps { // this server cannot repeat the auth method's checks
+		if t.Renewable && !t.Wraps { // a renewal needs the token's auth method, which is not imported
 			t.Renewable = false
 			r.report.AddLoss(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its auth method is not imported")
 		}
@@ -126,7 +127,7 @@ func (r tokenImporter) importToken(ctx context.Context, ns *oldNamespace, w *bat
 	})
 }
 
-// importProof sets the data that the auth method needs to renew t.
+// importProof sets t.Proof to the data that the auth method needs to renew t.
 func (r tokenImporter) importProof(ctx context.Context, tx *storage.Tx, ns *oldNamespace, issuer *mount.Entry, old *storedToken, t *token.Token) error {
 	if !t.Renewable || issuer.Fixed() {
 		return nil
@@ -146,17 +147,17 @@ func (r tokenImporter) importProof(ctx context.Context, tx *storage.Tx, ns *oldN
 	}
 	if t.Proof, err = importer.ImportProof(ctx, gateway.EngineRequest(tx, ns.id, m), old.lease.Auth.Internal); err == nil && t.Proof == "" {
 		t.Renewable = false
-		r.report.AddLoss(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: its auth method cannot verify the login again")
+		r.report.AddLoss(ns.path+"auth/token/accessors/"+old.Accessor, "the token works until it expires, but cannot be renewed: the token's auth method cannot check that the original login is still valid")
 	}
 	return err
 }
 
-// maxTTL returns the maximum lifetime of a token or lease of the mount e, in seconds. ownLimit is the token's or lease's own
-// maximum, or 0.
+// maxTTL returns the maximum lifetime, in seconds, of a token or lease that the mount e issued. ownLimit is the maximum that is set
+// on the token or lease itself, or 0 if none is set.
 //
-// An untuned mount used the limit in the old server's configuration file, which is not part of the imported data. That limit was at
-// least the lifetime already granted. maxTTL therefore uses this server's limit or the granted lifetime, whichever is longer, so
-// that a renewal does not shorten the lifetime.
+// A mount without its own max_lease_ttl used the limit in the old server's configuration file. That file is not imported, so we
+// know only that the old limit was at least as long as the granted lifetime. maxTTL therefore uses this server's limit or the
+// granted lifetime, whichever is longer. This keeps a renewal from shortening the lifetime.
 func (r tokenImporter) maxTTL(e *mount.Entry, granted, ownLimit int64) int64 {
 	limit := e.Config.MaxLeaseTTL
 	if limit == 0 {

@@ -20,12 +20,13 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// vaultClients holds the output of test/vaultdata/tokens, and the server that the data was imported into.
+// vaultClients holds the tokens and responses that test/vaultdata/tokens recorded from Vault. It also holds the server that
+// Vault's data was imported into.
 type vaultClients struct {
 	Tokens map[string]struct {
 		Token, Cert string
 		Lookup      map[string]any
-		Renewal     int64 // seconds that Vault granted for a one-year increment; 0 if it refused
+		Renewal     int64 // TTL in seconds that Vault granted when asked to renew the token for a year; 0 if Vault refused
 	}
 	Wrapped map[string]struct {
 		Token            string
@@ -56,7 +57,7 @@ func importClients(t *testing.T, c *vaultdata.Cluster, s *activetest.Server) *va
 	return v
 }
 
-// post sends a request from the loopback address, with the named client certificate if there is one.
+// post sends a request from the loopback address. If cert names a client certificate, the request presents it.
 func (v *vaultClients) post(token, cert, path, body string) (*gateway.Response, error) {
 	req := &gateway.Request{Operation: engine.Update, Path: path, Token: token, Body: []byte(body), Remote: netip.MustParseAddrPort("127.0.0.1:1")}
 	if block, _ := pem.Decode([]byte(v.Certs[cert])); block != nil {
@@ -109,8 +110,8 @@ func TestVaultTokensLookUpAndRenewAsInVault(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			// A maximum TTL is measured from the token's creation. The granted TTL may therefore be shorter than Vault's by up to
-			// the token's age.
+			// A maximum TTL is measured from the token's creation. This test renews the token later than Vault did, so it may be
+			// granted a shorter TTL. The difference is at most the token's age.
 			age := time.Now().Unix() - int64(c.Lookup["creation_time"].(float64))
 			if granted := int64(resp.Auth.LeaseDuration.Seconds()); granted > c.Renewal || granted < c.Renewal-age || resp.Auth.ClientToken != c.Token {
 				t.Errorf("%s: renewed by %d s as %s, and Vault granted %d s", name, granted, resp.Auth.ClientToken, c.Renewal)
@@ -202,7 +203,7 @@ func TestVaultCubbyholesAndWrappedResponses(t *testing.T) {
 				t.Errorf("the cubbyhole of %s has %v", token, got)
 			}
 		}
-		v.s.Must(v.s.Root, engine.Delete, "sys/auth/approle", "") // a wrapping token does not belong to the mount whose response it wraps
+		v.s.Must(v.s.Root, engine.Delete, "sys/auth/approle", "") // disabling a mount must not revoke the tokens that wrap its responses
 		for name, c := range v.Wrapped {
 			compareFields(t, name, c.Lookup, activetest.Data(t, v.s.Must("", engine.Update, "sys/wrapping/lookup", tokenBody(c.Token))), "creation_time")
 			again := v.s.Must(v.s.Root, engine.Update, "sys/wrapping/rewrap", tokenBody(c.Token)).WrapInfo.Token
@@ -224,7 +225,7 @@ func TestVaultCubbyholesAndWrappedResponses(t *testing.T) {
 	})
 }
 
-// A lease is revoked when Vault would have revoked it, whether or not its token is imported.
+// An imported lease is revoked at the time when Vault would have revoked it. This holds even if the lease's token is not imported.
 func TestLeasesFollowTheirVaultTokens(t *testing.T) {
 	withVaultClients(t, func(t *testing.T, v *vaultClients) {
 		wantLive := func(when string, live ...string) {

@@ -2,8 +2,8 @@ package migrate
 
 import "time"
 
-// tokenState is the outcome of the import for an old token. Higher values are more restrictive, and a child's state is never lower
-// than its parent's.
+// tokenState says what the import does with a token from the old server. Higher values are more restrictive, and a child's state is
+// never lower than its parent's.
 type tokenState uint8
 
 const (
@@ -12,21 +12,22 @@ const (
 	tokenRevoked             // the token has expired, or was being revoked
 )
 
-// tokenKey identifies an old token. A tokenKey uses less memory than the token's ID.
+// tokenKey identifies a token from the old server. A tokenKey uses less memory than the token's ID.
 type tokenKey [16]byte
 
-// tokenNode holds the details of a token that are needed to import its children and leases.
+// tokenNode describes one token. It holds only what is needed to import that token's children and leases.
 type tokenNode struct {
 	ns          *oldNamespace
 	parent      tokenKey // zero for an orphan
-	expires     int64    // Unix seconds, or 0 for never; resolve sets the earliest expiry of the token and its ancestors
+	expires     int64    // Unix seconds, or 0 for never; the resolve method lowers it if an ancestor expires earlier
 	state       tokenState
 	hasChildren bool
 	visiting    bool
 	resolved    bool
 }
 
-// tokenTree holds the tokens of all namespaces, because a parent may be stored after its child, or in another namespace.
+// tokenTree holds the tokens of all namespaces at once. They are all needed, because a token's parent may come later in the
+// snapshot, or belong to another namespace.
 type tokenTree map[tokenKey]*tokenNode
 
 func (r *source) tokenKey(raw string) (key tokenKey) {
@@ -76,7 +77,7 @@ func (tree tokenTree) resolve(n *tokenNode) {
 	}
 	n.visiting = true
 	if parent := tree[n.parent]; parent == nil {
-		n.parent = tokenKey{} // Vault accepts a token whose parent record is missing, and tidy makes the token an orphan
+		n.parent = tokenKey{} // Vault accepts a token whose parent is missing, and its tidy operation makes that token an orphan
 	} else {
 		tree.resolve(parent)
 		n.state, n.expires = max(n.state, parent.state), stricterLimit(n.expires, parent.expires)

@@ -2,7 +2,7 @@ package migrate
 
 import "testing"
 
-// Damaged data can make a token its own ancestor. Every request with such a token would loop.
+// Damaged data can make a token its own ancestor. If that token were imported, every request that uses it would loop forever.
 func TestTokensInACycleAreWithheld(t *testing.T) {
 	for _, first := range []byte{1, 2, 3} {
 		tree := tokenTree{{1}: {parent: tokenKey{2}}, {2}: {parent: tokenKey{1}}, {3}: {parent: tokenKey{2}}}

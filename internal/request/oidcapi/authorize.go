@@ -48,7 +48,7 @@ type refusal struct {
 	Error       string `json:"error"`
 	Description string `json:"error_description"`
 	State       string `json:"state,omitempty" help:"The value of the state parameter in the authentication request."`
-	Location    string `json:"location,omitempty" help:"The client's redirect URI, with the error. Omitted if the browser must not be redirected."`
+	Location    string `json:"location,omitempty" help:"The client's redirect URI, with the error in its query string. Omitted if this error must not be sent to the redirect URI."`
 }
 
 func (a *API) flowRoutes() []engine.Route {
@@ -76,7 +76,7 @@ type authCode struct {
 const (
 	codePrefix   = "oidc/code/"
 	codeTTL      = time.Minute
-	maxParamSize = 4096 // limit in bytes for each parameter that the client chooses
+	maxParamSize = 4096 // maximum size in bytes of a state, nonce, scope or redirect_uri parameter
 )
 
 // hashSecret returns the base64url-encoded SHA-256 hash of a random secret. Only this hash is stored.
@@ -98,7 +98,7 @@ func (a *API) authorize(ctx context.Context, c *call.Call, req *engine.Request) 
 	if err != nil {
 		return nil, err
 	}
-	switch { // these errors do not redirect, because the redirect URI is not yet validated
+	switch { // these errors are not sent to the redirect URI, because that URI is not yet validated
 	case app == nil:
 		return in.reject("", oauthError{"invalid_client", "no client has this client_id"})
 	case !p.allows(app.ID):
@@ -196,7 +196,7 @@ func (in *authRequest) validate(app *client) *oauthError {
 	case in.Challenge == "" && in.ChallengeMethod != "":
 		return &oauthError{"invalid_request", "code_challenge is missing"}
 	case in.Challenge != "" && !isPKCEValue(in.Challenge):
-		return &oauthError{"invalid_request", "code_challenge must be 43 to 128 unreserved characters"}
+		return &oauthError{"invalid_request", "code_challenge must be 43 to 128 characters long, and contain only letters, digits, '-', '.', '_' and '~'"}
 	case in.ChallengeMethod != "" && in.ChallengeMethod != "S256" && in.ChallengeMethod != "plain":
 		return &oauthError{"invalid_request", "code_challenge_method must be S256 or plain"}
 	}
@@ -222,7 +222,7 @@ func (p *provider) grantedScopes(scope string) []string {
 	return out
 }
 
-// checkAccess returns the caller's identity if the caller may use the client app. The caller's policies must allow the path, and
+// checkAccess returns the caller's identity if the caller may use the client app. The caller's policies must allow the request, and
 // one of the client's assignments must include the caller.
 func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *client) (*identity.Caller, *oauthError, error) {
 	if c.Token == nil {
@@ -242,8 +242,8 @@ func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *cl
 	return user, nil, err
 }
 
-// loginTime returns the Unix time of the caller's login, or 0 if the request has no token. For a child token, this is the
-// creation time of its oldest ancestor that has the same entity.
+// loginTime returns the Unix time of the caller's login, or 0 if the request has no token. For a child token, loginTime looks
+// at the ancestors that have the same entity, and returns the creation time of the oldest.
 func loginTime(ctx context.Context, c *call.Call) (int64, error) {
 	if c.Token == nil {
 		return 0, nil

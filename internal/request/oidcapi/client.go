@@ -21,7 +21,7 @@ import (
 type client struct {
 	Key            string   `json:"key" default:"default" help:"Key that signs the ID tokens. It cannot be changed later."`
 	Redirects      []string `json:"redirect_uris" help:"URIs that users may be redirected to after they sign in."`
-	Assignments    []string `json:"assignments" help:"Assignments that define who may use the client. allow_all allows everyone."`
+	Assignments    []string `json:"assignments" help:"Assignments that define who may use the client. The built-in assignment allow_all includes everyone."`
 	Type           string   `json:"client_type" default:"confidential" enum:"confidential,public" help:"Use public for an application that cannot keep a secret, and confidential otherwise. It cannot be changed later."`
 	IDTokenTTL     int64    `json:"id_token_ttl" param:",seconds" default:"24h" help:"Lifetime of ID tokens." answer:"Seconds."`
 	AccessTokenTTL int64    `json:"access_token_ttl" param:",seconds" default:"24h" help:"Lifetime of access tokens." answer:"Seconds."`
@@ -162,7 +162,8 @@ func (c *client) allowsRedirect(uri string) bool {
 	return isLoopback && slices.ContainsFunc(c.Redirects, func(known string) bool { known, ok := stripLoopbackPort(known); return ok && known == requested })
 }
 
-// stripLoopbackPort returns uri without its port. It reports false unless uri is an http URL for localhost or a loopback address.
+// stripLoopbackPort returns uri without its port. The bool is true only if uri is an http URL whose host is localhost or a loopback
+// address.
 func stripLoopbackPort(uri string) (string, bool) {
 	u, err := url.Parse(uri)
 	if err != nil || u.Scheme != "http" || u.User != nil {
@@ -300,5 +301,5 @@ func deleteAssignment(ctx context.Context, req *engine.Request) (*engine.Respons
 	return nil, nil
 }
 
-// canUseKey reports whether k exists and allows c.
+// canUseKey reports whether the key k exists and may sign tokens for c.
 func (c *client) canUseKey(k *oidc.Key) bool { return k != nil && k.Allows(c.ID) }

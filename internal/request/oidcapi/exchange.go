@@ -26,8 +26,8 @@ type tokenRequest struct {
 	Code     string `param:"code" help:"Authorization code from the authorize endpoint."`
 	Redirect string `param:"redirect_uri" help:"Must match the redirect_uri of the authorization request."`
 	Verifier string `param:"code_verifier" help:"PKCE code verifier."`
-	ClientID string `param:"client_id" help:"ID of the client, unless it is in the Authorization header."`
-	Secret   string `param:"client_secret" help:"Secret of the client, unless it is in the Authorization header."`
+	ClientID string `param:"client_id" help:"ID of the client. Not needed if you send it in the Authorization header."`
+	Secret   string `param:"client_secret" help:"Secret of the client. Not needed if you send it in the Authorization header."`
 }
 
 // tokens is the successful response of the token endpoint.
@@ -51,8 +51,8 @@ func (a *API) exchangeRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "oidc/provider/{name}/token", Help: "Exchange an authorization code for tokens.", Fields: withNameField("Name of the provider.", param.Fields[tokenRequest]()...), Public: true, FreeForm: true,
 			Answers: engine.Answers{engine.Update: engine.Bare{Data: engine.Either{tokens{}, refusal{}}}}, Write: call.Handle(a.exchange)},
-		{Path: "oidc/provider/{name}/userinfo", Help: "Return the claims about the user that an access token was issued for.", Public: true, FreeForm: true,
-			Fields:  withNameField("Name of the provider.", engine.Field{Name: "access_token", Help: "Access token, unless it is in a header."}),
+		{Path: "oidc/provider/{name}/userinfo", Help: "Return the claims of the user whom the access token identifies.", Public: true, FreeForm: true,
+			Fields:  withNameField("Name of the provider.", engine.Field{Name: "access_token", Help: "Access token. Not needed if you send it in a header."}),
 			Answers: engine.Answers{engine.Read: info, engine.Update: info}, Read: call.Handle(a.userinfo), Write: call.Handle(a.userinfo)},
 	}
 }
@@ -73,7 +73,7 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 	case err != nil:
 		return nil, err
 	case app == nil || !p.allows(app.ID):
-		resp, err := errorResponse(http.StatusUnauthorized, oauthError{"invalid_client", "the client is unknown, its secret is wrong, or it may not use this provider"})
+		resp, err := errorResponse(http.StatusUnauthorized, oauthError{"invalid_client", "the client is unknown, sent the wrong secret, or may not use this provider"})
 		if basic {
 			resp.Raw.Header = http.Header{"Www-Authenticate": {`Basic realm="strongroom"`}}
 		}
@@ -91,7 +91,7 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 	if stored.ClientID != app.ID || stored.Provider != req.Data.String("name") {
 		return errorResponse(http.StatusBadRequest, errInvalidGrant)
 	}
-	if stored.Used { // the code may be stolen, so revoke its access token (RFC 6749, 4.1.2)
+	if stored.Used { // a reused code may have been stolen, so revoke the access token issued for it (RFC 6749, 4.1.2)
 		req.Storage.Delete(accessTokenPrefix + stored.AccessTokenHash)
 		return errorResponse(http.StatusBadRequest, errInvalidGrant)
 	}
@@ -117,8 +117,8 @@ func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (
 	return okResponse(out)
 }
 
-// matches reports whether the code has not expired and the request has the right verifier and redirect_uri. The redirect URI must
-// also still be registered for the client.
+// matches reports whether the request may redeem the code. The code must not have expired, and the request must have the right
+// verifier and redirect_uri. That URI must still be registered for the client.
 func (stored *authCode) matches(app *client, in *tokenRequest) bool {
 	proof := ""
 	if in.Verifier != "" {
@@ -194,14 +194,14 @@ func halfHash(algorithm, value string) string {
 	case strings.HasSuffix(algorithm, "384"):
 		s := sha512.Sum384([]byte(value))
 		sum = s[:]
-	default: // EdDSA hashes with SHA-512 too
+	default: // the *512 algorithms and EdDSA use SHA-512
 		s := sha512.Sum512([]byte(value))
 		sum = s[:]
 	}
 	return base64.RawURLEncoding.EncodeToString(sum[:len(sum)/2])
 }
 
-// scopeClaims returns the claims about user that the named scopes define.
+// scopeClaims returns the claims of the named scopes, filled in with the user's data.
 func scopeClaims(ctx context.Context, req *engine.Request, names []string, user *identity.Caller, now time.Time) (map[string]any, error) {
 	claims := map[string]any{}
 	for _, name := range names {

@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// grant records what the authorize endpoint allowed a client to learn about a user. Codes and access tokens store a grant. The
-// grant is only an upper limit: revalidate decides what is allowed at the time of use.
+// grant records what the authorize endpoint allowed a client to learn about a user. A grant is stored with each authorization code
+// and access token. The grant is only an upper limit: each time it is used, revalidate decides how much of it still applies.
 type grant struct {
 	Provider   string   `json:"provider"`
 	ProviderID string   `json:"provider_id,omitempty"`

@@ -28,7 +28,7 @@ func revealed(claims map[string]any) string {
 	return allClaims
 }
 
-// redeem exchanges a code, and returns the claims of the ID token, or nil if the code is refused.
+// redeem exchanges a code and returns the ID token's claims. It returns nil if the code is refused.
 func (p *relyingParty) redeem(code string) map[string]any {
 	p.t.Helper()
 	body, err := json.Marshal(map[string]string{"grant_type": "authorization_code", "code": code, "redirect_uri": callback, "client_id": p.id, "client_secret": p.secret})
@@ -46,12 +46,12 @@ func (p *relyingParty) redeem(code string) map[string]any {
 	return p.claims(out)
 }
 
-// Every way of revoking access also applies to codes and access tokens that were issued earlier.
+// Revoking access, by any method, also affects the codes and access tokens that were already issued.
 func TestWithdrawalAppliesToIssuedCodesAndTokens(t *testing.T) {
 	t.Parallel()
 	const provider = `oidc/provider/p {"allowed_client_ids":"*","scopes_supported":"profile"}`
 	for name, tc := range map[string]struct {
-		changes     []string // a path and a body to write, or a path to delete
+		changes     []string // each is "PATH BODY" for a write, or "PATH" for a delete
 		code, token string
 	}{
 		"no change":                      {nil, allClaims, allClaims},

@@ -9,10 +9,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// ImportedRecord is a record imported from another server. It has the fields of all record types, under their API names. Durations are
-// in seconds.
+// ImportedRecord is a record imported from another server. The struct combines the fields of all record types. Its JSON
+// keys are the API's parameter names. Durations are in seconds.
 type ImportedRecord struct {
-	Issuer string `json:"issuer"` // for the configuration and for providers
+	Issuer string `json:"issuer"` // for identity/oidc/config and for providers
 
 	Key            string   `json:"key"` // for roles and clients
 	Template       string   `json:"template"`
@@ -31,7 +31,7 @@ type ImportedRecord struct {
 	Groups         []string `json:"group_ids"`
 }
 
-// Import stores the imported record a under name. kind is "role", "client", "assignment", "scope", "provider" or "config".
+// Import stores an imported record under the given name. kind is "role", "client", "assignment", "scope", "provider" or "config".
 // References to other records are not checked, because those records are imported too.
 func Import(v storage.View, kind, name string, a ImportedRecord) error {
 	if kind != "config" {
@@ -61,7 +61,7 @@ func Import(v storage.View, kind, name string, a ImportedRecord) error {
 	return engine.Invalidf("unknown record type %q", kind)
 }
 
-// ImportKey stores the imported key k under name and schedules its rotation. k must already have its pairs.
+// ImportKey stores k under the given name and schedules its rotation. k must already contain its key pairs.
 func ImportKey(_ context.Context, req *engine.Request, name string, k *oidc.Key) error {
 	if err := checkName("key", name); err != nil {
 		return err

@@ -20,7 +20,7 @@ type keyInfo = oidc.Key
 func (a keyring) keyRoutes() []engine.Route {
 	fields := withNameField("Name of the key.", param.Fields[keyInfo]()...)
 	responses := engine.Answers{engine.Read: param.Answer[keyInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}}
-	ttlField := engine.Field{Name: "verification_ttl", Type: engine.Duration, Help: "How long the current public key stays published after the rotation. Defaults to the key's verification_ttl. 0 invalidates all tokens that the current key pair signed."}
+	ttlField := engine.Field{Name: "verification_ttl", Type: engine.Duration, Help: "How long the current public key stays published after the rotation. Defaults to the key's verification_ttl. A value of 0 invalidates all tokens that the current key pair signed."}
 	return []engine.Route{
 		{Path: "oidc/key", Help: "List the signing keys.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Keys{}},
 			List: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
@@ -79,15 +79,15 @@ func (a keyring) writeKey(ctx context.Context, req *engine.Request) (*engine.Res
 	return nil, a.saveKey(req, name, old, k)
 }
 
-// saveKey stores k and schedules its rotation. It generates new pairs if k has no pairs for its algorithm. old is nil for a new
-// key.
+// saveKey stores k and schedules its rotation. If k has no key pairs for k.Algorithm, saveKey generates them. old is nil
+// for a new key.
 func (a keyring) saveKey(req *engine.Request, name string, old, k *oidc.Key) error {
 	if !k.HasPairs() || k.Next.Algorithm != k.Algorithm {
 		pairs, err := generateTwoPairs(req, k.Algorithm)
 		if err != nil {
 			return err
 		}
-		if k.HasPairs() { // the algorithm changed, so the next pair is discarded unused
+		if k.HasPairs() { // the algorithm changed, so replace k.Next, which was generated for the old algorithm
 			k.Next = pairs[0]
 			rotated, err := k.Rotated(pairs[1], time.Duration(k.VerificationTTL)*time.Second, time.Now())
 			if err != nil {
@@ -108,7 +108,7 @@ func (a keyring) saveKey(req *engine.Request, name string, old, k *oidc.Key) err
 	return k.Put(req.Storage, name)
 }
 
-// generateTwoPairs generates two key pairs. A retry of the request reuses them.
+// generateTwoPairs generates two key pairs. If the server retries the request, the same pairs are returned.
 func generateTwoPairs(req *engine.Request, algorithm string) (pairs [2]oidc.Pair, err error) {
 	return engine.Once(req, "key pairs", func() ([2]oidc.Pair, error) {
 		var generated [2]oidc.Pair
@@ -121,7 +121,7 @@ func generateTwoPairs(req *engine.Request, algorithm string) (pairs [2]oidc.Pair
 	})
 }
 
-// ensureKey is like requireKey, but also generates and stores the default key's pairs on first use.
+// ensureKey is like requireKey, but if the default key has no key pairs yet, ensureKey generates and stores them.
 func (a keyring) ensureKey(ctx context.Context, req *engine.Request, name string) (*oidc.Key, error) {
 	k, err := a.requireKey(ctx, req, name)
 	if err != nil || k.HasPairs() {
@@ -169,7 +169,7 @@ func (a keyring) rotateKey(ctx context.Context, req *engine.Request) (*engine.Re
 	return nil, rotate(req, name, k, next, verificationTTL)
 }
 
-// rotate starts signing with k's next pair, and schedules the following rotation.
+// rotate makes k sign with its next key pair, and schedules the following rotation.
 func rotate(req *engine.Request, name string, k *oidc.Key, next oidc.Pair, verificationTTL time.Duration) error {
 	rotated, err := k.Rotated(next, verificationTTL, time.Now())
 	if err != nil {
@@ -183,7 +183,7 @@ func rotate(req *engine.Request, name string, k *oidc.Key, next oidc.Pair, verif
 // rotationPrefix is the ID prefix of key rotations in the work queue.
 const rotationPrefix = "oidc/key/"
 
-// Work runs the rotation that was scheduled as id. It implements engine.Worker.
+// Work runs the scheduled key rotation with the given ID. It implements engine.Worker.
 func (a keyring) Work(ctx context.Context, committer engine.Committer, _ int64, id string) error {
 	name, ok := strings.CutPrefix(id, rotationPrefix)
 	if !ok {
@@ -193,7 +193,7 @@ func (a keyring) Work(ctx context.Context, committer engine.Committer, _ int64, 
 	if err != nil || algorithm == "" {
 		return err
 	}
-	next, err := oidc.NewPair(algorithm) // slow, so it runs outside the transaction
+	next, err := oidc.NewPair(algorithm) // key generation is slow, so it runs outside the transaction
 	if err != nil {
 		return err
 	}
@@ -222,7 +222,7 @@ func (a keyring) algorithmIfDue(ctx context.Context, committer engine.Committer,
 // checkTokenTTL returns an error if tokens with this TTL could outlive the public key that verifies them.
 func checkTokenTTL(field string, ttl int64, k *oidc.Key) error {
 	if ttl > k.VerificationTTL {
-		return engine.Invalidf("%s exceeds the key's verification_ttl (%s), so tokens would outlive their public key: shorten that TTL, or raise verification_ttl", field, time.Duration(k.VerificationTTL)*time.Second)
+		return engine.Invalidf("%s exceeds the key's verification_ttl (%s), so tokens would outlive their public key: shorten the token TTL, or raise verification_ttl", field, time.Duration(k.VerificationTTL)*time.Second)
 	}
 	return nil
 }
@@ -248,8 +248,8 @@ func keyUsers(ctx context.Context, v storage.View, key string) ([]string, error)
 	return users, err
 }
 
-// checkVerificationTTL checks the roles and clients that use the named key. It returns an error if one of them has a TTL above
-// k's verification TTL.
+// checkVerificationTTL checks the roles and clients that use the named key. It returns an error if the token TTL of
+// any such role or client exceeds k's verification TTL.
 func checkVerificationTTL(ctx context.Context, v storage.View, key string, k *oidc.Key) error {
 	err := roles.forEach(ctx, v, func(name string, r *role) error {
 		if r.Key != key {

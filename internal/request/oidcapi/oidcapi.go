@@ -1,4 +1,4 @@
-// Package oidcapi serves identity/oidc/, which issues tokens that identify this server's users to other systems
+// Package oidcapi serves identity/oidc/. It issues tokens that identify this server's users to other systems
 // (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token).
 package oidcapi
 
@@ -24,7 +24,7 @@ type API struct {
 	serverAddress
 }
 
-// serverAddress is the URL at which clients reach this node. It is the default issuer.
+// serverAddress is the URL at which clients reach this node. This URL is the default OIDC issuer.
 type serverAddress struct{ addr string }
 
 // New returns the API for a node that clients reach at the URL addr. addr is empty if the URL is unknown.
@@ -114,7 +114,7 @@ func listResponse(names []string, err error) (*engine.Response, error) {
 	return &engine.Response{Data: engine.Keys{Keys: names}}, nil
 }
 
-// sortedSet returns the sorted list without duplicates, as Vault stores it.
+// sortedSet returns a sorted copy of list without duplicates. Vault stores these lists in the same form.
 func sortedSet(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
 func checkName(kind, name string) error {
@@ -160,7 +160,7 @@ func writeConfig(_ context.Context, req *engine.Request) (*engine.Response, erro
 	if err := storage.PutJSON(req.Storage, configKey, c); err != nil || c.Issuer == "" {
 		return nil, err
 	}
-	return &engine.Response{Warnings: []string{"Verifiers must now expect this issuer, and must fetch the public keys from the issuer's URL. Tokens with another issuer no longer pass introspection."}}, nil
+	return &engine.Response{Warnings: []string{"Services that verify identity tokens must now expect the new issuer, and must fetch the public keys from its URL. Tokens with another issuer no longer pass introspection."}}, nil
 }
 
 // cleanIssuer validates issuer and removes its trailing slash.
@@ -175,8 +175,8 @@ func cleanIssuer(issuer string) (string, error) {
 	return strings.TrimSuffix(issuer, "/"), nil
 }
 
-// baseURL returns the URL of identity/oidc in c's namespace. The URL starts with the issuer that is passed in. If that issuer is
-// empty, the URL starts with this node's address.
+// baseURL returns the URL of identity/oidc in c's namespace. The URL starts with the configured issuer, or with this node's
+// address if no issuer is configured.
 func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) {
 	if configured == "" {
 		configured = a.addr
@@ -196,13 +196,13 @@ func (a serverAddress) issuer(ctx context.Context, c *call.Call, req *engine.Req
 	return a.baseURL(c, conf.Issuer)
 }
 
-// callerIdentity returns the caller's identity. The entity must belong to the request's namespace.
+// callerIdentity returns the caller's identity. The caller's entity must belong to the request's namespace.
 func callerIdentity(c *call.Call) (*identity.Caller, error) {
 	switch {
 	case c.Identity == nil:
 		return nil, engine.Invalidf("no entity associated with the request's token: log in with an auth method (a root token has no entity)")
 	case c.Home.Here != c.Here:
-		return nil, engine.Invalidf("the token's entity belongs to another namespace: send the request to that namespace, or log in to this one")
+		return nil, engine.Invalidf("the token's entity belongs to another namespace: send the request to the entity's namespace, or log in to the request's namespace")
 	}
 	return c.Identity, nil
 }

@@ -29,7 +29,7 @@ type provider struct {
 
 // scope is a set of claims that applications request by name.
 type scope struct {
-	Template    string `json:"template" help:"Claims of the scope, as a JSON object with template parameters. May be base64-encoded."`
+	Template    string `json:"template" help:"Claims of the scope, as a JSON object with template parameters. The JSON may be base64-encoded."`
 	Description string `json:"description" help:"Description of the user data that the scope reveals."`
 }
 
@@ -39,7 +39,7 @@ var (
 )
 
 const (
-	defaultProvider = "default" // exists in every namespace; stored on its first update
+	defaultProvider = "default" // exists in every namespace, but is not written to storage until it is updated
 	openid          = "openid"  // the scope that every provider has
 )
 
@@ -91,7 +91,7 @@ func (a *API) readProvider(ctx context.Context, c *call.Call, req *engine.Reques
 	return &engine.Response{Data: a.showProvider(c, p, req.Data.String("name"))}, nil
 }
 
-// showProvider returns p's API fields. As in Vault, issuer is the full issuer URL that appears in tokens.
+// showProvider returns p's API fields. As in Vault, the "issuer" field holds the full URL from the tokens' iss claim.
 func (a *API) showProvider(c *call.Call, p *provider, name string) map[string]any {
 	info := param.Show(p)
 	if issuer, err := a.providerIssuer(c, p, name); err == nil {
@@ -116,7 +116,7 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	if err := param.Update(req.Data, p); err != nil {
 		return nil, err
 	}
-	// A client may write back the full issuer that it has read.
+	// A read returns the issuer with the provider's path appended. A caller may send that value back, so strip the path.
 	if p.Issuer, err = cleanIssuer(strings.TrimSuffix(p.Issuer, "/v1/"+c.Here.Path+"identity/oidc/provider/"+name)); err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func writeProvider(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		}
 		for _, claim := range template.ClaimNames() {
 			if other, taken := scopeByClaim[claim]; taken && other != name {
-				warnings = append(warnings, fmt.Sprintf("The scopes %s and %s both set the claim %q. If an application requests both scopes, the last one in the request takes precedence.", other, name, claim))
+				warnings = append(warnings, fmt.Sprintf("The scopes %s and %s both set the claim %q. If an application requests both scopes, the scope that it lists last takes precedence.", other, name, claim))
 			}
 			scopeByClaim[claim] = name
 		}

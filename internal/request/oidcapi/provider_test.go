@@ -36,7 +36,8 @@ type relyingParty struct {
 	user       string // token of the signed-in user; empty if nobody is signed in
 }
 
-// register creates a client with the given name. The argument more holds additional JSON members, starting with a comma.
+// register creates a client with the given name. If more is not empty, it is appended to the JSON body's members, so it must
+// start with a comma.
 func register(t testing.TB, s *activetest.Server, user, name, more string) *relyingParty {
 	t.Helper()
 	s.Must(s.Root, engine.Update, "identity/oidc/client/"+name, `{"key":"k","assignments":"allow_all","redirect_uris":["`+callback+`","http://127.0.0.1/cb","com.example.app:/cb"]`+more+`}`)
@@ -53,7 +54,7 @@ func startProvider(t testing.TB) *relyingParty {
 	return register(t, s, user, "app", "")
 }
 
-// authorize sends an authorization request. In changes, "name=value" sets a parameter and "name=" omits it.
+// authorize sends an authorization request. Each change has the form "name=value" to set a parameter, or "name=" to omit it.
 func (p *relyingParty) authorize(changes ...string) (code string, response map[string]string, location url.Values) {
 	p.t.Helper()
 	in := map[string]string{"scope": "openid profile", "response_type": "code", "client_id": p.id, "redirect_uri": callback, "state": "a&b=c", "nonce": "n"}
@@ -96,7 +97,8 @@ func (p *relyingParty) send(op engine.Operation, path, token string, header http
 	return resp.Raw, out
 }
 
-// exchange redeems a code, with the client secret in the body. In changes, "name=value" sets a parameter.
+// exchange redeems a code, and sends the client secret in the request body. Each change has the form "name=value", and sets a
+// parameter.
 func (p *relyingParty) exchange(code string, changes ...string) (status int, out map[string]any) {
 	p.t.Helper()
 	in := map[string]string{"grant_type": "authorization_code", "code": code, "redirect_uri": callback, "client_id": p.id, "client_secret": p.secret}
@@ -216,7 +218,7 @@ func TestBasicProvider(t *testing.T) {
 	})
 }
 
-// An error is redirected to the client only if the redirect URI is valid.
+// An error is sent to the client's redirect URI only if that URI is valid.
 func TestRefusedRequests(t *testing.T) {
 	t.Parallel()
 	p := startProvider(t)
@@ -262,7 +264,7 @@ func TestRefusedRequests(t *testing.T) {
 		"invalid_client":         {"client_secret=wrong"},
 		"unsupported_grant_type": {"grant_type=password"},
 		"invalid_request":        {"grant_type="},
-		"invalid_grant":          {"client_id=" + other.id, "client_secret=" + other.secret}, // a different client
+		"invalid_grant":          {"client_id=" + other.id, "client_secret=" + other.secret}, // the code was not issued to this client
 	} {
 		if _, out := p.exchange(code, changes...); out["error"] != want {
 			t.Errorf("%q: %v, want %s", changes, out, want)

@@ -19,7 +19,7 @@ import (
 // role configures the identity tokens that callers request for themselves.
 type role struct {
 	Key      string `json:"key" help:"Key that signs the tokens."`
-	Template string `json:"template" help:"Additional claims, as a JSON object with template parameters. May be base64-encoded."`
+	Template string `json:"template" help:"Additional claims, as a JSON object with template parameters. The JSON may be base64-encoded."`
 	ClientID string `json:"client_id" help:"Audience (aud) of the tokens. Defaults to a random ID."`
 	TTL      int64  `json:"ttl" param:",seconds" default:"24h" help:"Lifetime of the tokens." answer:"Seconds."`
 }
@@ -70,12 +70,13 @@ func (a *API) writeRole(ctx context.Context, req *engine.Request) (*engine.Respo
 	return nil, roles.put(req.Storage, name, r)
 }
 
-// Recoveries lists the paths that can be read from a loaded snapshot. Roles can be read, but keys and clients cannot.
+// Recoveries lists the paths that can be read from a loaded snapshot. Only roles are included, not keys or clients.
 func (a *API) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{"oidc/role": {}, "oidc/role/{name}": {Recover: a.recoverRole}}
 }
 
-// recoverRole recovers a role. As in a write, the role's key must exist, and the key's verification TTL must cover the role's TTL.
+// recoverRole recovers a role. The checks for writing a role apply: the role's key must exist, and the key's verification TTL
+// must be at least the role's TTL.
 func (a keyring) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("name")
 	result, err := from.CopyEntry(ctx, roles.prefix+name, req, roles.prefix+name)
@@ -174,8 +175,8 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	return &engine.Response{Data: issued{r.ClientID, token, r.TTL}}, nil
 }
 
-// setStandardClaims sets the claims that every token has. Call it after filling templates, so that a template cannot override these
-// claims.
+// setStandardClaims sets the claims that every token has. Call it after the template claims are added, so that a template cannot
+// override the standard claims.
 func setStandardClaims(claims map[string]any, issuer, subject, audience, ns string, now time.Time, ttl int64) {
 	claims["iss"], claims["sub"], claims["aud"], claims["namespace"] = issuer, subject, audience, ns
 	claims["iat"], claims["exp"] = now.Unix(), now.Unix()+ttl
@@ -254,7 +255,7 @@ func (a *API) publicKeys(ctx context.Context, _ *call.Call, req *engine.Request)
 	return okResponse(keys)
 }
 
-// publishedKeys returns the public keys of the named keys for which include returns true.
+// publishedKeys returns the public keys of each signing key whose name passes the include filter.
 func (a keyring) publishedKeys(ctx context.Context, req *engine.Request, include func(name string) bool) (*jose.JSONWebKeySet, error) {
 	set := &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{}}
 	names, err := oidc.ListKeys(ctx, req.Storage)

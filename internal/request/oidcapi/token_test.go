@@ -95,7 +95,7 @@ func TestIdentityTokens(t *testing.T) {
 	}
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+entity, `{"disabled":false}`)
 
-	// Change the issuer, as for a load balancer.
+	// Set the issuer to the URL of a load balancer.
 	s.Must(s.Root, engine.Update, "identity/oidc/config", `{"issuer":"https://lb.example.com/"}`)
 	if _, claims := issueToken(t, s, ada, "app"); claims["iss"] != "https://lb.example.com/v1/identity/oidc" {
 		t.Errorf("issuer: %v", claims["iss"])
@@ -155,7 +155,7 @@ func TestKeysRotateByThemselves(t *testing.T) {
 		for hour := 1; hour <= 4; hour++ {
 			time.Sleep(time.Hour + 5*time.Second)
 			synctest.Wait()
-			now := ids() // the current pair, the next pair, then the retired pairs
+			now := ids() // key IDs in order: the current key pair, the next key pair, then the retired ones
 			if now[0] != last[1] || slices.Contains(last, now[1]) || now[len(now)-1] != last[0] || len(now) != min(2+hour, 4) {
 				t.Fatalf("after %d hours there are %v, before %v", hour, now, last)
 			}

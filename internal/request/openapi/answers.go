@@ -39,7 +39,7 @@ type Auth struct {
 // MFARequirement says which second factors a login needs.
 type MFARequirement struct {
 	RequestID   string                   `json:"mfa_request_id"`
-	Constraints map[string]MFAConstraint `json:"mfa_constraints" help:"The constraints, keyed by enforcement name. All of them must be met."`
+	Constraints map[string]MFAConstraint `json:"mfa_constraints" help:"The MFA constraints, keyed by the name of the login enforcement. All constraints must be met."`
 }
 
 // MFAConstraint is met by any of its methods.
@@ -53,7 +53,7 @@ type MFAMethod struct {
 	ID           string `json:"id"`
 	UsesPasscode bool   `json:"uses_passcode"`
 	Name         string `json:"name,omitempty"`
-	SelfEnrol    bool   `json:"self_enrollment_enabled,omitempty" help:"True if the user has no second factor for this constraint yet, and can enroll in this method at identity/mfa/method/TYPE/self-enroll."`
+	SelfEnrol    bool   `json:"self_enrollment_enabled,omitempty" help:"True if the user has no second factor for this constraint yet, and may enroll in this method. To enroll, use identity/mfa/method/TYPE/self-enroll."`
 }
 
 // WrapInfo is where a wrapped answer is.

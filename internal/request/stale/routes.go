@@ -23,7 +23,7 @@ const (
 )
 
 type staleSecret struct {
-	Path  string `json:"path" help:"Path of the secret including its mount, as used with vault kv."`
+	Path  string `json:"path" help:"Path of the secret, including its mount. The 'vault kv' commands accept this path."`
 	Mount string `json:"mount"`
 	Name  string `json:"name"`
 	kv.Finding
@@ -45,7 +45,7 @@ func (m *Monitor) Routes() []engine.Route {
 		Fields: []engine.Field{
 			{Name: "path", Help: "A mount, folder or secret, such as secret/apps. The default is all KV mounts."},
 			{Name: "unread_days", Type: engine.Int, Default: int64(defaultUnreadDays), Help: "Report secrets that were not read for this many days. 0 turns this off."},
-			{Name: "expires_within", Type: engine.Duration, Default: defaultExpiresWithin, Help: "Report certificates that expire within this duration from now."},
+			{Name: "expires_within", Type: engine.Duration, Default: defaultExpiresWithin, Help: "Report certificates that will expire within this duration."},
 			{Name: "limit", Type: engine.Int, Default: int64(defaultLimit), Help: "Maximum number of entries, up to 10000."},
 		},
 		Answers: engine.Answers{engine.Read: staleSecrets{}},
@@ -97,10 +97,10 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 	out.truncate(int(limit))
 	resp := &engine.Response{Data: out}
 	if tooRecent != nil {
-		resp.Warnings = []string{fmt.Sprintf("Reads have not been tracked long enough to report unread secrets in: %s", strings.Join(tooRecent, ", "))}
+		resp.Warnings = []string{fmt.Sprintf("Reads have not been tracked long enough to report unread secrets in these mounts: %s", strings.Join(tooRecent, ", "))}
 	}
 	if out.Checked == 0 {
-		resp.Warnings = append(resp.Warnings, `No secret was checked. Give the path without data/ or "*". The token needs list and read on the secrets' metadata.`)
+		resp.Warnings = append(resp.Warnings, `No secret was checked. Make sure that the path does not include the data/ segment or a "*" wildcard. The token needs the list and read capabilities on the secrets' metadata.`)
 	}
 	return resp, nil
 }
@@ -135,7 +135,7 @@ func selectMounts(c *call.Call, path string) ([]*mount.Mounted, string, error) {
 	}
 	mounted, rest, _ := c.Routing.Find(path)
 	if !slices.Contains(visible, mounted) {
-		return nil, "", engine.Invalidf("%q is not in a KV mount that this token can access: check the path, and give a namespace with -namespace, not in the path", path)
+		return nil, "", engine.Invalidf("%q is not in a KV mount that this token can access: check the path. To select a namespace, use -namespace instead of a path prefix", path)
 	}
 	return []*mount.Mounted{mounted}, rest, nil
 }

@@ -72,11 +72,11 @@ type searchInput struct {
 	Type       string `param:"type" help:"Return only records of this type: request or response."`
 	Operation  string `param:"operation" help:"Return only records of this operation, such as update."`
 	PathPrefix string `param:"path_prefix" help:"Return only records whose path starts with this prefix."`
-	Name       string `param:"name" help:"Return only records of matching callers. The value must be the caller's entity ID, or occur in the caller's display name or metadata."`
+	Name       string `param:"name" help:"Filter the records by caller. A caller matches if this value is its entity ID, or occurs in its display name or metadata."`
 	Request    string `param:"request_id" help:"Return only records with this request ID."`
 	ErrorsOnly bool   `param:"errors_only" help:"Return only records of failed requests."`
 	Limit      int64  `param:"limit" default:"100" help:"Maximum number of records, up to 1000."`
-	Cursor     string `param:"cursor" help:"Continue a search from the \"next\" value of the previous response. A response can include \"next\" even if it has few or no records."`
+	Cursor     string `param:"cursor" help:"Continue a search from the \"next\" value of the previous response. A response with few or no records can still include \"next\"."`
 }
 
 func (r auditRoutes) searchAudit(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

@@ -46,10 +46,10 @@ type uiHeader struct {
 
 // corsInput has the parameters of sys/config/cors.
 type corsInput struct {
-	Enabled     bool     `param:"enabled" help:"Kept for compatibility: writing allowed_origins enables CORS, deleting disables it."`
+	Enabled     bool     `param:"enabled" help:"Kept for compatibility: to enable CORS, set allowed_origins. To disable CORS, delete sys/config/cors."`
 	Enable      bool     `param:"enable" help:"Alias for enabled." of:"enabled"`
-	Origins     []string `param:"allowed_origins" help:"The origins whose pages may use the API, or *."`
-	Headers     []string `param:"allowed_headers" help:"Request headers that pages from the allowed origins may send, in addition to the standard headers."`
+	Origins     []string `param:"allowed_origins" help:"The origins whose web pages may use the API. Use * to allow all origins."`
+	Headers     []string `param:"allowed_headers" help:"Extra request headers that cross-origin requests may include. The standard headers are always allowed."`
 	Credentials bool     `param:"allow_credentials" help:"Let browsers send credentials, such as client certificates, with requests from the allowed origins."`
 }
 
@@ -125,7 +125,7 @@ func writeUIHeader(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 		full = len(s.UI) > 64
 	})
 	if full {
-		return nil, engine.Invalidf("the limit of 64 headers has been reached: delete one first")
+		return nil, engine.Invalidf("the limit of 64 headers has been reached: delete a header first")
 	}
 	return nil, err
 }

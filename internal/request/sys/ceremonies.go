@@ -37,7 +37,7 @@ func ceremonyRoutes() []engine.Route {
 		seen(route("generate-root/attempt", "Start, read or cancel a root token generation.", root, RootStatus{})),
 		seen(route("generate-root", "Legacy path for generate-root/attempt.", root, RootStatus{})),
 		route("generate-root/update", "Submit a key share for the root token generation.", share, RootStatus{}),
-		route("rekey-recovery-key/first", "Create the first recovery keys of a cluster that initialized itself. The keys must then be verified.", rekey[:4], RekeyResult{}),
+		route("rekey-recovery-key/first", "Create recovery keys for a self-initialized cluster, which starts without key holders. You must then verify the new keys at rekey-recovery-key/verify.", rekey[:4], RekeyResult{}),
 	}
 	for _, base := range []string{"rekey", "rekey-recovery-key"} {
 		routes = append(routes, seen(route(base+"/init", "Start, read or cancel a rekey.", rekey, RekeyStatus{})),

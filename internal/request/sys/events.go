@@ -13,7 +13,7 @@ func eventRoutes() []engine.Route {
 	fields := []engine.Field{
 		{Name: "type", Type: engine.String, Required: true, Help: `Event type, such as kv-v2/data-write. "*" is a wildcard.`},
 		{Name: "json", Type: engine.Bool, Help: "Send CloudEvents as JSON instead of the protobuf message EventReceived."},
-		{Name: "namespaces", Type: engine.StringList, Help: "Patterns for child namespaces to include in addition to the request's namespace. May be repeated."},
+		{Name: "namespaces", Type: engine.StringList, Help: "Also receive events from the child namespaces that match these patterns. The request's namespace is always included. You can repeat this parameter."},
 		{Name: "filter", Type: engine.String, Help: `Expression that events must match, such as data_path == "secret/data/app".`},
 	}
 	return []engine.Route{
@@ -23,7 +23,7 @@ func eventRoutes() []engine.Route {
 		},
 		{
 			Path: "events/follow/{type...}", Fields: fields, Answers: engine.Answers{engine.Read: engine.Never{}}, Read: notWebSocket, Self: true,
-			Help: "Subscribe to changes in the data that the calling token can read. Unlike events/subscribe, this needs no extra policy.",
+			Help: "Subscribe to changes in the data that the calling token can read. Unlike events/subscribe, this endpoint does not need a policy that grants the subscribe capability.",
 		},
 	}
 }

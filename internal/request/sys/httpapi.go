@@ -19,12 +19,12 @@ type Health struct {
 	Sealed      bool   `json:"sealed"`
 	Standby     bool   `json:"standby"`
 	Time        int64  `json:"server_time_utc" help:"Unix time, in seconds."`
-	Version     string `json:"version" help:"API version, which clients use for version checks."`
+	Version     string `json:"version" help:"The Vault version whose API this server implements. Clients use it for version checks."`
 	Strongroom  string `json:"strongroom_version" help:"Strongroom version of this server."`
 	ClusterName string `json:"cluster_name,omitempty"`
 	ClusterID   string `json:"cluster_id,omitempty"`
 	Removed     *bool  `json:"removed_from_cluster,omitempty"`
-	Connected   *bool  `json:"ha_connection_healthy,omitempty" help:"On a standby, whether the node knows which node is active."`
+	Connected   *bool  `json:"ha_connection_healthy,omitempty" help:"Whether this standby knows which node is active. Set only on a standby."`
 
 	// Enterprise's in Vault; always the same here.
 	PerformanceStandby bool   `json:"performance_standby"`
@@ -46,7 +46,7 @@ type SealStatus struct {
 	N                int    `json:"n" help:"Total number of key shares."`
 	Progress         int    `json:"progress" help:"Number of key shares submitted so far."`
 	Nonce            string `json:"nonce"`
-	Version          string `json:"version" help:"API version, which clients use for version checks."`
+	Version          string `json:"version" help:"The Vault version whose API this server implements. Clients use it for version checks."`
 	Strongroom       string `json:"strongroom_version" help:"Strongroom version of this server."`
 	BuildDate        string `json:"build_date"`
 	Migration        bool   `json:"migration"`
@@ -60,10 +60,10 @@ type SealStatus struct {
 	SharesUnseal *bool         `json:"shares_unseal,omitempty" help:"Whether the recovery keys alone can unseal the cluster and decrypt every snapshot. Omitted if there are no recovery keys."`
 	Seals        []SealBackend `json:"seals,omitempty" help:"The health of each seal on this node. Omitted if key shares are the only seal."`
 
-	VaultData string   `json:"vault_data,omitempty" help:"Set only if the node does not serve requests because its storage directory contains data from Vault. The value is found or conflict."`
+	VaultData string   `json:"vault_data,omitempty" help:"Set only while Vault's data in the storage directory prevents the node from serving requests. 'found' means that the data is waiting to be imported. 'conflict' means that you must choose between Vault's data and this server's data."`
 	Warnings  []string `json:"warnings,omitempty" help:"Problems that the node has found, and how to resolve them."`
 
-	Restore *RestoreStatus `json:"restore,omitempty" help:"Progress of a restore. This field is set on an empty node that has a restore block in its configuration. It is also set after a restore, until the node is unsealed."`
+	Restore *RestoreStatus `json:"restore,omitempty" help:"Progress of a restore. This field is set if the node has no data yet and its configuration has a restore block. It is also set after a restore, until the node is unsealed."`
 }
 
 // RestoreStatus is how far the restore of an empty node is.
@@ -107,10 +107,10 @@ type Initialized struct {
 type Founded struct {
 	Keys            []string `json:"keys" help:"The key shares, in hexadecimal."`
 	KeysB64         []string `json:"keys_base64"`
-	RecoveryKeys    []string `json:"recovery_keys,omitempty" help:"With an auto seal, the shares of the recovery key."`
+	RecoveryKeys    []string `json:"recovery_keys,omitempty" help:"The shares of the recovery key. Set only if the cluster has an auto seal."`
 	RecoveryKeysB64 []string `json:"recovery_keys_base64,omitempty"`
 	RootToken       string   `json:"root_token"`
-	KeysAlsoUnseal  bool     `json:"keys_also_unseal,omitempty" help:"True if the cluster unseals itself, but the key shares can also unseal the cluster and decrypt its snapshots."`
+	KeysAlsoUnseal  bool     `json:"keys_also_unseal,omitempty" help:"True if the cluster has an auto seal, but the returned key shares can also unseal the cluster and decrypt its snapshots."`
 }
 
 // DecodedToken is a token that was encoded for a one-time password, in an envelope of its own.
@@ -165,7 +165,7 @@ func httpRoutes() []engine.Route {
 	restored := engine.Maybe{Data: engine.Bare{Data: Restored{}}}
 	share := engine.Field{Name: "key", Help: "One key share."}
 	all := []engine.Route{
-		{Path: "health", Help: "Check the health of this node. The status code reports its state.", Answers: engine.Answers{engine.Read: engine.Bare{Data: Health{}}}, Read: byHTTP},
+		{Path: "health", Help: "Check the health of this node. The HTTP status code indicates the node's state.", Answers: engine.Answers{engine.Read: engine.Bare{Data: Health{}}}, Read: byHTTP},
 		{Path: "seal-status", Help: "Read the seal status of this node, and the unseal progress.", Answers: engine.Answers{engine.Read: engine.Bare{Data: SealStatus{}}}, Read: byHTTP},
 		{Path: "seal-backend-status", Help: "Read the health of each seal on this node.", Answers: engine.Answers{engine.Read: engine.Bare{Data: SealBackendStatus{}}}, Read: byHTTP},
 		{Path: "leader", Help: "Read which node is the active node.", Answers: engine.Answers{engine.Read: engine.Bare{Data: Leader{}}}, Read: byHTTP},
@@ -173,9 +173,9 @@ func httpRoutes() []engine.Route {
 			Answers: engine.Answers{engine.Read: engine.Bare{Data: Initialized{}}, engine.Update: engine.Bare{Data: Founded{}}}, Fields: append(slices.Clone(shares),
 				engine.Field{Name: "recovery_shares", Type: engine.Int, Help: "Number of recovery key shares."}, engine.Field{Name: "recovery_threshold", Type: engine.Int, Help: "Number of shares required to reconstruct the recovery key."},
 				engine.Field{Name: "recovery_pgp_keys", Type: engine.StringList, Help: "PGP keys that encrypt the recovery key shares."}, engine.Field{Name: "root_token_pgp_key", Help: "PGP key that encrypts the root token."},
-				engine.Field{Name: "stored_shares", Type: engine.Int, Help: "Without effect: each seal stores what it needs."})},
+				engine.Field{Name: "stored_shares", Type: engine.Int, Help: "Without effect: the number of stored shares is not configurable."})},
 		{Path: "unseal", Help: "Submit a key share to unseal the node, or reset the unseal progress.", Answers: engine.Answers{engine.Update: engine.Bare{Data: SealStatus{}}}, Write: byHTTP, Fields: []engine.Field{share,
-			{Name: "reset", Type: engine.Bool, Help: "Discard the shares submitted so far."}, {Name: "migrate", Type: engine.Bool, Help: "Migrate to another seal."}}},
+			{Name: "reset", Type: engine.Bool, Help: "Discard the shares submitted so far."}, {Name: "migrate", Type: engine.Bool, Help: "Use this share for a seal migration."}}},
 		{Path: "storage/import-in-place", Help: "Create a cluster from the data that Vault left in this node's storage directory.", Write: byHTTP,
 			Answers: engine.Answers{engine.Update: takeover.Report{}}, Fields: []engine.Field{
 				{Name: "keys", Type: engine.StringList, Help: "Vault's unseal keys, or its recovery keys."},
@@ -188,7 +188,7 @@ func httpRoutes() []engine.Route {
 		{Path: "storage/raft/bootstrap/challenge", Help: "Request a challenge, which is the first step of joining a cluster.", Answers: engine.Answers{engine.Update: engine.Bare{Data: bootstrap{}}}, Write: byHTTP, Fields: str("server_id")},
 		{Path: "storage/raft/bootstrap/answer", Help: "Submit the answer to a join challenge.", Answers: engine.Answers{engine.Update: engine.Bare{Data: bootstrap{}}}, Write: byHTTP, Fields: str("answer", "server_id", "cluster_addr")},
 		{Path: "decode-token", Help: "Decode a token that was encoded with a one-time password.", Answers: engine.Answers{engine.Update: engine.Bare{Data: DecodedToken{}}}, Write: byHTTP, Fields: str("encoded_token", "otp")},
-		{Path: "storage/raft/snapshot", Help: "Take a snapshot, or restore a snapshot of this cluster. An uninitialized server restores any snapshot, without a token.", Sudo: true, Read: byHTTP, Write: byHTTP,
+		{Path: "storage/raft/snapshot", Help: "Take a snapshot, or restore a snapshot of this cluster. On an uninitialized server, a restore needs no token, and the snapshot can be from any cluster.", Sudo: true, Read: byHTTP, Write: byHTTP,
 			Answers: engine.Answers{engine.Read: engine.Stream("application/gzip"), engine.Update: restored}},
 		{Path: "storage/raft/snapshot-force", Help: "Restore a snapshot, even if it is from another cluster.", Sudo: true, Answers: engine.Answers{engine.Update: restored}, Write: byHTTP},
 	}

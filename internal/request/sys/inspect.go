@@ -39,13 +39,13 @@ func (r inspectRoutes) routes() []engine.Route {
 			Fields: []engine.Field{{Name: "log_level", Type: engine.String, Default: "info", Help: "Log level: trace, debug, info, warn or error."},
 				{Name: "log_format", Type: engine.String, Default: "standard", Help: "Log format: standard or json."}},
 			Read: func(context.Context, *engine.Request) (*engine.Response, error) {
-				return nil, engine.Invalidf("sys/monitor is a stream: it cannot be wrapped")
+				return nil, engine.Invalidf("sys/monitor is a stream: it does not support response wrapping")
 			}},
 		{Path: "pprof", Help: "List the available profiles.", Sudo: true, AnyNode: true, Answers: engine.Answers{engine.Read: engine.Keys{}, engine.List: engine.Keys{}}, Read: readProfiles, List: readProfiles},
 		{Path: "pprof/{name}", Help: "Read a profile of this node's process, for \"go tool pprof\".", Sudo: true, AnyNode: true, Answers: engine.Answers{engine.Read: engine.Stream("*/*")},
 			Fields: []engine.Field{{Name: "name", Type: engine.String, Help: "Name of the profile: profile (CPU), trace, heap, allocs, goroutine, block, mutex, threadcreate or cmdline."},
 				{Name: "debug", Type: engine.Int, Help: "If greater than 0, return the profile as text."},
-				{Name: "seconds", Type: engine.Duration, Help: "Duration of a CPU profile or a trace, up to 60. The default is 30 for a profile and 1 for a trace."}},
+				{Name: "seconds", Type: engine.Duration, Help: "Duration of a CPU profile or a trace, up to 60 seconds. The default is 30 seconds for a CPU profile, and 1 second for a trace."}},
 			Read: func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 				return Profile(ctx, req.Data.String("name"), int(req.Data.Int("debug")), req.Data.Duration("seconds"))
 			}},

@@ -32,7 +32,7 @@ func (r consumerRoutes) routes() []engine.Route {
 		},
 		{
 			Path: "kubernetes/consumers/{path...}", Self: true, Read: call.Handle(r.consumersOf), Answers: engine.Answers{engine.Read: consumers{}},
-			Help:   "List the Kubernetes resources that use one path. The caller needs read on this endpoint, read on the secret's metadata (KV version 2), or write access to the secret (KV version 1).",
+			Help:   "List the Kubernetes resources that use one path. The caller needs one of these permissions: read on this endpoint, read on the secret's metadata (KV version 2), or write access to the secret (KV version 1).",
 			Fields: []engine.Field{{Name: "path", Required: true, Help: "API path, such as secret/data/app."}, limit},
 		},
 	}
@@ -41,9 +41,9 @@ func (r consumerRoutes) routes() []engine.Route {
 // reportInput has the parameters of an operator's report.
 type reportInput struct {
 	Cluster   string          `param:"cluster,required" help:"Name of the Kubernetes cluster."`
-	Instance  string          `param:"instance,required" help:"Unique name of the reporting process."`
-	Reset     bool            `param:"reset" help:"Discard the instance's earlier reports."`
-	Resources json.RawMessage `param:"resources" help:"Up to 1000 objects of the format {kind, namespace, name, paths, state, version, synced}. An object without paths removes that resource from the server's list. An empty list changes nothing."`
+	Instance  string          `param:"instance,required" help:"Unique name of the operator process that sends the report."`
+	Reset     bool            `param:"reset" help:"Discard the earlier reports from this instance."`
+	Resources json.RawMessage `param:"resources" help:"Up to 1000 objects with the fields kind, namespace, name, paths, state, version and synced. Each object describes one Kubernetes resource. To make the server forget a resource, send its object without paths. An empty list changes nothing."`
 }
 
 // consumerQuery has the filters of a search for resources.
@@ -85,7 +85,7 @@ func (r consumerRoutes) report(ctx context.Context, c *call.Call, req *engine.Re
 		}
 	}
 	if len(entries) > consumer.MaxBatch {
-		return nil, engine.Invalidf("a report can have at most %d resources, but this one has %d: send the rest in further reports, without reset", consumer.MaxBatch, len(entries))
+		return nil, engine.Invalidf("a report can have at most %d resources, but this one has %d: send the remaining resources in further reports that do not set reset", consumer.MaxBatch, len(entries))
 	}
 	out := r.registry.Report(consumer.Report{
 		Namespace: c.Namespace, Reporter: cmp.Or(c.Token.EntityID, c.Token.Accessor, c.Token.DisplayName), Name: c.Token.DisplayName,

@@ -40,7 +40,7 @@ func (r leaseRoutes) routes() []engine.Route {
 	id := engine.Field{Name: "lease_id", Help: "ID of the lease."}
 	inPath := engine.Field{Name: "url_lease_id", Help: "ID of the lease."}
 	sync := engine.Field{Name: "sync", Type: engine.Bool, Help: "Wait until the revocation has finished."}
-	prefix := engine.Field{Name: "prefix", Help: "Prefix of the lease IDs, in whole path segments."}
+	prefix := engine.Field{Name: "prefix", Help: "Prefix of the lease IDs. Only whole path segments match."}
 	increment := engine.Field{Name: "increment", Type: engine.Duration, Help: "Requested lifetime, counted from now. 0 requests the original lifetime."}
 	kind := []engine.Field{{Name: "type", Help: "Type of the leases. \"irrevocable\" selects leases that could not be revoked."},
 		{Name: "include_child_namespaces", Type: engine.Bool, Help: "Include the leases of child namespaces."}}
@@ -48,7 +48,7 @@ func (r leaseRoutes) routes() []engine.Route {
 		{Path: "leases", Help: "List leases of a type.", Sudo: true, Answers: engine.Answers{engine.Read: irrevocableLeases{}}, Read: call.Handle(listIrrevocable),
 			Fields: append(slices.Clone(kind), engine.Field{Name: "limit", Help: "Maximum number of leases, or \"none\" for no limit."})},
 		{Path: "leases/count", Help: "Count leases of a type.", Fields: kind, Answers: engine.Answers{engine.Read: irrevocableCount{}}, Read: call.Handle(countIrrevocable)},
-		{Path: "leases/lookup", Help: "Look up a lease. LIST returns the first path segments of all lease IDs.", Fields: append(auth.ListFields(), id), Write: call.Handle(lookupLease), List: call.Handle(listLeases),
+		{Path: "leases/lookup", Help: "Look up a lease. A LIST request returns the top-level prefixes of the lease IDs.", Fields: append(auth.ListFields(), id), Write: call.Handle(lookupLease), List: call.Handle(listLeases),
 			Answers: engine.Answers{engine.Update: engine.TopLevel{Data: leaseInfo{}}, engine.List: engine.Keys{}}},
 		{Path: "leases/lookup/{prefix...}", Help: "List the IDs of the leases and tokens under a prefix.", Sudo: true, Fields: append(auth.ListFields(), prefix), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listLeases)},
 		{Path: "leases/tidy", Help: "Clean up leftover data of expired and revoked tokens.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(tokenapi.Tidy)},

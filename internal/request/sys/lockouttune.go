@@ -24,7 +24,7 @@ func tuneLockout(e *mount.Entry, raw json.RawMessage) error {
 		return nil
 	}
 	if !e.Auth() || e.Type != "approle" && e.Type != "ldap" && e.Type != "userpass" {
-		return engine.Invalidf("leave user_lockout_config out for a mount of type %q: only the auth methods approle, ldap and userpass count failed logins", e.Type)
+		return engine.Invalidf("user_lockout_config cannot be set on a mount of type %q: only the auth methods approle, ldap and userpass count failed logins", e.Type)
 	}
 	data, _, err := engine.Decode(param.Fields[mount.UserLockout](), raw, nil, nil)
 	if err != nil {

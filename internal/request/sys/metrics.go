@@ -32,7 +32,7 @@ func Metrics(r *metrics.Registry, format string) (*engine.Response, error) {
 	case "":
 	case "prometheus":
 		if r.Retention() == 0 {
-			return nil, engine.Invalidf("prometheus is not enabled: set prometheus_retention_time in the telemetry block of the configuration to more than 0")
+			return nil, engine.Invalidf("prometheus is not enabled: in the configuration's telemetry block, set prometheus_retention_time to more than 0")
 		}
 		read, kind = r.Prometheus, metrics.PrometheusType
 	default:

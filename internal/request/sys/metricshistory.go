@@ -17,7 +17,7 @@ type HistoryFunc func(context.Context) history.Report
 // unlike sys/metrics, it names all members and sends a request to each.
 func metricsHistoryRoutes(collect HistoryFunc) []engine.Route {
 	return []engine.Route{{
-		Path: MetricsHistoryPath, Help: "Read the cluster's request, latency, error, lease and replication lag metrics for the last hour.",
+		Path: MetricsHistoryPath, Help: "Read the cluster's metrics for the last hour: requests, latency, errors, leases and replication lag.",
 		AnyNode: true, Answers: engine.Answers{engine.Read: history.Report{}},
 		Read: func(ctx context.Context, _ *engine.Request) (*engine.Response, error) {
 			if collect == nil {

@@ -21,7 +21,7 @@ import (
 func namespaceRoutes() []engine.Route {
 	path := engine.Field{Name: "path", Help: "Name of the namespace, which is a direct child of the request's namespace."}
 	subpath := engine.Field{Name: "subpath", Help: "Path of a namespace, relative to the request's namespace. The default is the request's namespace."}
-	unlock := engine.Field{Name: "unlock_key", Help: "The key that was returned when the namespace was locked. A root token does not need it."}
+	unlock := engine.Field{Name: "unlock_key", Help: "The key that was returned when the namespace was locked. A root token can unlock the namespace without this key."}
 	metadata := engine.Field{Name: "custom_metadata", Type: engine.Object, Help: "Custom metadata for the namespace. In a PATCH, null removes a key."}
 	routes := []engine.Route{
 		{Path: "namespaces", Help: "List the direct children of the request's namespace.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[namespaceInfo]{}}, List: call.Handle(listNamespaces)},
@@ -83,7 +83,7 @@ func listNamespaces(ctx context.Context, c *call.Call, _ *engine.Request) (*engi
 func named(req *engine.Request) (string, error) {
 	name := strings.Trim(req.Data.String("path"), "/")
 	if strings.Contains(name, "/") {
-		return "", engine.Invalidf("%q is not a direct child of this namespace: send the request to its parent, with X-Vault-Namespace (-namespace)", name)
+		return "", engine.Invalidf("%q is not a direct child of this namespace: use X-Vault-Namespace (-namespace) to send the request to that namespace's parent", name)
 	}
 	return name, nil
 }
@@ -158,7 +158,7 @@ func createNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*e
 		return nil, err
 	}
 	if i := slices.IndexFunc(table.Entries, func(e mount.Entry) bool { return strings.HasPrefix(e.Path, name+"/") }); i >= 0 {
-		return nil, engine.Invalidf("path is already in use at %s: a namespace there would hide the mount", table.Entries[i].Path)
+		return nil, engine.Invalidf("path is already in use at %s: the new namespace would make the mount at that path unreachable", table.Entries[i].Path)
 	}
 	n, fresh, err := tree.Create(ctx, c.Tx, tree.ByID(c.Namespace), name, merged(nil, given))
 	if err != nil {
@@ -282,7 +282,7 @@ func shadowed(ctx context.Context, c *call.Call, path string) error {
 		return err
 	}
 	if n := tree.Shadowed(tree.ByID(c.Namespace), path); n != nil {
-		return engine.Invalidf("%q is in the namespace %q: send the request to that namespace, with X-Vault-Namespace (-namespace); a mount cannot be moved to another namespace", path, n.Path)
+		return engine.Invalidf("%q is in the namespace %q: use X-Vault-Namespace (-namespace) to send the request to that namespace. A mount cannot be moved to another namespace", path, n.Path)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func passwordPolicy(ctx context.Context, c *call.Call, req *engine.Request) (str
 		}
 	}
 	if err == nil && !e.Exists() {
-		err = engine.Errorf(engine.NotFound, "there is no password policy %q: list them at sys/policies/password", name)
+		err = engine.Errorf(engine.NotFound, "there is no password policy %q: sys/policies/password lists the existing policies", name)
 	}
 	return string(e.Value), err
 }
@@ -69,7 +69,7 @@ func warnOfLowerCase(ctx context.Context, c *call.Call, name string) (*engine.Re
 	if version, err := c.Tx.Version(ctx, password.Key(c.Namespace, lower)); err != nil || version == 0 {
 		return nil, err
 	}
-	return &engine.Response{Warnings: []string{fmt.Sprintf("names are case-sensitive: the password policy %q is a different policy, and was not changed", lower)}}, nil
+	return &engine.Response{Warnings: []string{fmt.Sprintf("names are case-sensitive: this request did not change the password policy %q, whose name differs only in case", lower)}}, nil
 }
 
 func readPasswordPolicy(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

@@ -58,7 +58,7 @@ func (in registration) plugin() (p catalog.Plugin, err error) {
 		return p, err
 	}
 	if catalog.IsBuiltinVersion(p.Version) {
-		return p, engine.Invalidf("the version %s is reserved for built-in plugins: remove \"builtin\" from it", p.Version)
+		return p, engine.Invalidf("the version %s is reserved for built-in plugins: use a version without \"builtin\"", p.Version)
 	}
 	if p.Args, err = stringList("args", in.Args); err != nil {
 		return p, err
@@ -160,7 +160,7 @@ func (r pluginRoutes) deregisterUntyped(ctx context.Context, c *call.Call, req *
 	case err != nil || len(found) == 0:
 		return nil, cmp.Or(requireRoot(c), err)
 	case len(found) > 1:
-		return nil, engine.Invalidf("plugins of several types have the name %q: name the type too", found[0].Name)
+		return nil, engine.Invalidf("plugins of several types have the name %q: include the plugin type in the path", found[0].Name)
 	}
 	return nil, r.remove(ctx, c, req, found[0])
 }

@@ -33,9 +33,9 @@ func (r pluginRoutes) reloadRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "plugins/reload/backend/status", Help: "Kept for compatibility: a reload has already finished when the reload request returns.", Fields: []engine.Field{{Name: "reload_id", Help: "ID that the reload returned."}},
 			Answers: engine.Answers{engine.Read: engine.Never{}}, Read: noReload},
-		{Path: "plugins/reload/backend", Help: "Restart the plugins of the given mounts, or restart one plugin in this namespace and its descendants.", External: true,
+		{Path: "plugins/reload/backend", Help: "Restart the plugins of the given mounts. If you name a plugin instead, that plugin is restarted in this namespace and in all descendant namespaces.", External: true,
 			Fields: param.Fields[reloadInput](), Answers: answers, Write: call.Handle(r.reloadBackend)},
-		{Path: "plugins/reload/{type}/{name}", Help: "Restart one plugin in this namespace and its descendants.", External: true,
+		{Path: "plugins/reload/{type}/{name}", Help: "Restart one plugin in this namespace and in all descendant namespaces.", External: true,
 			Fields: append(param.Fields[pluginPath](), param.Fields[reloadScope]()...), Answers: answers, Write: call.Handle(r.reloadTyped)},
 	}
 }

@@ -19,12 +19,12 @@ type policyNames struct {
 
 type policyText struct {
 	Name   string `json:"name"`
-	Policy string `json:"policy" help:"The rules, as they were written."`
+	Policy string `json:"policy" help:"The text of the policy, as it was submitted."`
 }
 
 type policyRules struct {
 	Name  string `json:"name"`
-	Rules string `json:"rules" help:"The rules, as they were written."`
+	Rules string `json:"rules" help:"The text of the policy, as it was submitted."`
 }
 
 // policyRoutes serve sys/policy and sys/policies/acl

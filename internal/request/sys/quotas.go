@@ -77,7 +77,7 @@ type quotaConfigInput struct {
 // ruleInput has the parameters that all quotas share; nil means not given.
 type ruleInput struct {
 	Path        *string `param:"path" help:"A namespace (team-a/), a mount (secret/), a path, or a prefix (secret/data/*). Empty means the root namespace."`
-	Role        *string `param:"role" help:"If the path is an auth method, limit only the logins of this role."`
+	Role        *string `param:"role" help:"Apply the quota only to logins that use this role. The path must be an auth method's mount."`
 	Inheritable *bool   `param:"inheritable" help:"If the path is a namespace, also limit the namespaces below it."`
 }
 
@@ -87,7 +87,7 @@ type rateLimitInput struct {
 	Interval      *time.Duration `param:"interval" help:"Time window of the rate. The default is one second."`
 	BlockInterval *time.Duration `param:"block_interval" help:"How long to block a client that exceeds the rate."`
 	GroupBy       *string        `param:"group_by" enum:"ip,none,entity_then_ip,entity_then_none" help:"How to group requests for counting: ip, none, entity_then_ip or entity_then_none."`
-	SecondaryRate *string        `param:"secondary_rate" help:"Rate for callers that have no entity. It applies only if group_by counts requests per entity."`
+	SecondaryRate *string        `param:"secondary_rate" help:"Rate for callers that have no entity. This rate applies only if group_by is entity_then_ip or entity_then_none."`
 	Type          string         `param:"type" help:"Type of the quota: rate-limit."`
 }
 
@@ -213,7 +213,7 @@ func (q quotaRoutes) putQuota(ctx context.Context, c *call.Call, kind string, re
 			return err
 		}
 		if other := rules.Put(r); other != "" {
-			return engine.Invalidf("the quota %q already covers this path and role: change or delete it", other)
+			return engine.Invalidf("the quota %q already covers this path and role: change or delete that quota", other)
 		}
 		return nil
 	})
@@ -230,12 +230,12 @@ func checkQuotaPath(ctx context.Context, c *call.Call, r *quota.Rule) (whole boo
 	}
 	literal, glob := strings.CutSuffix(r.Path, "*")
 	if strings.ContainsAny(literal, "*+") || strings.Contains(literal, "//") {
-		return false, engine.Invalidf("path: only one \"*\" is allowed, as the last character")
+		return false, engine.Invalidf("path: only one \"*\" is allowed, and it must be the last character; \"+\" and \"//\" are not allowed")
 	}
 	n, below := c.Tree.Resolve("", literal)
 	if child := c.Tree.Child(n, below); child != nil && !strings.Contains(strings.TrimSuffix(below, "/"), "/") {
 		if r.Path = child.Path; glob || r.Role != "" {
-			return false, engine.Invalidf("path: a namespace cannot be combined with \"*\" or a role: use only the namespace (%q), or a mount in it", child.Path)
+			return false, engine.Invalidf("path: a namespace cannot be combined with \"*\" or a role: use the namespace (%q) by itself, or name a mount in that namespace", child.Path)
 		}
 		return true, nil
 	}

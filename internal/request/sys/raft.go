@@ -133,11 +133,11 @@ func (r raftRoutes) autopilotState(ctx context.Context, _ *engine.Request) (*eng
 
 // autopilotInput has the parameters of the autopilot.
 type autopilotInput struct {
-	CleanupDeadServers             bool          `param:"cleanup_dead_servers" help:"Remove nodes that are unreachable for longer than the dead server threshold."`
+	CleanupDeadServers             bool          `param:"cleanup_dead_servers" help:"Remove nodes that are unreachable for longer than dead_server_last_contact_threshold."`
 	LastContactThreshold           time.Duration `param:"last_contact_threshold" help:"A node is unhealthy after this long without contact with the leader."`
 	DeadServerLastContactThreshold time.Duration `param:"dead_server_last_contact_threshold" help:"How long a node must be unreachable before it is considered dead. At least 1m."`
 	MaxTrailingLogs                int64         `param:"max_trailing_logs" help:"A node is unhealthy if it is behind by more than this many log entries."`
-	MinQuorum                      int64         `param:"min_quorum" help:"Dead server cleanup never leaves fewer voters than this. Cleanup requires a value of at least 3."`
+	MinQuorum                      int64         `param:"min_quorum" help:"Dead server cleanup never leaves fewer voters than this. Must be at least 3 if cleanup_dead_servers is enabled."`
 	ServerStabilizationTime        time.Duration `param:"server_stabilization_time" help:"How long a new node must be healthy before it becomes a voter."`
 	DisableUpgradeMigration        bool          `param:"disable_upgrade_migration" help:"Stored, but has no effect, because there are no automated upgrade migrations."`
 	DROperationToken               string        `param:"dr_operation_token" help:"Accepted but ignored. It applies only to Vault Enterprise DR secondaries."`

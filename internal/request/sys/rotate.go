@@ -68,7 +68,7 @@ type keyStatus struct {
 
 type rotateConfig struct {
 	MaxOperations uint64 `json:"max_operations"`
-	Interval      any    `json:"interval" help:"A duration such as \"48h0m0s\", or the number 0 if there is no interval."`
+	Interval      any    `json:"interval" help:"Age at which the key is rotated, such as \"48h0m0s\". The value is the number 0 if rotation by age is disabled."`
 	Enabled       bool   `json:"enabled"`
 }
 
@@ -124,7 +124,7 @@ func readBackup(path string) call.Handler {
 			return nil, err
 		}
 		if !ok {
-			return nil, engine.Invalidf("no backed-up keys found: only a rekey with PGP keys and -backup keeps a copy")
+			return nil, engine.Invalidf("no backed-up keys found: key shares are backed up only if you rekey with PGP keys and -backup")
 		}
 		return &engine.Response{TopLevel: true, Data: map[string]any{"nonce": b.Nonce, "keys": b.Keys, "keys_base64": b.KeysB64}}, nil
 	}

@@ -52,15 +52,15 @@ type storedSnapshot struct {
 	Created   time.Time `json:"created"`
 	Size      int64     `json:"size" help:"Size in bytes."`
 	ClusterID string    `json:"cluster_id"`
-	WriterID  string    `json:"writer_id" help:"Identifies the copy of the cluster that wrote the snapshot. A cluster gets a new writer ID after every restore. Empty for a local file."`
-	Own       bool      `json:"own" help:"Whether this schedule's retention applies to the snapshot."`
+	WriterID  string    `json:"writer_id" help:"Identifies the cluster that wrote the snapshot. Unlike cluster_id, this ID changes whenever the cluster is restored. Empty for a snapshot in a local directory."`
+	Own       bool      `json:"own" help:"Whether this schedule's retention rules may delete the snapshot."`
 }
 
 type backupSummary struct {
 	Offsite       bool   `json:"offsite" help:"Whether any schedule writes to a bucket."`
 	Last          string `json:"last_offsite_snapshot" help:"Time of the newest valid snapshot in a bucket, in RFC 3339 format. Empty if there is none."`
 	BehindSeconds int64  `json:"behind_seconds" help:"Age of the oldest change that is not yet backed up to a bucket. 0 if there is no such change, or no bucket."`
-	Healthy       bool   `json:"healthy" help:"True if at least one schedule writes to a bucket, and all schedules that write to a bucket work."`
+	Healthy       bool   `json:"healthy" help:"Whether every schedule that writes to a bucket has a recent snapshot, and is neither paused nor failing. False if no schedule writes to a bucket."`
 	Problem       string `json:"problem" help:"Why healthy is false."`
 }
 

@@ -6,9 +6,9 @@ import "github.com/strongroom/strongroom/engine"
 func sealChangeRoutes() []engine.Route {
 	progress := engine.Bare{Data: SealChange{}}
 	return []engine.Route{
-		{Path: "seals/status", Help: "List the configured and enrolled seals of every node, with their health.", External: true,
+		{Path: "seals/status", Help: "List each node's seals and the health of each seal. The list includes the seals in the node's configuration, and the seals that key holders have approved.", External: true,
 			Read: notStreamed, Answers: engine.Answers{engine.Read: engine.Bare{Data: ClusterSeals{}}}},
-		{Path: "seals/apply", Help: "Start, read or cancel a seal change, which applies the seals in the active node's configuration.", Sudo: true, External: true,
+		{Path: "seals/apply", Help: "Start, read or cancel a seal change. A seal change switches the cluster to the seals in the active node's configuration.", Sudo: true, External: true,
 			Fields: []engine.Field{{Name: "nonce", Help: "Cancel only the change with this nonce."}},
 			Read:   notStreamed, Write: notStreamed, Delete: notStreamed,
 			Answers: engine.Answers{engine.Read: progress, engine.Update: progress, engine.Delete: engine.Nothing{}}},
@@ -20,7 +20,7 @@ func sealChangeRoutes() []engine.Route {
 
 // ClusterSeals lists the seals of every node.
 type ClusterSeals struct {
-	Pending bool        `json:"pending" help:"Whether a node's configuration differs from the enrolled seals."`
+	Pending bool        `json:"pending" help:"Whether any node's configured seals differ from the seals that key holders have approved."`
 	Nodes   []NodeSeals `json:"nodes"`
 }
 
@@ -60,7 +60,7 @@ type SealChange struct {
 	Complete bool       `json:"complete"`
 	Plan     []SealStep `json:"plan" api:"null"`
 	Warnings []string   `json:"warnings" api:"null"`
-	Waiting  []string   `json:"waiting_nodes,omitempty" help:"Nodes that have not yet confirmed that they store a copy of the unseal key. Per-node seals need a copy on each node. Set only after the change completes."`
+	Waiting  []string   `json:"waiting_nodes,omitempty" help:"With a per-node seal, each node must store its own copy of the unseal key. This field lists the nodes that have not yet confirmed their copy. It is set only after the seal change completes."`
 }
 
 // The values of SealStep.Action.
@@ -73,7 +73,7 @@ const (
 
 // SealStep is what a change does to one seal.
 type SealStep struct {
-	Action      string `json:"action" help:"Planned action: keep, add, remove or change key."`
+	Action      string `json:"action" help:"Planned action: 'keep', 'add', 'remove' or 'change key'."`
 	Name        string `json:"name"`
 	Type        string `json:"type"`
 	Key         string `json:"key"`

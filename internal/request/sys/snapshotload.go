@@ -17,13 +17,13 @@ type snapshotLoadRoutes struct{ slot *loaded.Slot }
 
 func (s snapshotLoadRoutes) routes() []engine.Route {
 	return []engine.Route{
-		{Path: "storage/raft/snapshot-load", Help: "Load a snapshot alongside the live data, or list the loaded snapshot.", External: true,
+		{Path: "storage/raft/snapshot-load", Help: "Load a snapshot without replacing the live data, or list the ID of the loaded snapshot.", External: true,
 			Answers: engine.Answers{engine.Update: loaded.Status{}, engine.List: engine.Keys{}}, Write: notStreamed, List: s.list},
 		{Path: "storage/raft/snapshot-load/{snapshot_id}", Help: "Read the status of a loaded snapshot, or unload it.", External: true,
-			Fields:  []engine.Field{{Name: "snapshot_id", Help: "ID that was returned when the snapshot was loaded."}, {Name: "force", Type: engine.Bool, Help: "Accepted for compatibility: an unload always succeeds."}},
+			Fields:  []engine.Field{{Name: "snapshot_id", Help: "ID that was returned when the snapshot was loaded."}, {Name: "force", Type: engine.Bool, Help: "Accepted for compatibility. Unloading a snapshot always succeeds, so it never needs to be forced."}},
 			Answers: engine.Answers{engine.Read: loaded.Status{}, engine.Delete: engine.Nothing{}}, Read: s.read, Delete: s.unload},
-		{Path: "storage/raft/snapshot-auto/snapshot-load/{name}", Help: "Load a snapshot from a schedule's storage alongside the live data.", External: true,
-			Fields:  []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the schedule."}, {Name: "url", Required: true, Help: "URL of the snapshot, as the schedule lists it."}},
+		{Path: "storage/raft/snapshot-auto/snapshot-load/{name}", Help: "Load one of a schedule's snapshots, without replacing the live data.", External: true,
+			Fields:  []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the schedule."}, {Name: "url", Required: true, Help: "URL of the snapshot, as listed at storage/raft/snapshot-auto/snapshots/NAME."}},
 			Answers: engine.Answers{engine.Update: loaded.Status{}}, Write: call.Handle(s.fetch)},
 	}
 }
@@ -34,7 +34,7 @@ const fetchWait = 20 * time.Second
 func (s snapshotLoadRoutes) fetch(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	plan, err := requestedPlan(ctx, c, req)
 	if errors.Is(err, engine.ErrNotFound) {
-		err = engine.Invalidf("there is no schedule %q: list them at sys/storage/raft/snapshot-auto/config", req.Data.String("name"))
+		err = engine.Invalidf("there is no schedule %q: sys/storage/raft/snapshot-auto/config lists the existing schedules", req.Data.String("name"))
 	}
 	if err != nil {
 		return nil, err

@@ -109,7 +109,7 @@ func hashData(_ context.Context, req *engine.Request) (*engine.Response, error) 
 	name := cmp.Or(in.URLAlgorithm, in.Algorithm)
 	h := hasher(name)
 	if h == nil {
-		return nil, engine.Invalidf("unsupported algorithm %q: use sha2- or sha3-, followed by 224, 256, 384 or 512", name)
+		return nil, engine.Invalidf("unsupported algorithm %q: use sha2-N or sha3-N, where N is 224, 256, 384 or 512", name)
 	}
 	input, err := base64.StdEncoding.DecodeString(in.Input)
 	if err != nil {

@@ -23,7 +23,7 @@ func uiRoutes() []engine.Route {
 		{Path: "internal/ui/feature-flags", Help: "Kept for compatibility.", Public: true, AnyNode: true, Answers: engine.Answers{engine.Read: uiFeatureFlags{}}, Read: uiFeatures},
 		{Path: "replication/status", Help: "Kept for compatibility: there is no replication between clusters.", Public: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: replicationStatus{}}}, Read: noReplication},
-		{Path: "replication/{kind}/status", Help: "Read the status of one replication type. There is no replication between clusters.", Public: true, AnyNode: true, Fields: []engine.Field{{Name: "kind", Help: "Replication type: dr or performance."}},
+		{Path: "replication/{kind}/status", Help: "Read the status of one replication type. Strongroom does not replicate between clusters.", Public: true, AnyNode: true, Fields: []engine.Field{{Name: "kind", Help: "Replication type: dr or performance."}},
 			Answers: engine.Answers{engine.Read: engine.TopLevel{Data: replicationMode{}}}, Read: noReplicationOf},
 		{Path: "experiments", Help: "Kept for compatibility: there are no experiments.", Public: true, AnyNode: true, Answers: engine.Answers{engine.Read: experiments{}}, Read: noExperiments},
 	}

@@ -17,9 +17,9 @@ import (
 
 // creation has the parameters of auth/token/create, create-orphan and create/ROLE.
 type creation struct {
-	ID              string            `param:"id" help:"Value of the new token. Only a root token can set it."`
-	Policies        []string          `param:"policies" help:"Policies of the token. The default is the caller's policies, or the role's."`
-	Meta            map[string]string `param:"meta" help:"Metadata, shown with the token."`
+	ID              string            `param:"id" help:"Value of the new token. Only a caller with a root token can set this parameter."`
+	Policies        []string          `param:"policies" help:"Policies of the token. The default is the caller's policies. If the token role has a list of allowed policies, the default is the role's allowed_policies instead."`
+	Meta            map[string]string `param:"meta" help:"Metadata to attach to the token."`
 	NoParent        bool              `param:"no_parent" help:"Create an orphan token, which has no parent."`
 	NoDefaultPolicy bool              `param:"no_default_policy" help:"Do not add the default policy."`
 	Renewable       bool              `param:"renewable" default:"true" help:"Whether the token can be renewed."`
@@ -30,7 +30,7 @@ type creation struct {
 	DisplayName     string            `param:"display_name" help:"Display name of the token."`
 	NumUses         int64             `param:"num_uses" help:"Number of requests that the token allows. 0 is unlimited."`
 	Type            string            `param:"type" help:"Token type: \"service\" or \"batch\". Batch tokens are not stored."`
-	EntityAlias     string            `param:"entity_alias" help:"Name of the entity alias to associate with the token. It requires a role that allows the alias."`
+	EntityAlias     string            `param:"entity_alias" help:"Name of the entity alias to associate with the token. The request must use a token role that allows this alias."`
 }
 
 func createToken(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -174,13 +174,13 @@ func mayCreate(c *call.Call, req *engine.Request, in *creation, spec *token.Spec
 	case strings.ContainsAny(spec.Raw, "\r\n\t ."):
 		return engine.Invalidf("a token id must not contain whitespace or '.'")
 	case in.NoParent && !sudo && role == nil: // a role decides whose child the token is
-		return engine.Invalidf("no_parent needs sudo on %s: leave no_parent out, and use auth/token/create-orphan or a role with orphan=true", path)
+		return engine.Invalidf("no_parent needs sudo on %s: instead of no_parent, use auth/token/create-orphan or a token role with orphan=true", path)
 	case in.Period > 0 && !sudo:
-		return engine.Invalidf("period needs sudo on %s: leave period out, and set token_period on a token role", path)
+		return engine.Invalidf("period needs sudo on %s: instead of period, use a token role that sets token_period", path)
 	case spec.NumUses < 0 || in.NumUses < 0:
 		return engine.Invalidf("number of uses cannot be negative")
 	case in.EntityAlias != "" && role == nil:
-		return engine.Invalidf("entity_alias needs a token role: use auth/token/create/ROLE, with the alias in the role's allowed_entity_aliases")
+		return engine.Invalidf("entity_alias needs a token role: add the alias to a role's allowed_entity_aliases, and use auth/token/create/ROLE")
 	case spec.Type == token.Batch:
 		if err := in.checkBatch(); err != nil {
 			return err
@@ -234,7 +234,7 @@ func mayHave(maker *token.Token, here bool, spec *token.Spec, role *token.Role, 
 	}
 	for _, p := range want {
 		if !slices.Contains(own, p) {
-			return engine.Invalidf("your token does not have the policy %q, so it cannot grant that policy: use a token role that allows the policy, or get sudo on auth/token/create. A request to auth/token/create-orphan needs sudo on both paths", p)
+			return engine.Invalidf("your token does not have the policy %q, so it cannot grant that policy: use a token role that allows the policy, or get sudo on auth/token/create. If you call auth/token/create-orphan, you need sudo on that path as well", p)
 		}
 	}
 	return nil
@@ -246,7 +246,7 @@ func entityOf(ctx context.Context, c *call.Call, m engine.Mount, alias string, r
 		return "", nil
 	}
 	if role == nil || !role.AllowsAlias(alias) {
-		return "", engine.Invalidf("invalid 'entity_alias' value: the role must list it in allowed_entity_aliases")
+		return "", engine.Invalidf("invalid 'entity_alias' value: the token role must list the alias in allowed_entity_aliases")
 	}
 	e, err := c.Identities.Bind(ctx, c.Tx, identity.Login{Accessor: m.Accessor, Name: alias})
 	if err != nil {
