@@ -100,7 +100,7 @@ func DevBanner(w io.Writer, o Options, unsealKey, rootToken string) {
 	if o.DevTLS {
 		fmt.Fprintf(w, "    $ export VAULT_CACERT='%s'\n", filepath.Join(o.DevTLSCertDir, devCAFile))
 	}
-	fmt.Fprint(w, "\nLog in with the token below. You need the key only if you seal the server.\n\n")
+	fmt.Fprint(w, "\nLog in with the token below. You need the unseal key only if you seal the server.\n\n")
 	fmt.Fprintf(w, "Unseal Key: %s\nRoot Token: %s\n\n", unsealKey, rootToken)
 	fmt.Fprint(w, "Do not run development mode in production!\n\n")
 }

@@ -276,7 +276,7 @@ func (l *Listener) check() error {
 	case t.MaxVersion != 0 && t.MaxVersion < t.MinVersion:
 		return fmt.Errorf("%s: listener: tls_max_version is below tls_min_version: no client would be able to connect", l.at)
 	case t.RequireClientCert && t.DisableClientCertPrompt:
-		return fmt.Errorf("%s: listener: tls_require_and_verify_client_cert needs client certificates, which tls_disable_client_certs turns off: keep only one of the two settings", l.at)
+		return fmt.Errorf("%s: listener: tls_require_and_verify_client_cert requires client certificates, but tls_disable_client_certs turns them off: keep only one of the two settings", l.at)
 	case t.RequireClientCert && t.ClientCAFile == "":
 		return fmt.Errorf("%s: listener: tls_require_and_verify_client_cert needs tls_client_ca_file, the CA that verifies client certificates", l.at)
 	}
@@ -306,7 +306,7 @@ func nextPort(addr string) (string, error) {
 		return "", fmt.Errorf("the port of %q must be a number from 0 to 65535", addr)
 	}
 	if port == math.MaxUint16 {
-		return "", fmt.Errorf("cannot use the next port after %q as the cluster port: set cluster_address and cluster_addr", addr)
+		return "", fmt.Errorf("cannot derive a cluster port from %q, because no higher port exists: set cluster_address and cluster_addr", addr)
 	}
 	if port != 0 {
 		port++

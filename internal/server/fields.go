@@ -119,7 +119,7 @@ func (d *decoder) retryJoin(s *Storage) settings.Setter {
 		case j.LeaderCACert != "" && j.LeaderCACertFile != "":
 			return f.Errorf("leader_ca_cert and leader_ca_cert_file cannot both be set: keep one")
 		case (j.LeaderClientCertFile == "") != (j.LeaderClientKeyFile == "") || (j.LeaderClientCert == "") != (j.LeaderClientKey == ""):
-			return f.Errorf("a client certificate needs both its certificate and its key")
+			return f.Errorf("a client certificate and its private key must be set together")
 		}
 		if j.AutoJoin != "" {
 			if err := join.CheckDiscovery(j.AutoJoin); err != nil {
@@ -172,7 +172,7 @@ func (d *decoder) listener(c *Config, kind string, body *settings.Block) error {
 	d.forwardedFor(known, &l.XForwardedFor)
 	d.proxyProtocol(known, &l.Proxy)
 	// Protection that is asked for and not given is worse than a server that does not start.
-	known["chroot_namespace"] = settings.Refused("not supported in this release, and ignoring it would leave the listener less protected: remove it")
+	known["chroot_namespace"] = settings.Refused("not supported in this release, so the listener cannot be restricted to a namespace: remove the setting")
 	d.Ignore(known, notYet, "custom_response_headers", "cors", "redact_addresses", "redact_cluster_name",
 		"redact_version", "disable_replication_status_endpoints", "disable_request_limiter", "agent_api")
 	d.Ignore(known, nothing, "tls_prefer_server_cipher_suites")

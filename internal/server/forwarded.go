@@ -50,14 +50,14 @@ func (x XForwardedFor) client(r *http.Request) (string, error) {
 	}
 	if !containsAddr(x.Authorized, peer.Addr()) {
 		if x.RejectNotAuthorized {
-			return "", fmt.Errorf("X-Forwarded-For from an address that is not in x_forwarded_for_authorized_addrs")
+			return "", fmt.Errorf("X-Forwarded-For was sent by an address that is not in x_forwarded_for_authorized_addrs")
 		}
 		return r.RemoteAddr, nil
 	}
 	// The rear of the list is what the nearest proxies wrote; its front is whatever the client claimed.
 	i := len(hops) - 1 - x.HopSkips
 	if i < 0 {
-		return "", fmt.Errorf("X-Forwarded-For has too few hops for x_forwarded_for_hop_skips")
+		return "", fmt.Errorf("X-Forwarded-For has too few hops: none is left after skipping x_forwarded_for_hop_skips entries")
 	}
 	hop, err := netip.ParseAddr(strings.Trim(hops[i], "[]"))
 	if err != nil {

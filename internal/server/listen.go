@@ -98,7 +98,7 @@ func bind(l Listener) (net.Listener, error) {
 	}
 	ln, err := new(net.ListenConfig).Listen(context.Background(), "tcp", bindable(l.Address))
 	if err != nil {
-		return nil, fmt.Errorf("%w; is another server running there? set another address in listener \"tcp\"", err)
+		return nil, fmt.Errorf("%w; is another server running there? Stop it, or set another address in listener \"tcp\"", err)
 	}
 	return l.Proxy.wrap(ln, l.HTTP.ReadHeader), nil
 }

@@ -29,7 +29,7 @@ func UnwrapOldSeal(ctx context.Context, configPath string, root foreign.Wrapped)
 		key, err := root.DecryptSealed(ctx, auto)
 		if err == nil && !root.Accepts(key) {
 			key.Zero()
-			return nil, errors.New("the key that the seal returned does not decrypt this data: check that the stanza names the old cluster's key")
+			return nil, errors.New("the key that the seal returned does not decrypt this data: check that the seal stanza names the old cluster's key")
 		}
 		return key, err
 	})
@@ -121,11 +121,11 @@ func oldSealVariable(name string) string {
 func unwrapWithStanza(s SealStanza, unwrap func(seal.Auto) ([]byte, error)) ([]byte, error) {
 	if s.Type == "transit" {
 		if s.Params["token"] == "" {
-			return nil, fmt.Errorf("the stanza has no token: set %s to a token that can decrypt with the seal's key", oldSealToken)
+			return nil, fmt.Errorf("the seal stanza has no token: set %s to a token that can decrypt with the seal's key", oldSealToken)
 		}
 		for _, name := range []string{"address", "mount_path", "key_name"} {
 			if s.Params[name] == "" {
-				return nil, fmt.Errorf("the stanza has no %s: add that setting, with the value from the old server's environment", name)
+				return nil, fmt.Errorf("the seal stanza has no %s: add that setting, and copy its value from the old server's environment variables", name)
 			}
 		}
 	}
@@ -134,7 +134,7 @@ func unwrapWithStanza(s SealStanza, unwrap func(seal.Auto) ([]byte, error)) ([]b
 		return nil, err
 	}
 	if auto == nil {
-		return nil, fmt.Errorf("a seal of type %q cannot be opened from its configuration", s.Type)
+		return nil, fmt.Errorf("a seal stanza of type %q is not enough to unwrap the key", s.Type)
 	}
 	if closer, ok := auto.(io.Closer); ok {
 		defer closer.Close()

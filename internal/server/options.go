@@ -107,7 +107,7 @@ func (o *Options) flags() *flag.FlagSet {
 	flags.BoolVar(&o.DevNoKV, "dev-no-kv", false, "do not enable a KV engine at secret/")
 	flags.BoolVar(&o.DevKV1, "dev-kv-v1", false, "enable version 1 of the KV engine at secret/, not version 2")
 	flags.StringVar(&o.DevPluginDir, "dev-plugin-dir", "", "with -dev, the plugin `directory`; every executable file in it is registered under its file name")
-	flags.BoolVar(&o.DevTLS, "dev-tls", false, "like -dev, but with TLS from a CA that is generated at startup")
+	flags.BoolVar(&o.DevTLS, "dev-tls", false, "like -dev, but serve TLS; the certificate and its CA are generated at startup")
 	flags.StringVar(&o.DevTLSCertDir, "dev-tls-cert-dir", "", "`directory` for the certificates of -dev-tls; defaults to a temporary directory")
 	flags.Func("dev-tls-san", "additional DNS `name` or IP address for the -dev-tls certificate; may be repeated", repeated(&o.DevTLSSANs))
 	flags.StringVar(&o.DevClusterJSON, "dev-cluster-json", "", "write the address, CA file and root token of the development server to this `file`")

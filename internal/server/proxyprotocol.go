@@ -39,9 +39,9 @@ func (d *decoder) proxyProtocol(known settings.Setters, p *ProxyProtocol) {
 func (d *decoder) checkProxyProtocol(p ProxyProtocol, at settings.Position) error {
 	switch listed := len(p.Authorized) > 0; {
 	case p.Behavior == "" && listed:
-		d.Warnf("the listener at %s does not accept PROXY headers: proxy_protocol_authorized_addrs needs proxy_protocol_behavior", at)
+		d.Warnf("the listener at %s does not accept PROXY headers: proxy_protocol_authorized_addrs has no effect unless proxy_protocol_behavior is set", at)
 	case p.Behavior == useAlways && listed:
-		d.Warnf("the listener at %s uses PROXY headers only from the addresses in proxy_protocol_authorized_addrs: remove that list to trust every peer, or set proxy_protocol_behavior to %q", at, allowAuthorized)
+		d.Warnf("the listener at %s uses PROXY headers only from the addresses in proxy_protocol_authorized_addrs: to trust every peer, remove that list; otherwise set proxy_protocol_behavior to %q", at, allowAuthorized)
 	case p.Behavior == useAlways:
 		d.Warnf("anyone who reaches the listener at %s can claim any client address: set proxy_protocol_behavior to %q and list your proxies in proxy_protocol_authorized_addrs", at, allowAuthorized)
 	case p.Behavior != "" && !listed:

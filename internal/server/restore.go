@@ -34,7 +34,7 @@ func (d *decoder) restore(c *Config, kind string, body *settings.Block) error {
 	for _, f := range body.Fields {
 		if _, ok := known[strings.ToLower(f.Name)]; !ok {
 			return f.Errorf("a restore block supports only url, endpoint, region, force_path_style, ca_cert_file, at, cluster_id and nodes. " +
-				"Credentials come from the AWS_* variables or the pod's identity")
+				"Credentials come from the AWS_* environment variables or the pod's IAM role")
 		}
 	}
 	if err := d.Decode(body, known); err != nil {
@@ -73,8 +73,8 @@ func (d *decoder) warnOfRestore(c *Config) {
 	switch {
 	case c.Restore == nil:
 	case discovers && c.Restore.Nodes == 0:
-		d.Warnf("the restore block cannot restore: with auto_join, the number of nodes in the cluster is unknown. Set the nodes parameter in the block")
+		d.Warnf("the restore block cannot restore a snapshot: with auto_join, the number of nodes in the cluster is unknown. Set \"nodes\" in the restore block to that number")
 	case !discovers && c.Restore.Nodes > max(len(joins), 1):
-		d.Warnf("the restore block cannot restore: it must ask %d nodes whether they have data, but retry_join lists %d. Add a retry_join block for each node", c.Restore.Nodes, len(joins))
+		d.Warnf("the restore block cannot restore a snapshot: %d nodes must be checked for data first, but retry_join lists only %d. Add a retry_join block for each node", c.Restore.Nodes, len(joins))
 	}
 }

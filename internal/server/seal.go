@@ -86,7 +86,7 @@ func (d *decoder) nameSeals(c *Config) error {
 			}
 		}
 		if !sealName.MatchString(s.Name) {
-			return fmt.Errorf("%s: %s: a name must have at most 64 letters, digits, - and _, and start with a letter or digit", s.at, *s)
+			return fmt.Errorf("%s: %s: a seal name must start with a letter or digit, and can have up to 64 letters, digits, hyphens and underscores", s.at, *s)
 		}
 		s.Priority = lastPriority
 		if s.priority != nil {

@@ -45,7 +45,7 @@ func (s SealStanza) slot() (slot, problem string) {
 func checkSingletons(seals []SealStanza) error {
 	isShamir := func(s SealStanza) bool { return s.Type == seal.Shamir }
 	if i := slices.IndexFunc(seals, isShamir); i >= 0 && slices.ContainsFunc(seals[i+1:], isShamir) {
-		return fmt.Errorf("%s: seal \"shamir\" appears twice, but a cluster has one set of key shares: keep one", seals[i].at)
+		return fmt.Errorf("%s: seal \"shamir\" appears twice, but a cluster has one set of key shares: remove one of the two stanzas", seals[i].at)
 	}
 	return nil
 }
@@ -67,5 +67,5 @@ func (c *Config) checkSelfInitialization() error {
 	if c.Declared == nil || i < 0 || len(enabled) < 2 {
 		return nil
 	}
-	return fmt.Errorf("%s: seal \"shamir\" cannot be combined with other seals when there are initialize stanzas, because a cluster that initializes itself returns no key shares: replace seal \"shamir\" with another seal, or remove the initialize stanzas", enabled[i].at)
+	return fmt.Errorf("%s: seal \"shamir\" cannot be combined with other seals when there are initialize stanzas. A cluster that initializes itself returns no key shares. Replace seal \"shamir\" with another seal, or remove the initialize stanzas", enabled[i].at)
 }

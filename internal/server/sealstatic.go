@@ -59,7 +59,7 @@ func readStatic(p map[string]string) (*seal.Static, error) {
 func staticKey(p map[string]string, name string) (*seal.StaticKey, error) {
 	id, source := p[name+"_key_id"], p[name+"_key"]
 	if id == "" || source == "" {
-		return nil, fmt.Errorf("%[1]s_key_id and %[1]s_key are required: set the first to a name for the key, and the second to file://PATH, env://NAME or the key in base64", name)
+		return nil, fmt.Errorf("%[1]s_key_id and %[1]s_key are required: the ID is a name that you choose; give the key as file://PATH, env://NAME or a base64 value", name)
 	}
 	text, err := readReference(source)
 	if err != nil {
@@ -68,7 +68,7 @@ func staticKey(p map[string]string, name string) (*seal.StaticKey, error) {
 	defer clear(text)
 	key := decodeKey(text)
 	if key == nil {
-		return nil, fmt.Errorf("%s_key: the key must be %d bytes, as base64, hexadecimal or a raw file: generate one with \"openssl rand -out FILE %[2]d\"", name, secret.KeySize)
+		return nil, fmt.Errorf("%s_key: the key must be %d bytes, given in base64, in hexadecimal or as a binary file: generate one with \"openssl rand -out FILE %[2]d\"", name, secret.KeySize)
 	}
 	return &seal.StaticKey{ID: id, Key: key}, nil
 }

@@ -71,7 +71,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		logger.Warn(w)
 	}
 	if err := noCore(); err != nil {
-		logger.Warn("a crash may leave keys on the disk", "error", err)
+		logger.Warn("cannot disable core dumps, so a crash may write keys to disk", "error", err)
 	}
 	if os.Getenv("GOGC") == "" {
 		defer allow(allowance)()
@@ -284,7 +284,7 @@ func (s *running) leaving() bool {
 	defer cancel()
 	away, err := s.pod.scaledAway(ctx)
 	if err != nil {
-		s.logger.Warn("cannot determine whether a scale-down removed this pod, so this node remains a cluster member; after a scale-down, remove the node with: vault operator raft remove-peer", "error", err)
+		s.logger.Warn("cannot determine whether a scale-down removed this pod, so this node remains a cluster member; if you did scale down, remove the node with: vault operator raft remove-peer", "error", err)
 	}
 	return away
 }

@@ -18,7 +18,7 @@ func (d *decoder) unauthenticatedAccess() settings.Setter {
 		err := settings.Texts(&d.unauthenticated)(f)
 		for _, name := range d.unauthenticated {
 			if name != rekeyAccess && name != generateRootAccess {
-				d.Warnf("%q in %s at %s has no effect: this server supports %q and %q", name, f.Name, f.At, rekeyAccess, generateRootAccess)
+				d.Warnf("%q in %s at %s has no effect: the only supported values are %q and %q", name, f.Name, f.At, rekeyAccess, generateRootAccess)
 			}
 		}
 		return err

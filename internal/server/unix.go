@@ -21,7 +21,7 @@ func (d *decoder) unixSettings(known settings.Setters, l *Listener) {
 		}
 	}
 	known["address"] = settings.Text(&l.Address)
-	known["cluster_address"] = d.Ignored("the cluster port belongs to the first TCP listener")
+	known["cluster_address"] = d.Ignored("only the first TCP listener has a cluster port")
 	maps.Copy(known, access.Settings(&d.Decoder))
 }
 
@@ -34,7 +34,7 @@ func (l *Listener) checkUnix() error {
 	case l.TLS.RequireClientCert:
 		return fmt.Errorf("%s: listener: a Unix socket has no TLS, so it cannot require client certificates: limit access with socket_mode and socket_group", l.at)
 	case l.Proxy.Behavior != "" || len(l.XForwardedFor.Authorized) > 0:
-		return fmt.Errorf("%s: listener: a proxy on a Unix socket has no address to authorize: move proxy_protocol_behavior and x_forwarded_for_authorized_addrs to a TCP listener", l.at)
+		return fmt.Errorf("%s: listener: a Unix socket has no client IP addresses, so it cannot authorize a proxy by address: move proxy_protocol_behavior and x_forwarded_for_authorized_addrs to a TCP listener", l.at)
 	}
 	return nil
 }

@@ -22,10 +22,10 @@ func (b Batch) Validate() error {
 		}
 	}
 	if err := distinct(len(b.Writes), func(i int) string { return b.Writes[i].Key }); err != nil {
-		return fmt.Errorf("%w in the writes", err)
+		return fmt.Errorf("%w in the batch's writes", err)
 	}
 	if err := distinct(len(b.Checks), func(i int) string { return b.Checks[i].Key }); err != nil {
-		return fmt.Errorf("%w in the checks", err)
+		return fmt.Errorf("%w in the batch's checks", err)
 	}
 	return nil
 }

@@ -43,7 +43,7 @@ func checkWritable(name, path string) result {
 	case errors.Is(err, fs.ErrNotExist):
 		return checkDirectory(name, filepath.Dir(path))
 	case err == nil && info.IsDir():
-		return failure(name, "%s is a directory", path).advise("Specify a file inside it.")
+		return failure(name, "%s is a directory", path).advise("Specify the path of a file in that directory.")
 	}
 	return checkAccess(name, path, unix.W_OK)
 }

@@ -35,7 +35,7 @@ func checkPeers(ctx context.Context, c *server.Config) []result {
 	}
 	if ids := slices.Compact(slices.DeleteFunc(clusters, func(id string) bool { return id == "" })); len(ids) > 1 {
 		out = append(out, failure("Cluster", "the nodes in retry_join belong to different clusters").
-			advise("Correct the addresses. Initialize one node only; the others join it."))
+			advise("Correct the addresses in retry_join. Initialize only one node, and let the other nodes join it."))
 	}
 	return out
 }
@@ -80,11 +80,11 @@ func checkPeer(ctx context.Context, c *server.Config, j server.RetryJoin) (resul
 	case err != nil:
 		return failure("retry_join "+name, "%v", err).advise("Correct the PEM files of this retry_join block."), ""
 	case name == "":
-		return skipped("auto_join", "not checked, because only the server discovers pods"), ""
+		return skipped("auto_join", "not checked, because diagnose does not discover pods"), ""
 	}
 	state, err := readState(ctx, name, config)
 	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted {
-		return failure(name, "%v", err).advise("Set leader_ca_cert_file to the CA of that node, and leader_tls_servername to a name in its certificate."), ""
+		return failure(name, "%v", err).advise("Set leader_ca_cert_file to the CA that issued that node's certificate. Set leader_tls_servername to a name in the node's certificate."), ""
 	}
 	if err != nil { // it may not be started yet
 		return warning(name, "%v", err).advise("Start that node, or check the address, its scheme and the firewall."), ""

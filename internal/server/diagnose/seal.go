@@ -43,7 +43,7 @@ func checkSeal(ctx context.Context, s server.SealStanza) result {
 	auto, err := openSeal(s)
 	switch {
 	case err != nil:
-		return failure(name, "%v", err).advise("Correct the block, and run diagnose with the server's environment.")
+		return failure(name, "%v", err).advise("Correct the seal block, and run diagnose with the same environment variables as the server.")
 	case s.Type == seal.Shamir && s.Multi && !s.Disabled:
 		return success(name, "key holders can unseal this server if \"vault status\" shows no pending change for this seal")
 	case auto == nil:
@@ -56,7 +56,7 @@ func checkSeal(ctx context.Context, s server.SealStanza) result {
 	case err == nil:
 		return success(name, "it encrypts and decrypts")
 	case s.Disabled && s.Multi:
-		return warning(name, "%v", err).advise("This seal is disabled. Remove its block once \"vault status\" no longer lists it.")
+		return warning(name, "%v", err).advise("This seal is disabled. When \"vault status\" no longer lists the seal, remove the seal's block.")
 	case errors.Is(err, seal.ErrNoKey) && s.Type == "transit":
 		return failure(name, "%v", err).advise("For a new cluster, create the key on the transit server: vault write -f MOUNT/keys/NAME")
 	case s.Multi:

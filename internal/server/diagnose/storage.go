@@ -22,7 +22,7 @@ import (
 func checkStorage(ctx context.Context, c *server.Config) []result {
 	s := c.Storage
 	if s.Type == "inmem" {
-		return []result{warning("Type", "storage \"inmem\" loses all data when the server stops").advise("Use storage \"raft\" for data that you need.")}
+		return []result{warning("Type", "storage \"inmem\" loses all data when the server stops").advise("Use storage \"raft\" for data that must survive a restart.")}
 	}
 	existing := nearestExisting(s.Path)
 	if !isDirectory(existing) {
@@ -33,7 +33,7 @@ func checkStorage(ctx context.Context, c *server.Config) []result {
 	out = append(out, checkMode(s.Path, 0o002, "change", "o-rwx")...)
 	out = append(out, checkOwners(dir)...)
 	if usage, err := disk.UsageWithContext(ctx, existing); err != nil {
-		out = append(out, skipped("Disk", "cannot measure it: %v", err))
+		out = append(out, skipped("Disk", "cannot measure disk usage: %v", err))
 	} else {
 		out = append(out, checkDisk(usage)...)
 	}
@@ -66,7 +66,7 @@ func checkOwners(dir string) (out []result) {
 		return fs.SkipAll
 	})
 	if os.Geteuid() == 0 && owner > 0 {
-		out = append(out, warning("User", "the data belongs to user %d, but these checks ran as root, which can open any file", owner).
+		out = append(out, warning("User", "the data belongs to user %d, but these checks ran as root, so they can miss permission problems", owner).
 			advise("Run diagnose as the server's user."))
 	}
 	return out
@@ -105,17 +105,17 @@ func checkMember(s server.Storage, files member.Files) (out []result) {
 	case errors.Is(err, fs.ErrNotExist) && foreign.Detect(s.Path) != "":
 		out = append(out, warning(name, "%s contains Vault data that has not been imported", s.Path).advise("Follow docs/guides/take-over-in-place.md, or choose another path."))
 	case errors.Is(err, fs.ErrNotExist):
-		out = append(out, success(name, "none yet: this node will be initialized or join a cluster"))
+		out = append(out, success(name, "none yet: this node has not been initialized and has not joined a cluster"))
 	case err != nil:
 		out = append(out, failure(name, "%v", err).advise("Restore %s, or fix its permissions. To join the cluster as a new node, %s.", files.Identity(), member.RejoinSteps))
 	case cmp.Or(s.NodeID, id.NodeID) != id.NodeID:
-		out = append(out, failure(name, "it belongs to node %q, but node_id is %q", id.NodeID, s.NodeID).advise("Restore the previous node_id, or use another path."))
+		out = append(out, failure(name, "it belongs to node %q, but node_id is %q", id.NodeID, s.NodeID).advise("Change node_id back to its previous value, or use another storage path."))
 	default:
 		out = append(out, success(name, "it belongs to node %q", id.NodeID))
 	}
 	peers := filepath.Join(files.Raft(), "peers.json")
 	if _, err := os.Stat(peers); err == nil {
-		out = append(out, warning("Recovery", "%s will replace the list of members at the next start", peers).advise("Delete that file, unless you are recovering from a lost quorum."))
+		out = append(out, warning("Recovery", "at the next start, the server will replace its list of cluster members with the list in %s", peers).advise("Delete that file, unless you are recovering from a lost quorum."))
 	}
 	return out
 }

@@ -15,7 +15,7 @@ func checkTLS(l server.Listener, api *url.URL) (out []result) {
 	host, port, _ := net.SplitHostPort(l.Address)
 	advertised := api.Port() == port && (!isLoopback(host) || isLoopback(api.Hostname()))
 	if advertised && (api.Scheme == "http") != l.TLS.Disable {
-		out = append(out, warning("api_addr", "%s uses this listener's port, but a different scheme", api).advise("Make the scheme of api_addr match tls_disable, unless a proxy is in between."))
+		out = append(out, warning("api_addr", "%s has this listener's port, but not this listener's scheme", api).advise("In api_addr, use http if tls_disable is true, and https otherwise. Ignore this warning if clients connect through a proxy."))
 	}
 	switch {
 	case l.TLS.Disable && isLoopback(host):
@@ -25,7 +25,7 @@ func checkTLS(l server.Listener, api *url.URL) (out []result) {
 	}
 	config, err := server.ServerTLS(l.TLS)
 	if err != nil {
-		return append(out, failure(name, "%v", err).advise("Check that the server's user can read these PEM files, and that the key is unencrypted and belongs to the first certificate."))
+		return append(out, failure(name, "%v", err).advise("Check that the server's user can read these PEM files. The private key must be unencrypted, and must match the first certificate in tls_cert_file."))
 	}
 	var chain []*x509.Certificate
 	for i, der := range config.Certificates[0].Certificate {
@@ -59,7 +59,7 @@ func checkChain(chain []*x509.Certificate, now time.Time) (out []result) {
 			out = append(out, success(name, "valid until %s", end))
 		}
 		if i > 0 && chain[i-1].CheckSignatureFrom(cert) != nil {
-			out = append(out, warning(name, "did not sign the previous certificate in the file").advise("In tls_cert_file, put the server's certificate first, then its issuer, and so on."))
+			out = append(out, warning(name, "this certificate did not sign the previous certificate in the file").advise("In tls_cert_file, put the server's certificate first, then its issuer, and so on."))
 		}
 	}
 	return out

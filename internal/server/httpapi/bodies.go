@@ -71,7 +71,7 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 		places = b.anonymous
 		if limit > maxAnonymous {
 			limit = maxAnonymous
-			over = engine.Errorf(engine.TooLarge, "the request body exceeds the limit of %d bytes for a request without a valid token", limit)
+			over = engine.Errorf(engine.TooLarge, "the request body exceeds the limit of %d bytes; this limit applies to requests without a valid token", limit)
 		}
 	}
 	if r.ContentLength > limit {

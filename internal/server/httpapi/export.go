@@ -40,7 +40,7 @@ func (s *snapshots) export(x *exchange, session node.Session) error {
 	case err != nil:
 		return engine.Invalidf("%v", err)
 	case recipients.IsEmpty() && !params.Unencrypted:
-		return engine.Invalidf("an export contains every secret in plaintext: specify who can decrypt it with age_recipients or pgp_keys, or set unencrypted")
+		return engine.Invalidf("an export contains every secret in plaintext: set age_recipients or pgp_keys to encrypt the export, or set unencrypted to true")
 	case !recipients.IsEmpty() && params.Unencrypted:
 		return engine.Invalidf("unencrypted cannot be combined with age_recipients or pgp_keys")
 	}

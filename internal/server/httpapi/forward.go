@@ -70,7 +70,7 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 				deadline, grace = deadline.Add(held), grace-held
 			} else if sent && (once || !f.repeatable(x)) {
 				f.logger.Warn("the leader was lost while it was serving a forwarded request", "request_id", x.id, "leader", leader.NodeID, "error", err)
-				writeErrors(x.w, http.StatusBadGateway, "the leader was lost while it was serving the request, which may or may not have taken effect: read the current state before you retry")
+				writeErrors(x.w, http.StatusBadGateway, "the leader was lost while it was serving the request, so the request may or may not have taken effect: read the current state before you retry")
 				return true
 			}
 		}

@@ -21,13 +21,13 @@ import (
 
 const snapshotImportPath = "sys/storage/raft/snapshot-import"
 
-// maxImportKeys and maxImportField limit the number of keys, and the size of each form field other than the snapshot.
+// maxImportKeys limits the number of keys. maxImportField limits the size of each form field, except the snapshot.
 const (
 	maxImportKeys  = 255
 	maxImportField = 4 << 10 // bytes
 )
 
-// importResponse is the response to an import request. It has the standard fields of an API response.
+// importResponse is the response to an import request. It includes the fields that are common to Vault API responses.
 type importResponse struct {
 	RequestID     string           `json:"request_id"`
 	LeaseID       string           `json:"lease_id"`
@@ -44,7 +44,7 @@ type importResponse struct {
 type importForm struct {
 	keys    foreign.Credentials
 	options migrate.Options
-	fields  map[string]any // the request data that policies and the audit log see
+	fields  map[string]any // the request data for policy checks and the audit log
 }
 
 // importSnapshot imports a snapshot of Vault or OpenBao, or an export.
@@ -55,7 +55,7 @@ func (s *snapshots) importSnapshot(x *exchange, session node.Session) error {
 	form := importForm{fields: map[string]any{}}
 	defer form.zeroKeys()
 	snapshot, formErr := form.readFields(x.r)
-	x.body, _ = json.Marshal(form.fields) // strings and booleans always encode
+	x.body, _ = json.Marshal(form.fields) // marshaling strings and booleans cannot fail
 	defer clear(x.body)
 	if err := authorize(x, session); err != nil {
 		return withoutRetry(err)
@@ -70,7 +70,7 @@ func (s *snapshots) importSnapshot(x *exchange, session node.Session) error {
 	return err
 }
 
-// readFields reads the form up to the snapshot, and returns the snapshot unread.
+// readFields reads the form fields that precede the snapshot, and returns a reader for the snapshot.
 func (f *importForm) readFields(r *http.Request) (io.Reader, error) {
 	parts, err := r.MultipartReader()
 	if err != nil {

@@ -73,7 +73,7 @@ func decodeStrictly(w http.ResponseWriter, r *http.Request, out *inPlaceRequest)
 	decoder := json.NewDecoder(bytes.NewReader(body))
 	decoder.DisallowUnknownFields()
 	if err != nil || decoder.Decode(out) != nil {
-		writeErrors(w, http.StatusBadRequest, "the body must be a JSON object of at most 64 KiB, with keys, lost_nodes, dry_run and fail_on_loss")
+		writeErrors(w, http.StatusBadRequest, "the body must be a JSON object of at most 64 KiB; the allowed fields are \"keys\", \"lost_nodes\", \"dry_run\" and \"fail_on_loss\"")
 		return false
 	}
 	return true

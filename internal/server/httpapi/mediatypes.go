@@ -57,7 +57,7 @@ func looksLikeForm(body []byte) bool {
 func parseForm(body string, firstOnly bool) (map[string]string, error) {
 	form, err := url.ParseQuery(body)
 	if err != nil { // its text quotes the body, which may be secret
-		return nil, engine.Invalidf(`the body is not a valid form: percent-encode "%%" and ";" (curl --data-urlencode), or send JSON`)
+		return nil, engine.Invalidf(`the body is not a valid form: percent-encode "%%" and ";" (for example, with curl --data-urlencode), or send JSON`)
 	}
 	fields := make(map[string]string, len(form))
 	for name, values := range form {

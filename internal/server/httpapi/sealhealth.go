@@ -70,22 +70,22 @@ func addSealHealth(out *sys.SealStatus, report unseal.Report) {
 }
 
 func sealRemedy(sealType, problem string) string {
-	const seeLog = "The node's log has the error."
+	const seeLog = "See the node's log for the error message."
 	if sealType == "tpm" && problem == "wrong key" {
-		return "The node's TPM was cleared or replaced, or the node's data was moved. Unseal the node with key shares or another seal, and it will store a new key automatically. " + seeLog
+		return "The node's TPM was cleared or replaced, or the node's data was moved. Unseal the node with key shares or another seal. The node then stores a new key automatically. " + seeLog
 	}
 	switch problem {
 	case unseal.ProblemNotConfigured:
 		return "Add the seal's stanza to this node's configuration."
 	case unseal.ProblemNoNodeKey:
-		return "Unseal the node with key shares or another seal, and it will store a key for this seal automatically."
+		return "Unseal the node with key shares or another seal. The node then stores a key for this seal automatically."
 	}
 	return strings.TrimSpace(map[string]string{
 		"unreachable":  "Check the seal's address or device, and check that the seal's service is running.",
 		"timeout":      "Check the load of the seal's service, and the network path to that service.",
 		"refused":      "Check the seal's credentials and permissions, or its PIN or PCRs.",
 		"key missing":  "Restore or enable the seal's key, or replace the seal.",
-		"wrong key":    "Put back the key that sealed the data, or replace the seal.",
+		"wrong key":    "Give the seal its original key again, or replace the seal.",
 		"bad response": "Check that the seal's address or device is the right one.",
 		"bad settings": "Correct the seal's stanza, or the files that the stanza names.",
 	}[problem] + " " + seeLog)
@@ -110,9 +110,9 @@ func sealedAdvice(report unseal.Report, threshold, shares int) string {
 	})
 	switch {
 	case mayUnseal:
-		return "This node unseals automatically, unless it was sealed on purpose. If it was, restart it, or " + enter + "."
+		return "This node unseals automatically, unless it was sealed on purpose. In that case, restart the node, or " + enter + "."
 	case report.SharesUnseal:
 		return "This node is waiting for a working seal, or for key shares. To unseal it now, " + enter + "."
 	}
-	return "This node is waiting for a working seal. The recovery keys cannot unseal it by themselves."
+	return "This node is waiting for a working seal. The recovery keys cannot unseal the node by themselves."
 }

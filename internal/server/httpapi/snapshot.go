@@ -108,7 +108,7 @@ func (s *snapshots) restore(x *exchange, session node.Session) error {
 		return err
 	case res.Sealed:
 		writeJSON(x.w, http.StatusOK, sys.Restored{RequestID: x.id, Warnings: []string{
-			"The snapshot was restored. It uses different keys than this cluster did, so every node is now sealed. Unseal the nodes with the keys of the cluster that took the snapshot, and use that cluster's tokens."}})
+			"The snapshot was restored. Its keys differ from this cluster's previous keys, so every node is now sealed. Unseal the nodes with the keys of the cluster that took the snapshot, and use that cluster's tokens."}})
 	case res.SealWarning != "":
 		writeJSON(x.w, http.StatusOK, sys.Restored{RequestID: x.id, Warnings: []string{res.SealWarning}})
 	default:

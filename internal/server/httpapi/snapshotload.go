@@ -44,7 +44,7 @@ func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 	if r.URL.RawQuery != "" {
 		query, err := url.ParseQuery(r.URL.RawQuery)
 		if err != nil && strings.Contains(r.URL.RawQuery, "snapshot") {
-			return ref, engine.Invalidf("the query is malformed, and the live data was not touched: %v", err)
+			return ref, engine.Invalidf("the query is malformed, so the live data was not touched: %v", err)
 		}
 		reads, recovers = query["read_snapshot_id"], slices.Concat(recovers, query["recover_snapshot_id"])
 	}
@@ -56,11 +56,11 @@ func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 	reads, recovers, sources = distinct(reads), distinct(recovers), distinct(sources)
 	switch {
 	case len(reads) > 1 || len(recovers) > 1 || len(sources) > 1:
-		return ref, engine.Invalidf("the request specifies several snapshots or source paths, and the live data was not touched: specify only one")
+		return ref, engine.Invalidf("the request specifies several snapshots or source paths, so the live data was not touched: specify at most one of each")
 	case len(reads) > 0 && !isRead(r.Method), len(recovers) > 0 && !isWrite(r.Method):
-		return ref, engine.Invalidf("this snapshot parameter is not supported with this HTTP method, and the live data was not touched: use read_snapshot_id only to read or list, and recover_snapshot_id only to write")
+		return ref, engine.Invalidf("the snapshot parameter does not match the HTTP method, so the live data was not touched: use read_snapshot_id only to read or list, and recover_snapshot_id only to write")
 	case len(recovers) == 0 && (missing || len(sources) > 0):
-		return ref, engine.Invalidf("recover_snapshot_id is missing, and the live data was not touched: set recover_snapshot_id to the ID of a loaded snapshot")
+		return ref, engine.Invalidf("recover_snapshot_id is missing, so the live data was not touched: set recover_snapshot_id to the ID of a loaded snapshot")
 	}
 	ref = gateway.SnapshotRef{ID: strings.Join(append(reads, recovers...), ""), SourcePath: strings.TrimPrefix(strings.Join(sources, ""), "/")}
 	if len(ref.ID) > 64 {

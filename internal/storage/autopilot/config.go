@@ -35,10 +35,10 @@ const (
 func (c Config) Check() error {
 	var errs []error
 	if c.CleanupDeadServers && c.MinQuorum < leastQuorum {
-		errs = append(errs, fmt.Errorf("min_quorum must be at least %d with cleanup_dead_servers: set it to the number of voters that must remain", leastQuorum))
+		errs = append(errs, fmt.Errorf("min_quorum must be at least %d when cleanup_dead_servers is true: set min_quorum to the number of voters that must remain", leastQuorum))
 	}
 	if c.CleanupDeadServers && c.DeadServerLastContactThreshold < leastDead {
-		errs = append(errs, fmt.Errorf("dead_server_last_contact_threshold must be at least %s with cleanup_dead_servers", leastDead))
+		errs = append(errs, fmt.Errorf("dead_server_last_contact_threshold must be at least %s when cleanup_dead_servers is true", leastDead))
 	}
 	if c.LastContactThreshold <= 0 {
 		errs = append(errs, errors.New("last_contact_threshold must be greater than 0"))

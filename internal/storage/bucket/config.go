@@ -163,7 +163,7 @@ func (c Config) endpoint() (*url.URL, error) {
 	}
 	// R2's dashboard shows the endpoint with the bucket appended.
 	if path := strings.Trim(u.Path, "/"); path != "" && path != trim(c.Bucket) {
-		return nil, fmt.Errorf("the endpoint has a path that is not the bucket's name: use %s://%s", u.Scheme, u.Host)
+		return nil, fmt.Errorf("the endpoint must have no path other than the bucket's name: use %s://%s", u.Scheme, u.Host)
 	}
 	u = &url.URL{Scheme: u.Scheme, Host: strings.ToLower(u.Host)}
 	// Backblaze's and Amazon's consoles show it with the bucket in front.

@@ -75,7 +75,7 @@ func (c *credentialChain) RetrieveWithCredContext(*credentials.CredContext) (cre
 		return value, nil
 	}
 	return credentials.Value{}, &causeError{ErrCredentials,
-		"no credentials found; configure an access key, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the pod an identity"}
+		"no credentials found; configure an access key, set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the pod an IAM role"}
 }
 
 func checkCredentials(v credentials.Value) error {

@@ -85,7 +85,7 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 	case is(codeNotS3):
 		return notS3(b.endpoint.Host, r.StatusCode)
 	case is("RequestTimeTooSkewed", "ExpiredRequest"), skew.Abs() > 15*time.Minute && mentions("date", "time", "expired"):
-		return fail(ErrClock, "this machine's clock differs from the bucket's by %v; synchronize the clocks", skew.Abs())
+		return fail(ErrClock, "this machine's clock differs from the object store's clock by %v; synchronize the clocks", skew.Abs())
 	case is("SignatureDoesNotMatch"), mentions("invalid signature"):
 		return fail(ErrCredentials, "the secret access key from %s does not match the access key ID; copy both again", b.credentials.source())
 	case is("ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired"):
@@ -95,19 +95,19 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 	case is("NoSuchBucket"):
 		return fail(ErrNoBucket, "the bucket %q does not exist at %s; check its name, or create it", b.config.Bucket, b.endpoint.Host)
 	case is("NoSuchUpload"):
-		return fail(ErrNotFound, "the server no longer has the multipart upload; try again")
+		return fail(ErrNotFound, "the object store no longer has the multipart upload; try again")
 	case is("NoSuchKey"):
 		return fail(ErrNotFound, "the object does not exist")
 	case is("ObjectLockedByBucketPolicy", "ObjectLocked"):
-		return fail(ErrPermission, "a lock on the bucket protects the object")
+		return fail(ErrPermission, "Object Lock or a bucket lock rule protects the object")
 	case r.StatusCode == http.StatusForbidden && !mentions("quota"):
 		return fail(ErrPermission, "the access key has no permission to %s objects here; check the key's permissions and the bucket's name", strings.Fields(verb)[0])
 	case r.StatusCode == http.StatusInsufficientStorage, mentions("quota"):
 		return fail(ErrRefused, "the bucket is full; free up space, or keep fewer snapshots")
 	case b.encryption != nil && verb == "write" && (is("NotImplemented") || mentions("encryption", "kms")):
-		return fail(ErrRefused, "the server refused server-side encryption; check the KMS key, or turn off server-side encryption")
+		return fail(ErrRefused, "the object store refused server-side encryption; check the KMS key, or turn off server-side encryption")
 	}
-	return fail(ErrRefused, "the server refused the request")
+	return fail(ErrRefused, "the object store refused the request")
 }
 
 func (b *Bucket) explainNetwork(err error) *causeError {
@@ -116,7 +116,7 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 	}
 	host, detail := b.endpoint.Host, b.credentials.sanitize(err.Error())
 	if failure, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		remedy := "configure the CA certificate that signed it"
+		remedy := "configure the certificate of the CA that issued it"
 		if _, ok := errors.AsType[x509.HostnameError](failure.Err); ok {
 			remedy = "use a host name that the certificate is valid for"
 		} else if invalid, ok := errors.AsType[x509.CertificateInvalidError](failure.Err); ok && invalid.Reason == x509.Expired {

@@ -53,7 +53,7 @@ func (r *Reader) open() error {
 			return &causeError{ErrRefused, "the object changed during the download; try again"}
 		case !strings.HasPrefix(header.Get("Content-Range"), fmt.Sprintf("bytes %d-", r.offset)):
 			body.Close()
-			return &causeError{ErrUnavailable, "the connection broke, and the server cannot resume a download; try again"}
+			return &causeError{ErrUnavailable, "the connection broke, and the object store does not support resuming a download; try again"}
 		}
 		r.body = body
 		return nil

@@ -24,7 +24,7 @@ func (b *Bucket) Probe(ctx context.Context) (warnings []string, err error) {
 	}
 	err = b.findProbe(ctx, key, content)
 	if deleteErr := b.Delete(ctx, key); err == nil && deleteErr != nil {
-		warnings = append(warnings, fmt.Sprintf("Old snapshots cannot be deleted now, so they may accumulate unless a lifecycle rule expires them: %v", deleteErr))
+		warnings = append(warnings, fmt.Sprintf("A test object could not be deleted from the bucket, so old snapshots may accumulate unless a lifecycle rule expires them: %v", deleteErr))
 	}
 	return warnings, err
 }
@@ -33,7 +33,7 @@ func (b *Bucket) Probe(ctx context.Context) (warnings []string, err error) {
 func (b *Bucket) findProbe(ctx context.Context, key, content string) error {
 	got, err := b.ReadAll(ctx, key, int64(len(content))+1)
 	if errors.Is(err, ErrNotFound) || err == nil && string(got) != content {
-		return fmt.Errorf("read %s: %w", b.URL(key), &causeError{ErrRefused, "the server did not return the object that was just written; check the endpoint and any proxy in front of it"})
+		return fmt.Errorf("read %s: %w", b.URL(key), &causeError{ErrRefused, "a test object was just written, but was missing or different when read back; check the endpoint and any proxy in front of it"})
 	}
 	if err != nil {
 		return err
@@ -44,5 +44,5 @@ func (b *Bucket) findProbe(ctx context.Context, key, content string) error {
 			return err
 		}
 	}
-	return fmt.Errorf("list %s: %w", b.URL(b.Prefix()), &causeError{ErrRefused, "the listing lacks the object that was just written; check that the endpoint does not contain the bucket's name"})
+	return fmt.Errorf("list %s: %w", b.URL(b.Prefix()), &causeError{ErrRefused, "a test object was just written, but the bucket does not list it; check that the endpoint does not contain the bucket's name"})
 }

@@ -35,7 +35,7 @@ func newTransport(c Config) (*transport, error) {
 	if trim(c.CACert) != "" {
 		var err error
 		if tlsConfig.RootCAs, err = usertext.CertPool(c.CACert, usertext.AnyPurpose); err != nil {
-			return nil, fmt.Errorf("the bucket's CA certificate: %w", err)
+			return nil, fmt.Errorf("the CA certificate for the bucket's endpoint: %w", err)
 		}
 	}
 	return &transport{timeout: c.StallTimeout, base: &http.Transport{

@@ -18,7 +18,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-// These limits bound how much is read into memory at a time.
+// These constants limit how much of a snapshot is read into memory at a time.
 const (
 	maxMetadataFile = 1 << 20  // size in bytes of each archive file other than state.bin
 	maxRecord       = 32 << 20 // size in bytes of one record; Vault's default limit is 1 MiB
@@ -26,7 +26,7 @@ const (
 	maxEmptyKeys    = 1000 // number of keys that have no value
 )
 
-// An index block ends after this many records or bytes.
+// An index block ends when it reaches either of these limits.
 const (
 	blockRecords = 16
 	blockBytes   = 16 << 10
@@ -59,8 +59,9 @@ func (s *errorTrackingReader) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Open copies a snapshot from r to an unlinked file in dir, and verifies it. If dir is "", it uses the system's temporary
-// directory. An invalid snapshot returns an ErrDamaged. The values stay encrypted on disk, and cannot be read until Unseal.
+// Open copies a snapshot from r to an unlinked file in dir, and verifies it. If dir is "", Open uses the system's temporary directory. If
+// the snapshot is invalid, the error matches ErrDamaged. The values stay encrypted on disk, and cannot be read until the snapshot is
+// unsealed.
 func Open(r io.Reader, dir string) (*Snapshot, error) {
 	src := &errorTrackingReader{reader: r}
 	s, err := openArchive(src, dir)
@@ -161,7 +162,7 @@ func (s *Snapshot) readMetadataFile(h *tar.Header, files io.Reader, sum hash.Has
 	return nil
 }
 
-// copyAndIndex copies the records of the state to the file, and indexes their offsets.
+// copyAndIndex copies the records of state.bin to s.file, and indexes their offsets.
 func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 	if head, _ := state.Peek(len(nativeSnapshotMagic)); string(head) == nativeSnapshotMagic {
 		return errNativeSnapshot
@@ -214,7 +215,7 @@ func (s *recordFile) copyAndIndex(state *bufio.Reader) error {
 	return nil
 }
 
-// indexRecord counts a record. If the current block is full, the record starts a new block.
+// indexRecord adds a record to the index. If the current block is full, the record starts a new block.
 func (s *recordFile) indexRecord(key string) {
 	if n := len(s.blocks); n == 0 || s.count-s.blocks[n-1].first >= blockRecords || s.size-s.blocks[n-1].offset >= blockBytes {
 		s.blocks = append(s.blocks, block{key, s.size, s.count})
@@ -239,7 +240,7 @@ func appendN(r io.Reader, b []byte, n int) ([]byte, error) {
 	return b, nil
 }
 
-// parseEntry parses a record of the state. It is a Protocol Buffers message with the key in field 1 and the value in field 2.
+// parseEntry parses a record of state.bin. A record is a Protocol Buffers message with the key in field 1 and the value in field 2.
 func parseEntry(b []byte) (key string, value []byte, err error) {
 	for len(b) > 0 {
 		number, wireType, n := protowire.ConsumeTag(b)

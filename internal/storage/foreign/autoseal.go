@@ -18,11 +18,11 @@ type Wrapped struct {
 	Ciphertext []byte
 	IV         []byte
 	DataKey    []byte // a cloud KMS encrypts only this key, which in turn encrypts Ciphertext
-	Mechanism  uint64 // the cipher, as a number that depends on the seal
+	Mechanism  uint64 // identifies the cipher; each seal type has its own numbering
 	Encoded    []byte // the whole Protocol Buffers message that the other fields come from
 }
 
-// Sealed returns the part that the seal's key service must decrypt.
+// Sealed returns the bytes that the seal's key service must decrypt: DataKey if there is one, and otherwise Ciphertext.
 func (w Wrapped) Sealed() []byte {
 	if len(w.DataKey) > 0 {
 		return w.DataKey
@@ -30,7 +30,7 @@ func (w Wrapped) Sealed() []byte {
 	return w.Ciphertext
 }
 
-// Accepts reports whether a root key can be obtained from unwrapped, which is the plaintext of w.Sealed().
+// Accepts reports whether unwrapped yields a root key. The caller passes the plaintext of w.Sealed() as unwrapped.
 func (w Wrapped) Accepts(unwrapped []byte) bool {
 	plain, err := WithKey(unwrapped)(context.Background(), w)
 	defer plain.Zero()
@@ -42,7 +42,7 @@ func (w Wrapped) Accepts(unwrapped []byte) bool {
 	return err == nil
 }
 
-// isAutoSealed reports whether an auto seal encrypted the value. A value encrypted with an unseal key has only a ciphertext.
+// isAutoSealed reports whether an auto seal encrypted the value. If an unseal key encrypted the value instead, KeyID, IV and DataKey are empty.
 func (w Wrapped) isAutoSealed() bool {
 	return w.KeyID != "" || len(w.IV) > 0 || len(w.DataKey) > 0 || bytes.HasPrefix(w.Ciphertext, []byte("vault:v"))
 }
@@ -50,11 +50,11 @@ func (w Wrapped) isAutoSealed() bool {
 var errInterruptedMigration = fmt.Errorf("%w: a seal migration was interrupted, so the root key is not encrypted with the configured seal. "+
 	"Finish the migration in Vault and copy the data again, or use a snapshot from before the migration", ErrSeal)
 
-// ErrMultiSeal is returned for the data of a Vault Enterprise cluster with several seals, whose format is not public.
+// ErrMultiSeal means that the data comes from a Vault Enterprise cluster with several seals. The format of that data is not public.
 var ErrMultiSeal = fmt.Errorf("%w: the data is protected by several seals, a feature of Vault Enterprise. In Vault, remove enable_multiseal and all but one seal. "+
-	"Wait until Vault has rewrapped its data, then copy the data again. Or copy the running server with 'vault operator import -from'", ErrSeal)
+	"Wait until Vault has rewrapped its data, then copy the data again. Alternatively, import from the running server with 'vault operator import -from'", ErrSeal)
 
-// Credentials holds what unseals a snapshot: either unseal key shares, or the key that the auto seal has unwrapped.
+// Credentials holds the keys for unsealing a snapshot: either unseal key shares, or the key that the auto seal has unwrapped.
 type Credentials struct {
 	Shares    [][]byte
 	Unwrapped secret.Bytes // the plaintext of Wrapped.Sealed
@@ -71,7 +71,7 @@ func (s *Snapshot) UnsealWith(ctx context.Context, c Credentials) error {
 // Unwrapper decrypts what the old cluster's auto seal has encrypted.
 type Unwrapper func(context.Context, Wrapped) (secret.Bytes, error)
 
-// parseWrapped parses the message in which all seal types store an encrypted value.
+// parseWrapped parses an encrypted value. All seal types use the same Protocol Buffers message for these values.
 func parseWrapped(sealType string, b []byte) (Wrapped, error) {
 	b = bytes.Clone(b)
 	blob, ok1 := parseMessage(b)
@@ -100,7 +100,7 @@ func WithSeal(auto seal.Auto) Unwrapper {
 	}
 }
 
-// DecryptSealed returns the plaintext of w.Sealed(), which can be passed to WithKey. The caller zeroes the plaintext.
+// DecryptSealed decrypts w.Sealed(). The plaintext can be passed to WithKey, and the caller must zero it.
 func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secret.Bytes, err error) {
 	if auto.Type() != w.SealType {
 		return nil, fmt.Errorf("%w: it has type %q, but the configured seal has type %q", ErrSeal, w.SealType, auto.Type())
@@ -129,8 +129,8 @@ func (w Wrapped) DecryptSealed(ctx context.Context, auto seal.Auto) (plain secre
 	return plain, nil
 }
 
-// WithKey returns an Unwrapper that uses a value that was decrypted outside this server. That value is the plaintext of the data
-// key. If there is no data key, it is the plaintext of Wrapped.Ciphertext.
+// WithKey returns an Unwrapper for a key that was decrypted outside this server. Pass the plaintext of the data key or,
+// if there is no data key, the plaintext of Wrapped.Ciphertext.
 func WithKey(unwrapped secret.Bytes) Unwrapper {
 	return func(_ context.Context, w Wrapped) (secret.Bytes, error) {
 		if len(w.DataKey) == 0 {
@@ -144,7 +144,7 @@ func WithKey(unwrapped secret.Bytes) Unwrapper {
 	}
 }
 
-var errWrongUnwrappedKey = fmt.Errorf("%w: the unwrapped key does not match this data. Unwrap the key that 'vault operator import' prints for this data", ErrSeal)
+var errWrongUnwrappedKey = fmt.Errorf("%w: the unwrapped key does not match this data. Run 'vault operator import' on this data, and unwrap the key that it prints", ErrSeal)
 
 // readWrapped reads the seal-encrypted record at path.
 func (s *Snapshot) readWrapped(path string) (Wrapped, error) {
@@ -188,7 +188,7 @@ func (s *Snapshot) UnsealAuto(ctx context.Context, unwrap Unwrapper) error {
 	return err
 }
 
-// Recovery returns the number and threshold of an auto seal's recovery shares. The result is zero if the cluster has none.
+// Recovery returns the number and threshold of an auto seal's recovery shares. It returns the zero Seal if the cluster has no recovery shares.
 func (s *Snapshot) Recovery() (Seal, error) {
 	r, found, err := s.getRaw(recoveryConfigPath)
 	if err != nil || !found {
@@ -197,7 +197,7 @@ func (s *Snapshot) Recovery() (Seal, error) {
 	return parseSeal(r.value)
 }
 
-// RecoveryKey returns the cluster's recovery key. The caller zeroes it.
+// RecoveryKey returns the cluster's recovery key. The caller must zero the key.
 func (s *Snapshot) RecoveryKey(ctx context.Context, unwrap Unwrapper) (secret.Bytes, error) {
 	w, err := s.readWrapped(recoveryKeyPath)
 	if err != nil {
@@ -206,7 +206,8 @@ func (s *Snapshot) RecoveryKey(ctx context.Context, unwrap Unwrapper) (secret.By
 	return unwrap(ctx, w)
 }
 
-// VerifyRecovery returns the recovery key if shares reconstruct it, and an ErrKeys otherwise. The caller zeroes the key.
+// VerifyRecovery reconstructs the recovery key from shares, and returns it. If the shares are wrong,
+// the error matches ErrKeys. The caller zeroes the key.
 func (s *Snapshot) VerifyRecovery(ctx context.Context, unwrap Unwrapper, shares [][]byte) (secret.Bytes, error) {
 	c, err := s.Recovery()
 	if err != nil {

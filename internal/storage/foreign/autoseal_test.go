@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// transitKey decrypts with the backup of a transit key. The tests in test/compat decrypt through a server instead.
+// transitKey returns an Unwrapper that decrypts locally, using a backup of a transit key. The tests in test/compat use a transit server instead.
 func transitKey(t testing.TB, name string) Unwrapper {
 	var backup struct {
 		Policy struct {
@@ -45,7 +45,7 @@ func TestTransitSealAndRecoveryKeys(t *testing.T) {
 		key    string
 		shares int
 	}{
-		"transit":       {recordedSnapshot(t, "transit"), "first", 4}, // migrated from unseal keys, and rekeyed
+		"transit":       {recordedSnapshot(t, "transit"), "first", 4}, // this cluster was migrated from a Shamir seal, and rekeyed
 		"transit-again": {recordedSnapshot(t, "transit-again"), "second", 4},
 		"1.1.3-transit": {openDir(t, recordedDir(t, "1.1.3-transit")), "first", 3},
 	} {
@@ -109,7 +109,7 @@ func TestInterruptedSealMigration(t *testing.T) {
 	}
 }
 
-// These Protocol Buffers messages were not recorded from a real server. They follow go-kms-wrapping's definitions.
+// These Protocol Buffers messages were not recorded from a real server. They are built from the message definitions in go-kms-wrapping.
 func TestStaticAndCloudSeals(t *testing.T) {
 	sealing, err := ReadSeal(bytes.NewReader(fileBytes(t, "testdata/transit.snap")))
 	check(t, err)
@@ -131,7 +131,7 @@ func TestStaticAndCloudSeals(t *testing.T) {
 	}{
 		"static": {bytesField(slices.Clip(blob), 5, bytesField(nil, 3, []byte("k1"))), static("k1", key), []Unwrapper{static("k1", other), static("k2", key)}},
 		"awskms": {bytesField(slices.Clip(blob), 5, bytesField(nil, 5, []byte("wrapped"))), WithKey(key), []Unwrapper{WithKey(other), WithKey(key[:7]), static("k1", key)}},
-		"gcpckms": { // without a data key
+		"gcpckms": { // this message has no data key
 			bytesField(bytesField(nil, 1, []byte("wrapped")), 5, bytesField(nil, 3, []byte("k1"))), WithKey(plain),
 			[]Unwrapper{WithKey(key), WithKey([]byte(`["` + base64.StdEncoding.EncodeToString(key) + `"]`))},
 		},

@@ -8,9 +8,9 @@ import (
 	"io"
 )
 
-// This file reads bbolt databases. The bbolt library memory-maps the file and trusts its contents. With the library, a damaged
-// page causes a memory fault, a cycle of pages overflows the stack, and every page read counts toward the process's memory. This
-// reader checks each offset, and keeps only the pages from the root to the current leaf in memory.
+// This file reads bbolt databases. The bbolt library memory-maps the file and trusts its contents. So with that library, a damaged page
+// causes a memory fault, and a cycle of pages overflows the stack. Each page that the library reads also adds to the process's memory
+// use. The reader in this file checks each offset, and keeps only the pages from the root to the current leaf in memory.
 
 const (
 	boltMagic     = 0xED0CDAED
@@ -20,14 +20,14 @@ const (
 	boltBranch    = 0x01
 	boltLeaf      = 0x02
 	boltMaxDepth  = 32
-	boltMaxPage   = 4 * maxRecord // bbolt never splits a leaf of up to four elements, so a page can hold four records
+	boltMaxPage   = 4 * maxRecord // bbolt never splits a leaf with four or fewer elements, so one page can hold four maximum-size records
 	boltMinPage   = 512
 	boltLargePage = 64 << 10
 )
 
 var le = binary.LittleEndian
 
-// boltFile is a bbolt database at its last commit.
+// boltFile is a view of a bbolt database as of its last commit.
 type boltFile struct {
 	name     string // for errors
 	reader   io.ReaderAt
@@ -119,7 +119,7 @@ func (db *boltFile) scan(bucket string, start []byte, visit pairFunc) error {
 	var err error
 	if root := le.Uint64(header); root != 0 {
 		_, err = w.descend(root, 0)
-	} else { // a small bucket has its only page inline
+	} else { // a small bucket stores its only page inline, right after the bucket header
 		_, err = w.walk(header[boltHeader:], 0)
 	}
 	return err
@@ -182,7 +182,7 @@ func (w *boltWalk) walk(page []byte, depth int) (more bool, err error) {
 	return true, nil
 }
 
-// boltElement is a key and value in a leaf page. In a branch page, it is a child and that child's first key.
+// boltElement is an entry in a page. A leaf page's entry has a key and a value. A branch page's entry has a child page and that page's first key.
 type boltElement struct {
 	key, value []byte
 	child      uint64

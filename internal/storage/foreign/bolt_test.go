@@ -13,7 +13,7 @@ import (
 	"go.etcd.io/bbolt"
 )
 
-// updateBolt sets pairs in a bucket with the bbolt library. A nil value deletes.
+// updateBolt uses the bbolt library to write key-value pairs to a bucket. A nil value deletes its key.
 func updateBolt(t testing.TB, name string, pageSize int, bucket string, pairs map[string][]byte) {
 	t.Helper()
 	db, err := bbolt.Open(name, 0o600, &bbolt.Options{NoSync: true, PageSize: pageSize})
@@ -50,7 +50,7 @@ func TestReadsWhatBboltWrites(t *testing.T) {
 	key := func() string { return fmt.Sprintf("key/%d", random.IntN(5000)) }
 	for _, pageSize := range []int{1024, 4096, 16384, 65536} {
 		name, want := filepath.Join(t.TempDir(), "db"), map[string][]byte{}
-		for _, writes := range []int{0, 2, 30, 6000, 3000, 1} { // the bucket is empty, then inline, then a tree of several levels
+		for _, writes := range []int{0, 2, 30, 6000, 3000, 1} { // the bucket grows from empty, to an inline bucket, to a tree of several levels
 			change := map[string][]byte{}
 			for n := range writes {
 				change[key()] = bytes.Repeat([]byte{byte(n)}, random.IntN(1<<random.IntN(15)))
@@ -71,7 +71,7 @@ func TestReadsWhatBboltWrites(t *testing.T) {
 	}
 }
 
-// smallBolt returns a database that has a branch page. The unused end of the file is removed.
+// smallBolt returns a database that has a branch page. It trims the unused space at the end of the file.
 func smallBolt(t testing.TB) []byte {
 	name, pairs := filepath.Join(t.TempDir(), "db"), map[string][]byte{}
 	for n := range 40 {

@@ -14,7 +14,7 @@ import (
 // Kind is the type of a Vault storage backend.
 type Kind string
 
-// The backends whose directories can be read.
+// This package can read the data directories of these backends.
 const (
 	Raft Kind = "raft"
 	File Kind = "file"
@@ -41,8 +41,8 @@ func (e dirError) Is(target error) bool { return target == ErrDamaged }
 
 func damagedDir(format string, args ...any) error { return dirError(fmt.Sprintf(format, args...)) }
 
-// Detect returns the backend whose data is in dir, or "" if there is no data. It checks only file names. If dir has data of both
-// backends, it returns Raft.
+// Detect returns the backend whose data is in dir, or "" if there is no data. It checks only file names. If
+// dir has data from both backends, Detect returns Raft.
 func Detect(dir string) Kind {
 	switch {
 	case exists(dir, stateFile) || exists(dir, logFile):
@@ -75,21 +75,21 @@ type Server struct {
 type Info struct {
 	Kind        Kind
 	Initialized bool
-	Seal        Seal      // zero unless Initialized
+	Seal        Seal      // the zero value if Initialized is false
 	Recovery    Seal      // the recovery shares of an auto seal; zero if there are none
-	ClusterName string    // only newer Vault versions store the name unencrypted
+	ClusterName string    // may be "", because only newer Vault versions store the name unencrypted
 	Fingerprint string    // a hash of the encrypted cluster ID, the same on all nodes; "" before the first unseal
 	Modified    time.Time // modification time of vault.db; zero for the file backend
-	TakenOver   bool      // the directory also has a Strongroom member's data; never set if ReadDir was given vault.db or core
+	TakenOver   bool      // the directory also has Strongroom's data; always false if ReadDir's path names vault.db or core/
 
 	// The remaining fields are set only for Raft.
-	NodeID  string   // "" if Vault's configuration set node_id, which Vault then does not store
-	Applied Position // the last entry that vault.db has applied
-	// Last is the last entry of raft/raft.db, or Applied if that is later. The records are read as of Last. In any majority of
-	// voters, the voter with the highest Last (by term, then index) has every acknowledged write.
+	NodeID  string   // "" if node_id was set in Vault's configuration, because Vault does not store a configured ID
+	Applied Position // the last log entry that was applied to vault.db
+	// Last is the later of Applied and the last entry of raft/raft.db. The records include all writes up to Last. Given a majority of
+	// the voters, the one whose Last is highest (by term, then index) has every acknowledged write.
 	Last    Position
 	HasLog  bool     // false if raft/raft.db is missing: writes after Applied are then unknown
-	Pending int      // number of writes after Applied, which are replayed from the log
+	Pending int      // number of writes that come after Applied and are replayed from the log
 	Servers []Server // the cluster's members as of Last
 }
 
@@ -100,14 +100,14 @@ type backend interface {
 	close() error
 }
 
-// Dir is a data directory of Vault or OpenBao, opened read-only. While a Raft directory is open, Vault cannot start on it.
+// Dir is a data directory of Vault or OpenBao, opened read-only. Vault cannot start on a Raft directory while a Dir has that directory open.
 type Dir struct {
 	Info
 	backend backend
 	tempDir string // a temporary directory that Close removes
 }
 
-// Inspect returns the Info of dir. Like ReadDir, it changes nothing.
+// Inspect returns the Info of dir. Like ReadDir, Inspect does not modify the directory.
 func Inspect(dir string) (Info, error) {
 	d, err := ReadDir(dir)
 	if err != nil {
@@ -118,7 +118,7 @@ func Inspect(dir string) (Info, error) {
 
 // ReadDir opens a data directory. To select a backend, pass the path of vault.db for Raft, or of core/ for the file backend.
 // ReadDir returns ErrInUse if a running Vault has the Raft data open. The file backend has no lock, so ReadDir cannot tell
-// whether Vault is using it. ReadDir returns an ErrDamaged if the data is damaged.
+// whether Vault is using a file backend's directory. ReadDir returns an ErrDamaged if the data is damaged.
 func ReadDir(path string) (*Dir, error) {
 	path = filepath.Clean(path)
 	stat, err := os.Stat(path)
@@ -137,7 +137,7 @@ func ReadDir(path string) (*Dir, error) {
 	return d, err
 }
 
-// readEitherBackend opens the backend that has data in the directory path.
+// readEitherBackend detects which backend wrote the directory at path, and opens the directory with that backend.
 func readEitherBackend(path string) (*Dir, error) {
 	switch Detect(path) {
 	case File:
@@ -153,8 +153,8 @@ func readEitherBackend(path string) (*Dir, error) {
 	if !d.Initialized { // Vault used Raft only as its ha_storage, so the data is in the file backend
 		return readFileDir(path)
 	}
-	return nil, damagedDir("%s has data from both the raft and the file backend. Check which one Vault's configuration uses. "+
-		"Then specify %s for raft or %s for file, or move the unused data away", path, filepath.Join(path, stateFile), filepath.Join(path, coreDir))
+	return nil, damagedDir("%s has data from both the raft and the file backend. Check which backend is set in Vault's configuration. "+
+		"Then use the path %s (raft) or %s (file), or move the other backend's data out of the directory", path, filepath.Join(path, stateFile), filepath.Join(path, coreDir))
 }
 
 // Close releases the directory.

@@ -34,7 +34,7 @@ func fileBytes(t testing.TB, name string) []byte {
 	return b
 }
 
-// recording is an entry of testdata/keys.json, which testdata/record.sh wrote.
+// recording is an entry of testdata/keys.json. The script testdata/record.sh writes that file.
 type recording struct {
 	Keys   [][]byte
 	Backup []byte // backup of a transit key
@@ -98,7 +98,7 @@ func listFiles(t testing.TB, dir string) (lines []string) {
 	t.Helper()
 	check(t, filepath.Walk(dir, func(path string, stat fs.FileInfo, err error) error {
 		check(t, err)
-		content, _ := os.ReadFile(path) // a directory has no content
+		content, _ := os.ReadFile(path) // ignore the error, because reading a directory always fails
 		lines = append(lines, fmt.Sprint(path, stat.Mode(), stat.ModTime(), sha256.Sum256(content)))
 		return nil
 	}))
@@ -242,7 +242,7 @@ func TestUnreadableDirectories(t *testing.T) {
 	}
 }
 
-// 'operator migrate' can leave both backends in one directory.
+// 'operator migrate' can leave the data of both the Raft and the file backend in one directory.
 func TestPathSelectsTheBackend(t *testing.T) {
 	dir := recordedDir(t, "raft")
 	check(t, os.CopyFS(dir, os.DirFS(recordedDir(t, "file"))))

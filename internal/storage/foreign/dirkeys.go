@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// SealRecords are the encrypted records that Unseal, UnsealAuto and VerifyRecovery read. They are enough to verify keys without
-// the rest of the data.
+// SealRecords are the encrypted records that Unseal, UnsealAuto and VerifyRecovery read. Unseal keys and
+// recovery keys can be verified with these records alone.
 type SealRecords struct{ records recordFile }
 
 // Snapshot returns a new, sealed snapshot of the records.
@@ -19,7 +19,7 @@ func (r SealRecords) Snapshot() *Snapshot {
 
 // SealRecords copies the seal records into memory. They stay valid after Close.
 func (d *Dir) SealRecords() (SealRecords, error) {
-	s := recordFile{cached: cachedBlock{number: 1}} // the only block is cached in memory, so no file is needed
+	s := recordFile{cached: cachedBlock{number: 1}} // all records go into one cached block, so no file is needed
 	for _, key := range slices.Sorted(slices.Values([]string{sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath})) {
 		value, err := d.backend.get(key)
 		if err != nil {
@@ -37,7 +37,7 @@ func (d *Dir) SealRecords() (SealRecords, error) {
 }
 
 // EncryptedRootKey returns the stored ciphertext of the root key. For a cluster from before Vault 1.3, it returns the
-// ciphertext of the keyring. The value is the same on all nodes of a cluster, and a rekey replaces it.
+// ciphertext of the keyring. The ciphertext is the same on all nodes of a cluster, and changes with each rekey.
 func (d *Dir) EncryptedRootKey() ([]byte, error) {
 	value, err := d.backend.get(storedKeysPath)
 	if value == nil && err == nil {

@@ -44,12 +44,12 @@ func (f fileDir) read(key string) ([]byte, error) {
 	}
 	var stored struct{ Value []byte }
 	if json.Unmarshal(content, &stored) != nil {
-		return nil, damagedDir("%q is malformed. Restore it from a backup, or move it away if it is a temporary file left by a crash", name)
+		return nil, damagedDir("%q is malformed. If it is a temporary file left by a crash, move it out of the data directory. Otherwise restore it from a backup", name)
 	}
 	return append([]byte{}, stored.Value...), nil
 }
 
-// openRegular opens a file for reading. It refuses a pipe or a device, which could block.
+// openRegular opens a file for reading. It refuses pipes and devices, because opening or reading them could block.
 func openRegular(name string) (*os.File, fs.FileInfo, error) {
 	stat, err := os.Stat(name)
 	if err != nil {
@@ -99,8 +99,8 @@ func (f fileDir) walk(prefix string, visit func(key string, value []byte) error)
 	return nil
 }
 
-// list returns the names below prefix. They are sorted by key, which differs from the order of the file names. Directory names end
-// in a slash.
+// list returns the names below prefix. They are sorted as storage keys, which is not the same order as sorting by file name.
+// Directory names end in a slash.
 func (f fileDir) list(prefix string) ([]string, error) {
 	dir := filepath.Join(string(f), prefix)
 	entries, err := os.ReadDir(dir)
@@ -116,7 +116,7 @@ func (f fileDir) list(prefix string) ([]string, error) {
 		if prefix == "" && name == "strongroom" { // this server's data, after an in-place import
 			continue
 		}
-		if e.Type()&fs.ModeSymlink != 0 { // Vault follows symlinks; a symlink loop ends at the OS limit on links in a path
+		if e.Type()&fs.ModeSymlink != 0 { // follow symlinks, as Vault does; in a symlink loop, the OS eventually returns an error
 			stat, err := os.Stat(filepath.Join(dir, name))
 			if err != nil {
 				return nil, damagedDir("%v", err)

@@ -1,6 +1,6 @@
-// Package foreign reads the Raft snapshots and data directories of Vault and OpenBao, given their unseal keys or auto seal. It
-// returns the stored records as keys and decrypted values, and never interprets a value. It tracks which records have not been
-// read.
+// Package foreign reads the Raft snapshots and data directories of Vault and OpenBao. Decrypting them requires the cluster's
+// unseal keys or auto seal. The package returns the stored records as keys and decrypted values, and never interprets a value. It
+// tracks which records have not been read.
 //
 // docs/format/foreign.md describes the formats.
 package foreign
@@ -24,14 +24,14 @@ var (
 	// ErrKeys means that the keys do not unseal the snapshot.
 	ErrKeys = errors.New("the unseal keys do not open this snapshot; provide the keys that the cluster had when the snapshot was taken")
 	// ErrSeal means that this server cannot use the snapshot's seal.
-	ErrSeal = errors.New("the snapshot's seal cannot be opened")
+	ErrSeal = errors.New("the snapshot's seal cannot be used")
 )
 
 func damagedSnapshot(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", ErrDamaged, fmt.Sprintf(format, args...))
 }
 
-// RecordError is an ErrDamaged about the stored records, whether they come from a snapshot or a directory.
+// RecordError reports damaged records in a snapshot or a data directory. It matches ErrDamaged.
 type RecordError string
 
 func (e RecordError) Error() string {
@@ -59,8 +59,8 @@ type recordFile struct {
 	file  *os.File
 	size  int64
 	count int
-	// blocks is a sparse index that starts at the first record. Each block covers a few records, so the index of a million records
-	// takes a few megabytes.
+	// blocks is a sparse index of the records. The first block starts at the first record. Each block covers a few records, so the
+	// index of a million records takes a few megabytes.
 	blocks   []block
 	readBits []uint64     // one bit per record, set once the record is read or skipped
 	hidden   map[int]bool // indexes of the records that are leftover temporary files
@@ -94,8 +94,8 @@ func (s *Snapshot) Close() error {
 // Len returns the number of records.
 func (s *Snapshot) Len() int { return s.count }
 
-// EmptyKeys returns the keys that have no value, which come from empty files in the file backend. Vault treats them as missing, and so
-// does Get.
+// EmptyKeys returns the keys that have no value. These keys come from empty files in the file backend. Vault treats these keys as
+// missing, and so does Get.
 func (s *Snapshot) EmptyKeys() []string { return s.empty }
 
 // record is a stored key and value. The value is valid until the next record is read.
@@ -159,7 +159,7 @@ func (s *Snapshot) ListKeys(prefix string) iter.Seq2[string, error] {
 	return s.filterKeys(prefix, func(int) bool { return true })
 }
 
-// Unread yields the keys that begin with prefix and whose records have been neither read nor skipped.
+// Unread yields the keys under prefix, except those whose records have been read or skipped.
 func (s *Snapshot) Unread(prefix string) iter.Seq2[string, error] {
 	return s.filterKeys(prefix, func(n int) bool { return s.readBits[n/64]&(1<<(n%64)) == 0 })
 }

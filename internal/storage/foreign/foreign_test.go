@@ -114,7 +114,7 @@ func buildArchive(t testing.TB, state []byte) []byte {
 	return out.Bytes()
 }
 
-// encodeRecord encodes one record of the state.
+// encodeRecord encodes one record of state.bin.
 func encodeRecord(key string, value []byte) []byte {
 	m := protowire.AppendBytes(protowire.AppendTag(nil, 1, protowire.BytesType), []byte(key))
 	m = protowire.AppendBytes(protowire.AppendTag(m, 2, protowire.BytesType), value)

@@ -30,7 +30,7 @@ type Seal struct {
 	Threshold int    `json:"secret_threshold"`
 }
 
-// Shamir reports whether the snapshot is unsealed with unseal keys.
+// Shamir reports whether s is a Shamir seal, which uses unseal keys.
 func (s Seal) Shamir() bool { return s.Type == "" || s.Type == "shamir" }
 
 // Seal returns the snapshot's seal configuration.
@@ -52,7 +52,7 @@ func parseSeal(value []byte) (c Seal, err error) {
 	return c, nil
 }
 
-// combine reconstructs the key from the first Threshold shares.
+// combine reconstructs the key from the first s.Threshold elements of shares.
 func (s Seal) combine(shares [][]byte) (secret.Bytes, error) {
 	if s.Threshold < 1 || s.Threshold > 255 {
 		return nil, damagedRecord("the seal configuration has an invalid key threshold (%d)", s.Threshold)
@@ -80,7 +80,7 @@ func (s *Snapshot) Unseal(shares [][]byte) error {
 		return ErrMultiSeal
 	}
 	if !c.Shamir() {
-		return fmt.Errorf("%w: it is an auto seal of type %q, which recovery keys cannot open. Run 'vault operator import' without keys to see what is required", ErrSeal, c.Type)
+		return fmt.Errorf("%w: it is an auto seal of type %q, and recovery keys cannot decrypt the data. Run 'vault operator import' without keys to see what is required", ErrSeal, c.Type)
 	}
 	key, err := c.combine(shares)
 	if err != nil {
@@ -139,7 +139,7 @@ func parseStoredKeys(plain []byte) (secret.Bytes, error) {
 // keyring maps terms to encryption keys.
 type keyring map[uint32]cipher.AEAD
 
-// EncryptionKeys returns the old barrier's encryption keys, by term. The old server also encrypted its batch tokens with them.
+// EncryptionKeys returns the keys in the snapshot's keyring, by term. The source cluster also encrypted its batch tokens with these keys.
 func (s *Snapshot) EncryptionKeys() map[uint32]secret.Bytes { return s.keys }
 
 // openKeyring decrypts the keyring with the root key.
@@ -196,7 +196,7 @@ func decryptGCM(key, ciphertext, additionalData []byte) ([]byte, error) {
 	return c.Open(nil, ciphertext[:c.NonceSize()], ciphertext[c.NonceSize():], additionalData)
 }
 
-// valueHeaderSize is the number of bytes before the nonce. They hold the key's term and the format version.
+// valueHeaderSize is the number of bytes before the nonce. These bytes hold the key's term and the format version.
 const valueHeaderSize = 5
 
 // decrypt decrypts a stored value. Format version 2 authenticates the path as additional data.

@@ -40,7 +40,7 @@ func parseMessage(b []byte) (message, bool) {
 	return m, true
 }
 
-// field returns the last field with this number, or a zero field.
+// field returns the last field with this number, or the zero value if there is none.
 func (m message) field(number protowire.Number) (found messageField) {
 	for _, f := range m {
 		if f.number == number {

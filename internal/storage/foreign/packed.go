@@ -12,7 +12,7 @@ import (
 	"path/filepath"
 )
 
-// untar reads a tar archive that may be compressed with gzip. Reading the returned io.Reader to its end checks gzip's checksum.
+// untar reads a tar archive that may be compressed with gzip. To verify the gzip checksum, read the second return value to its end.
 func untar(r io.Reader) (*tar.Reader, io.Reader) {
 	buffered := bufio.NewReaderSize(r, 64<<10)
 	r = buffered
@@ -24,7 +24,7 @@ func untar(r io.Reader) (*tar.Reader, io.Reader) {
 	return tar.NewReader(r), r
 }
 
-// IsDirArchive reports whether r begins like a tar archive that is not a Raft snapshot.
+// IsDirArchive reports whether r is a tar archive other than a Raft snapshot. It checks only the first entry.
 func IsDirArchive(r io.Reader) bool {
 	files, _ := untar(r)
 	h, err := files.Next()
@@ -58,7 +58,7 @@ func ReadDirArchive(r io.Reader, tempDir string) (d *Dir, err error) {
 		return nil, err
 	}
 	if len(found) != 1 {
-		return nil, damagedDir("the archive must contain exactly one directory with %s or core/_keyring, but it contains %d", stateFile, len(found))
+		return nil, damagedDir("the archive must contain exactly one data directory (a directory with %s or core/_keyring), but it contains %d", stateFile, len(found))
 	}
 	if d, err = ReadDir(found[0]); err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func unpack(r io.Reader, dir string) error {
 			if err := unpackFile(root, h, files); err != nil {
 				return err
 			}
-		default: // skipping a link could drop records
+		default: // fail, because skipping a symlink or hard link could lose records
 			return fmt.Errorf("%q is not a regular file; unpack the archive yourself and specify the directory", h.Name)
 		}
 	}

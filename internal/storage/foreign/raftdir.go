@@ -20,7 +20,7 @@ const (
 	serversKey   = "latest_config"
 )
 
-// raftDir is the data directory of the Raft backend. It presents vault.db, overlaid with the writes that are only in the log.
+// raftDir is the data directory of the Raft backend. It combines the records in vault.db with the writes that are only in the Raft log.
 type raftDir struct {
 	files   []*os.File
 	state   *boltFile
@@ -74,7 +74,7 @@ func (r *raftDir) load(statePath string, info *Info) (err error) {
 	return err
 }
 
-// open opens a bbolt file with a shared lock, which conflicts with the exclusive lock of a running server.
+// open opens a bbolt file and takes a shared lock on it. A running server holds an exclusive lock, so open fails in that case.
 func (r *raftDir) open(name string) (*boltFile, error) {
 	file, _, err := openRegular(name)
 	if err != nil {
@@ -82,7 +82,7 @@ func (r *raftDir) open(name string) (*boltFile, error) {
 	}
 	r.files = append(r.files, file)
 	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_SH|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
-		return nil, fmt.Errorf("%w: %s is locked. Stop that server first", ErrInUse, name)
+		return nil, fmt.Errorf("%w: %s is locked. Stop Vault or OpenBao first", ErrInUse, name)
 	} else if err != nil {
 		return nil, fmt.Errorf("lock %s: %w", name, err)
 	}
@@ -93,7 +93,7 @@ func (r *raftDir) open(name string) (*boltFile, error) {
 	return openBolt(name, file, stat.Size())
 }
 
-// readApplied reads the position and the members that vault.db has stored.
+// readApplied reads the last applied log position and the cluster's members from vault.db.
 func readApplied(state *boltFile, info *Info) error {
 	applied, err := state.get(configBucket, appliedKey)
 	if err != nil {

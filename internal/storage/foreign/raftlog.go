@@ -15,16 +15,16 @@ import (
 const (
 	opDelete  = 1
 	opPut     = 2
-	opRestore = 4 // logged after a snapshot restore; changes no record
+	opRestore = 4 // Vault logs this operation after a snapshot restore; it changes no record
 )
 
 const (
-	maxPending  = 64 << 20 // limit on the total bytes of the entries that are replayed
-	chunkWindow = 128      // how many applied entries to search for the start of a write that spans entries
+	maxPending  = 64 << 20 // maximum total size, in bytes, of the log entries to replay
+	chunkWindow = 128      // how many applied entries to search for the first chunk of a large write
 	chunkPrefix = "raftchunking/"
 )
 
-// logEntry is the part of raft.Log that matters here.
+// logEntry has the fields of raft.Log that this package needs.
 type logEntry struct {
 	Index, Term      uint64
 	Type             raft.LogType
@@ -40,14 +40,14 @@ type replayer struct {
 	size   int
 }
 
-// chunkedWrite identifies a write that spans several entries. The write cannot span a change of leader.
+// chunkedWrite identifies a write that spans several entries. All of its entries have the same Raft term.
 type chunkedWrite struct{ term, id uint64 }
 
 func newReplayer(name string, info *Info) *replayer {
 	return &replayer{name: name, info: info, writes: map[string][]byte{}, chunks: map[chunkedWrite][][]byte{}}
 }
 
-// replay returns the records that the log changes after info.Applied, and updates info.
+// replay processes the log entries after info.Applied. It updates info, and returns the records that those entries change.
 func replay(log *boltFile, info *Info) (map[string][]byte, error) {
 	r := newReplayer(log.name, info)
 	start := info.Applied.Index - min(info.Applied.Index, chunkWindow)
@@ -71,12 +71,12 @@ func decodeMsgpack(b []byte, into any) error {
 func (r *replayer) add(e logEntry) error {
 	last := r.info.Last
 	if e.Index > last.Index && e.Term < last.Term {
-		return nil // a snapshot from a later leader has replaced this entry
+		return nil // this entry is stale: the node has installed a snapshot from a later term
 	}
 	applied := e.Index <= last.Index
 	if !applied {
 		if e.Index != last.Index+1 {
-			return damagedDir("%s continues at entry %d, but %s ends at %d; copy both files from the same stopped node", r.name, e.Index, stateFile, last.Index)
+			return damagedDir("log entries are missing: the next entry in %s is %d, but %s ends at entry %d; copy both files from the same stopped node", r.name, e.Index, stateFile, last.Index)
 		}
 		if r.size += len(e.Data) + 64; r.size > maxPending {
 			return r.cannotReplay(e)
@@ -101,7 +101,7 @@ func (r *replayer) add(e logEntry) error {
 }
 
 func (r *replayer) cannotReplay(e logEntry) error {
-	return damagedDir("entry %d of %s is not in %s yet, and cannot be replayed here. Use another node's directory, or start Vault, unseal it, and stop it again", e.Index, r.name, stateFile)
+	return damagedDir("entry %d of %s has not been applied to %s, and Strongroom cannot replay that entry. Use another node's directory. Alternatively, start Vault on this directory, unseal Vault, and stop it again", e.Index, r.name, stateFile)
 }
 
 func (r *replayer) applyConfiguration(e logEntry) error {
@@ -116,7 +116,7 @@ func (r *replayer) applyConfiguration(e logEntry) error {
 	return nil
 }
 
-// assemble joins the chunks into which Vault splits a write of over 512 KiB.
+// assemble joins the chunks of a large write. Vault splits each write of over 512 KiB into chunks.
 func (r *replayer) assemble(e logEntry) (data []byte, complete, ok bool) {
 	if len(e.Extensions) == 0 {
 		return e.Data, true, true
@@ -136,7 +136,7 @@ func (r *replayer) assemble(e logEntry) (data []byte, complete, ok bool) {
 	return data, true, true
 }
 
-// apply records the writes of a command. It returns false for an unknown operation, such as OpenBao's conditional transactions.
+// apply adds the writes of one Raft command to r.writes. It returns false for an unknown operation, such as OpenBao's conditional transactions.
 func (r *replayer) apply(data []byte) bool {
 	entry, ok1 := parseMessage(data)
 	operations, ok2 := entry.repeated(1)

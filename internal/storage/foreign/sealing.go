@@ -14,7 +14,7 @@ import (
 // Sealing describes the seal, so that a client can prompt for the right keys.
 type Sealing struct {
 	Seal
-	Root Wrapped // the encrypted root key, with an auto seal
+	Root Wrapped // the encrypted root key; set only if the seal is an auto seal
 }
 
 // newSealing builds a Sealing from the seal configuration and the value at storedKeysPath.

@@ -13,12 +13,13 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-var errChanged = fmt.Errorf("%w: its files changed while they were read. Stop that server first", ErrInUse)
+var errChanged = fmt.Errorf("%w: its files changed while they were read. Stop Vault or OpenBao first", ErrInUse)
 
 // Stream returns the records in the format of a Raft snapshot. Close the stream before you close the Dir.
 //
-// The records are read twice, because tar needs their size first. The first pass finds damage before anything is sent. Reading
-// twice also detects a server that is still writing to the file backend. The stream then fails before it sends the checksums.
+// The records are read twice, because the tar header must give their total size before the data. The first pass finds damage
+// before anything is sent. Reading twice also detects a server that is still writing to the file backend. In that case, the stream
+// fails before it sends the checksums.
 func (d *Dir) Stream() (io.ReadCloser, error) {
 	if !d.Initialized {
 		return nil, damagedDir("it was never initialized, or its node never joined the cluster")
@@ -36,7 +37,7 @@ func (d *Dir) Stream() (io.ReadCloser, error) {
 	return s, nil
 }
 
-// stream is a pipe whose Close waits for the writer.
+// stream is the read end of a pipe. Close waits for the writing goroutine to exit.
 type stream struct {
 	*io.PipeReader
 	done chan struct{}
@@ -67,10 +68,10 @@ func (d *Dir) writeState(w io.Writer) (size int64, sum [sha256.Size]byte, err er
 	return size, [sha256.Size]byte(hash.Sum(nil)), err
 }
 
-// writeSnapshot writes the snapshot archive. The state must have the given size and checksum.
+// writeSnapshot writes the snapshot archive. The size and sum arguments are the expected size and checksum of state.bin.
 func (d *Dir) writeSnapshot(w io.Writer, size int64, sum [sha256.Size]byte) error {
 	buffered := bufio.NewWriterSize(w, 64<<10)
-	gz, _ := gzip.NewWriterLevel(buffered, gzip.NoCompression) // fails only for an invalid level; ciphertext does not compress
+	gz, _ := gzip.NewWriterLevel(buffered, gzip.NoCompression) // ciphertext does not compress; the level is valid, so this call cannot fail
 	files := tar.NewWriter(gz)
 	modified := d.Modified
 	if modified.IsZero() {

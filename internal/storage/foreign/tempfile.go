@@ -3,8 +3,9 @@ package foreign
 import "strings"
 
 // The file backend writes a record to a temporary file and then renames it. The temporary name has a random number or ".temp"
-// appended. A crash leaves that file behind, and 'operator migrate' copies it to other backends. A real record could have the same
-// kind of name. But a temporary file's value decrypts only under the record's real path, without the suffix.
+// appended. A crash can leave the temporary file behind, and 'operator migrate' then copies that file to other backends. A real
+// record's name could end in such a suffix too. Decryption tells the two apart: a temporary file's value decrypts only with the
+// path that lacks the suffix.
 
 // maxTempDigits is the maximum length of the random suffix.
 const maxTempDigits = 10
@@ -36,7 +37,7 @@ func (k keyring) isTempFile(r record) bool {
 	}
 	for _, key := range targets {
 		switch key {
-		case sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath, clusterNamePath: // not encrypted with the keyring
+		case sealPath, storedKeysPath, keyringPath, recoveryConfigPath, recoveryKeyPath, clusterNamePath: // the keyring does not encrypt these records
 			return true
 		}
 		if decrypts(key) {
@@ -46,7 +47,7 @@ func (k keyring) isTempFile(r record) bool {
 	return false
 }
 
-// tempTargets returns the keys of the records whose temporary file could have the name key.
+// tempTargets treats key as the name of a temporary file, and returns each record key that the file could belong to.
 func tempTargets(key string) (targets []string) {
 	if target, ok := strings.CutSuffix(key, ".temp"); ok {
 		return []string{target}

@@ -50,7 +50,7 @@ func (c *Catalog) exactKey() (string, bool) {
 // Probe checks that snapshots can be stored here. See [bucket.Bucket.Probe].
 func (c *Catalog) Probe(ctx context.Context) (warnings []string, err error) {
 	if _, exact := c.exactKey(); exact {
-		return nil, errors.New(`the prefix must not end in ".snap", because such a URL names one snapshot`)
+		return nil, errors.New(`the prefix must not end in ".snap", because a URL with that ending refers to a single snapshot`)
 	}
 	return c.bucket.Probe(ctx)
 }

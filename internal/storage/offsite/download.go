@@ -96,9 +96,9 @@ func (r *verifyingReader) Read(p []byte) (int, error) {
 	switch want := r.snapshot.Receipt; {
 	case want == nil:
 	case r.done > want.Size, err == io.EOF && r.done < want.Size:
-		return 0, damaged(r.snapshot, fmt.Sprintf("its size is not the %d bytes that were uploaded", want.Size))
+		return 0, damaged(r.snapshot, fmt.Sprintf("its size differs from the size recorded at upload (%d bytes)", want.Size))
 	case err == io.EOF && hex.EncodeToString(r.hash.Sum(nil)) != want.SHA256:
-		return 0, damaged(r.snapshot, "its SHA-256 differs from what was uploaded")
+		return 0, damaged(r.snapshot, "its SHA-256 differs from the one recorded at upload")
 	}
 	return n, err
 }

@@ -94,9 +94,9 @@ func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapsho
 
 func describeHead(s Snapshot, histories map[string]history) string {
 	if restored := histories[s.WriterID].origin.Restored; !restored.IsZero() {
-		return s.URL + " (of the copy restored at " + restored.UTC().Format(time.RFC3339) + ")"
+		return s.URL + " (from the cluster restored at " + restored.UTC().Format(time.RFC3339) + ")"
 	}
-	return s.URL + " (of the original)"
+	return s.URL + " (from the original cluster)"
 }
 
 // ActiveOriginal tells a restored cluster whether an older copy of it still writes to this prefix.

@@ -54,7 +54,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	}
 	s.Previous = previous(s, filter(l.Snapshots, q.matches))
 	if slices.ContainsFunc(l.Lost, func(lost Snapshot) bool { return lost.Key == s.Key }) {
-		return Snapshot{}, damaged(s, "the bucket has only its receipt")
+		return Snapshot{}, damaged(s, "its receipt is in the bucket, but the snapshot itself is missing")
 	}
 	if s.Receipt, err = c.Receipt(ctx, s); errors.Is(err, bucket.ErrNotFound) {
 		err = damaged(s, "its receipt has just been deleted")
@@ -68,7 +68,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 func (c *Catalog) selectExact(ctx context.Context, key string, q Query) (Snapshot, error) {
 	s, err := c.find(ctx, key)
 	if err == nil && (!q.matches(s) || !q.At.IsZero() && s.Created.IsZero()) {
-		return Snapshot{}, refuse(ErrNoMatch, "the name %s does not match the requested time or cluster ID; omit both when you name a snapshot", s.URL)
+		return Snapshot{}, refuse(ErrNoMatch, "the snapshot name %s does not match the requested time or cluster ID; omit the time and cluster ID when you name a snapshot", s.URL)
 	}
 	return s, err
 }
@@ -88,7 +88,7 @@ func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
 		l.foreign = l.Unverified[0].Key
 	}
 	if l.foreign != "" {
-		return refuse(ErrNoMatch, "%s has only snapshots without a receipt, so they may be incomplete; to use one anyway, specify it by name, such as %q", c.URL(), c.bucket.URL(l.foreign))
+		return refuse(ErrNoMatch, "no snapshot in %s has an upload receipt, so the snapshots there may be incomplete; to use one anyway, specify it by name, such as %q", c.URL(), c.bucket.URL(l.foreign))
 	}
 	if l.directories {
 		below, err := c.Below(ctx)
@@ -108,7 +108,7 @@ func describeClusters(snapshots []Snapshot) string {
 	for len(snapshots) > 0 && len(parts) < 5 {
 		id := snapshots[0].ClusterID
 		own := filter(snapshots, func(s Snapshot) bool { return s.ClusterID == id })
-		parts = append(parts, fmt.Sprintf("%s (%d from %s to %s)", id, len(own), own[len(own)-1].Created.Format(time.RFC3339), own[0].Created.Format(time.RFC3339)))
+		parts = append(parts, fmt.Sprintf("%s (%d taken between %s and %s)", id, len(own), own[len(own)-1].Created.Format(time.RFC3339), own[0].Created.Format(time.RFC3339)))
 		snapshots = filter(snapshots, func(s Snapshot) bool { return s.ClusterID != id })
 	}
 	if len(snapshots) > 0 {

@@ -44,7 +44,7 @@ func (u Upload) key(prefix string) string {
 func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 	s, ok := parseKey(u.key(c.bucket.Prefix()))
 	if !ok || !u.Writer.Owns(s) || strings.Contains(u.FilePrefix, "/") {
-		return Snapshot{}, errors.New("cannot name the snapshot: the file prefix has a slash, or the cluster ID or writer ID is invalid")
+		return Snapshot{}, errors.New("cannot build the snapshot's object name: the file prefix contains a slash, or the cluster ID or writer ID is invalid")
 	}
 	s.URL, s.Size = c.bucket.URL(s.Key), u.Size
 	hash := sha256.New()
@@ -104,7 +104,7 @@ func (c *Catalog) writeReceipt(ctx context.Context, s Snapshot) error {
 		var stored []byte
 		stored, err = c.bucket.ReadAll(ctx, s.Key+receiptSuffix, maxReceiptSize)
 		if errors.Is(err, bucket.ErrNotFound) || err == nil && string(stored) != string(content) {
-			err = damaged(s, "the bucket did not return its receipt as written")
+			err = damaged(s, "its receipt was missing or different when it was read back from the bucket")
 		}
 	}
 	if err != nil && ctx.Err() == nil && !errors.Is(err, bucket.ErrUnavailable) {

@@ -40,7 +40,7 @@ type Record struct {
 	Base64 []byte          `json:"base64,omitempty"`
 }
 
-// footer is the last line of an export. A file without it is truncated.
+// footer is the last line of an export. A missing footer means that the file was truncated.
 type footer struct {
 	Records *int64 `json:"records"`
 	Sum     string `json:"sha256,omitempty"` // checksum of all earlier lines; a user who edits the file must remove this field
@@ -53,8 +53,8 @@ func damaged(format string, args ...any) error {
 	return fmt.Errorf("%w: "+format, append([]any{ErrDamaged}, args...)...)
 }
 
-// IncludesKey reports whether an export includes the record at key. The excluded records belong to the running cluster itself: its
-// members, seal, keys and audit devices.
+// IncludesKey reports whether an export includes the record at key. An export omits the records that describe the
+// cluster itself: its members, seal, keys and audit devices.
 func IncludesKey(key string) bool {
 	for _, prefix := range []string{"core/browser", "core/doomed/", "core/namespace/", "core/namespaces", "core/plugins/", "core/snapshot-auto/config/", "lease/", "mount/"} {
 		if strings.HasPrefix(key, prefix) {

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// maxLine limits the length of a line. It allows for the largest value, with every character escaped.
+// maxLine limits the length of a line. The limit fits the largest value, even if escaping doubles its size.
 const maxLine = 2*storage.MaxBatch + 64<<10
 
 // Reader reads an export.
@@ -28,11 +28,11 @@ type Reader struct {
 	done    bool
 }
 
-// NewReader reads the first line of an export. An invalid file returns an ErrDamaged.
+// NewReader reads the first line of an export. If the file is invalid, the error matches ErrDamaged.
 func NewReader(r io.Reader) (*Reader, error) {
 	in := &Reader{in: bufio.NewReaderSize(r, 64<<10), sum: sha256.New()}
 	if head, _ := in.in.Peek(1); string(head) != "{" {
-		return nil, damaged("it does not begin with a line of JSON; decrypt it first if it is encrypted")
+		return nil, damaged("it does not begin with a line of JSON; if the file is encrypted, decrypt it first")
 	}
 	if err := in.readLine(); err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func (r *Reader) Next() (*Record, error) {
 // checkFooter verifies the last line, and checks that nothing follows it.
 func (r *Reader) checkFooter(records int64, sum string) error {
 	if records != r.count {
-		return damaged("it has %d records instead of %d", r.count, records)
+		return damaged("it has %d records, but its last line says %d", r.count, records)
 	}
 	if sum != "" && sum != hex.EncodeToString(r.sum.Sum(nil)) {
 		return damaged("the checksum is wrong; if you edited the file on purpose, remove \"sha256\" from the last line")
@@ -117,7 +117,7 @@ func (r *Reader) checkFooter(records int64, sum string) error {
 // Empty reports whether the stored value is empty.
 func (r *Record) Empty() bool { return r.Text != nil && *r.Text == "" }
 
-// Value returns the stored value. It calls pack to convert an engine's readable format back to bytes.
+// Value returns the stored value. If the record is in an engine's human-readable format, Value calls pack to convert it back to bytes.
 func (r *Record) Value(pack func(mountType string, record json.RawMessage) ([]byte, error)) ([]byte, error) {
 	encodings := 0
 	for _, present := range []bool{r.Record != nil, r.JSON != nil, r.Text != nil, r.Base64 != nil} {

@@ -49,7 +49,7 @@ func (w *Writer) writeLine() error {
 }
 
 // Put writes one record. mountPath is the path of the mount that owns the record, or "" if no mount does. If the record argument
-// is not nil, it holds the value in a readable format. The mount's engine can convert that format back to the stored value.
+// is not nil, that argument holds the value in a human-readable format. The mount's engine can convert that format back to the stored value.
 func (w *Writer) Put(key string, value []byte, mountPath, mountType string, record json.RawMessage) error {
 	w.appendField(`{"key":`, key)
 	if mountPath != "" {
@@ -77,7 +77,7 @@ func (w *Writer) appendField(prefix, text string) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)
-	_ = e.Encode(text) // a string always encodes
+	_ = e.Encode(text) // encoding a string cannot fail
 	w.line = append(append(w.line, prefix...), bytes.TrimSuffix(b.Bytes(), []byte("\n"))...)
 }
 

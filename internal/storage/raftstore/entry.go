@@ -150,7 +150,7 @@ func (r *reader) bytes() []byte {
 func (r *reader) count(size int) int {
 	n := r.uvarint()
 	if n > uint64(len(r.buf)/size) {
-		r.fail("more items than bytes")
+		r.fail("the item count is too large for the remaining bytes")
 		return 0
 	}
 	return int(n)
