@@ -232,7 +232,7 @@ func share(mgr manager.Manager, hub *instant.Hub, options Options) error {
 	}
 	namespace := cmp.Or(options.LeaseNamespace, options.OperatorNamespace)
 	if namespace == "" {
-		return errors.New("shards need a namespace for their Leases: set the leader election namespace")
+		return errors.New("sharding needs a namespace for its Lease objects: set the leader election namespace")
 	}
 	leases, err := coordination.NewForConfigAndClient(mgr.GetConfig(), mgr.GetHTTPClient())
 	if err != nil {

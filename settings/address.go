@@ -36,7 +36,7 @@ func expandHost(s string) (string, error) {
 	case strings.Trim(host, "[]/") == "" || host[0] == ':' && err != nil:
 		return "", fmt.Errorf("the template %q matches no address of this machine: check its interface name and filters", s)
 	case strings.ContainsAny(host, " ,"):
-		return "", fmt.Errorf("the template %q matches several addresses (%s): narrow it to one, for example with | limit 1", s, host)
+		return "", fmt.Errorf("the template %q matches several addresses (%s): make it match only one, for example by adding \"| limit 1\"", s, host)
 	case err == nil && addr.Is6():
 		host = "[" + host + "]"
 	}

@@ -29,7 +29,7 @@ const (
 var streams = []string{"follow/*", "subscribe/kv*", "subscribe/" + onlyKV2}
 
 // ErrNone says that the login may not subscribe to events, or that the server has none.
-var ErrNone = errors.New("the login is not allowed to subscribe to events, or the server does not support events")
+var ErrNone = errors.New("the token is not allowed to subscribe to events, or the server does not support events")
 
 // ErrInvalidToken comes with ErrNone if the server does not know the token, for example after a restore. A new login may subscribe.
 var ErrInvalidToken = errors.New("the server does not recognize the token: log in again")
@@ -92,7 +92,7 @@ func Open(ctx context.Context, client *http.Client, address string, header http.
 		return nil, fmt.Errorf("%w (HTTP %d)", ErrNone, response.StatusCode)
 	}
 	if denied {
-		return nil, fmt.Errorf("%w: the login's policies lack read on sys/events/subscribe/%s", ErrNone, onlyKV2)
+		return nil, fmt.Errorf("%w: the token's policies lack the read capability on sys/events/subscribe/%s", ErrNone, onlyKV2)
 	}
 	return nil, ErrNone
 }

@@ -33,7 +33,7 @@ func newMetrics() *metrics {
 		streams: prometheus.NewGauge(prometheus.GaugeOpts{Name: "strongroom_operator_event_streams", Help: "Number of open event streams."}),
 		events:  prometheus.NewCounter(prometheus.CounterOpts{Name: "strongroom_operator_events_total", Help: "Events received from servers."}),
 		syncs: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "strongroom_operator_syncs_total", Help: "Reconciliations, by kind and by reason (Valid, or the reason for the failure).",
+			Name: "strongroom_operator_syncs_total", Help: "Reconciliations, by kind and reason. The reason is Valid on success, and otherwise names the failure.",
 		}, []string{"kind", "reason"}),
 		took: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name:    "strongroom_operator_sync_seconds",
@@ -42,7 +42,7 @@ func newMetrics() *metrics {
 		}, []string{"kind"}),
 		count: prometheus.NewDesc("strongroom_operator_resources", "Resources by kind and status.", []string{"kind", "reason"}, nil),
 		oldest: prometheus.NewDesc("strongroom_operator_oldest_success_seconds",
-			"Seconds since the last successful sync of the least recently synced resource, by kind.", []string{"kind"}, nil),
+			"Longest time since any one resource last synced successfully, in seconds, by kind.", []string{"kind"}, nil),
 		states: make(map[target]state),
 	}
 }

@@ -33,7 +33,7 @@ func diff(ctx context.Context, c *call) error {
 	case "VaultDynamicSecret", "VaultPKISecret":
 		return fmt.Errorf("each read of a %s generates a new credential, so there is nothing to compare", object.GetKind())
 	case "VaultPolicy", "VaultAuthRole", "VaultConfig":
-		return fmt.Errorf("a %s has no Secret to compare: the resource's status and events name the fields that differ", object.GetKind())
+		return fmt.Errorf("a %s has no Secret to compare: to see which fields differ from the server, check the resource's status and events", object.GetKind())
 	}
 	client, end, err := c.reader(ctx, object)
 	if err != nil {
@@ -53,7 +53,7 @@ func diff(ctx context.Context, c *call) error {
 		missing = append(missing, missingKeys(object, part.name, data)...)
 	}
 	for _, each := range missing { // a template would hide it in the table
-		fmt.Fprintf(c.Stdout, "Key %s, listed in generate, is missing from %s: see kubectl strongroom explain %s\n", each.key, each.source, object.GetName())
+		fmt.Fprintf(c.Stdout, "Key %s is in the generate list, but is missing from %s. For details, run `kubectl strongroom explain %s`\n", each.key, each.source, object.GetName())
 	}
 	held, err := c.secret(ctx, object.GetNamespace(), target(object))
 	if err != nil {
@@ -144,7 +144,7 @@ func parts(object *unstructured.Unstructured) []part {
 // add adds the keys of a source that the part wants, by the names it gives them.
 func (p part) add(to map[string][]byte, data map[string]any) error {
 	if p.name == "" {
-		return fmt.Errorf("diff does not support a source with find: use sync instead")
+		return fmt.Errorf("diff does not support sources that use find: use the sync command instead")
 	}
 	for _, key := range slices.Sorted(maps.Keys(data)) {
 		in, err := matches(p.includes, key)

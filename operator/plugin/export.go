@@ -122,7 +122,7 @@ func (e *exporter) read(ctx context.Context, path string) (object, error) {
 // list returns the sorted names below a path, and those in its folders.
 func (e *exporter) list(ctx context.Context, path string, depth int) ([]string, error) {
 	if depth > maxListDepth {
-		e.omit(path, "names have more than %d slashes", maxListDepth)
+		e.omit(path, "the names under this path contain more than %d slashes", maxListDepth)
 		return nil, nil
 	}
 	response, err := e.client.Logical().ListWithContext(ctx, path)
@@ -194,7 +194,7 @@ func (e *exporter) policies(ctx context.Context) error {
 		e.add("VaultPolicy", e.resourceName("VaultPolicy", "", name), path, object{"name": name, "hcl": text(data, "policy")})
 	}, "root", "response-wrapping", "control-group") // built in, and not writable
 	if err == nil && e.out.Len() == 0 && len(e.omitted) == 0 {
-		return errors.New("the server listed no policies, not even default: check the address and the server's namespace")
+		return errors.New("the server listed no policies, not even the default policy: check the address and the Vault namespace")
 	}
 	return err
 }
@@ -220,7 +220,7 @@ func (e *exporter) noteNamespaces(ctx context.Context) {
 		return
 	}
 	for _, name := range slices.Sorted(slices.Values(stringsOf(response.Data["keys"]))) {
-		e.notes = append(e.notes, fmt.Sprintf("Namespace %q needs its own export, with --server-namespace.", strings.Trim(e.serverNamespace+"/"+name, "/")))
+		e.notes = append(e.notes, fmt.Sprintf("To export the Vault namespace %q, run export again with --server-namespace.", strings.Trim(e.serverNamespace+"/"+name, "/")))
 	}
 }
 
@@ -231,7 +231,7 @@ func (e *exporter) print() error {
 		lines = append(lines, "NOT EXPORTED: "+each)
 	}
 	var header strings.Builder
-	header.WriteString("# ACL policies and roles of auth methods. Mounts, their configuration, passwords and role IDs are not included.\n")
+	header.WriteString("# ACL policies and roles of auth methods. This export omits mounts, mount configuration, passwords and role IDs.\n")
 	for _, line := range lines {
 		fmt.Fprintln(e.Stderr, line)
 		fmt.Fprintln(&header, "#", line)

@@ -93,7 +93,7 @@ func roleFields(method string, data object) (object, error) {
 		case !slices.Contains(known, name):
 			unknown = append(unknown, name)
 		case strings.Contains(fmt.Sprint(value), "PRIVATE KEY"):
-			return nil, fmt.Errorf("its field %s contains a private key; remove the key on the server", name)
+			return nil, fmt.Errorf("the role's field %s contains a private key; remove the key from the role on the server", name)
 		default:
 			fields[name] = readableDuration(name, value)
 		}

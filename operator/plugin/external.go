@@ -15,7 +15,7 @@ func (m *migration) external(each object) {
 	namespace, name := text(each, "metadata", "namespace"), text(each, "metadata", "name")
 	spec, _, _ := unstructured.NestedMap(each, "spec")
 	comments := []string{
-		"ExternalSecret " + name + ". Before you apply this, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret " + name + in(namespace) + " --cascade=orphan",
+		"ExternalSecret " + name + ". Before you apply this manifest, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret " + name + in(namespace) + " --cascade=orphan",
 	}
 	comments = append(comments, lost("spec", spec, "refreshInterval", "refreshPolicy", "secretStoreRef", "target", "data", "dataFrom")...)
 	ours := object{}
@@ -24,7 +24,7 @@ func (m *migration) external(each object) {
 	ours["vaultAuthRef"] = reference
 	switch interval := text(spec, "refreshInterval"); {
 	case strings.TrimRight(interval, "0hms") == "" && interval != "":
-		comments = append(comments, "NOT CARRIED OVER: refreshInterval "+interval+": the Secret is always kept in sync")
+		comments = append(comments, "NOT CARRIED OVER: refreshInterval "+interval+": a VaultSecret always keeps its Secret in sync")
 	case interval != "":
 		ours["refreshAfter"] = interval
 	}
@@ -35,7 +35,7 @@ func (m *migration) external(each object) {
 	ours["target"] = target
 	comments = append(comments, more...)
 	if len(parts) > 16 {
-		comments = append(comments, "CHECK spec.sources: the limit is 16; split this into several VaultSecrets")
+		comments = append(comments, "CHECK spec.sources: a VaultSecret can have at most 16 sources; split this resource into several VaultSecrets")
 	}
 	m.print(made("VaultSecret", namespace, name, ours), comments...)
 }
@@ -65,7 +65,7 @@ func full(store object, key string) (string, []string) {
 	mount := strings.Trim(text(store, "path"), "/")
 	if mount == "" {
 		if store == nil {
-			return key, []string{"CHECK the path " + key + ": its SecretStore is not in the input, so the path may lack its mount prefix"}
+			return key, []string{"CHECK the path " + key + ": the SecretStore is not among the input manifests, so this path may be missing the mount prefix"}
 		}
 		return key, nil
 	}
@@ -90,7 +90,7 @@ func (m *migration) parts(spec, store object) ([]any, []string) {
 		comments = append(comments, more...)
 		property, as := text(remote, "property"), text(entry, "secretKey")
 		if property == "" {
-			comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: key %s, which held all of %s as JSON: add it as a template: '{{ toJson .Secrets }}'", as, path))
+			comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: key %s held the whole secret %s as JSON; to keep this key, define it with the template '{{ toJson .Secrets }}'", as, path))
 			continue
 		}
 		group := groups[path]
@@ -149,7 +149,7 @@ func odd(entry, remote object) []string {
 		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: version %s of %s: a VaultSecret reads the latest version; use a VaultStaticSecret to pin a version", version, where))
 	}
 	if strategy := text(remote, "decodingStrategy"); strategy != "" && strategy != "None" {
-		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: decodingStrategy %s of %s: use a template: '{{ .KEY | b64dec }}'", strategy, where))
+		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: decodingStrategy %s of %s; to decode the value, use the template '{{ .KEY | b64dec }}'", strategy, where))
 	}
 	if strategy := text(remote, "metadataPolicy"); strategy == "Fetch" {
 		comments = append(comments, "NOT CARRIED OVER: metadataPolicy Fetch of "+where)
@@ -166,7 +166,7 @@ func whole(entry, store object) (object, []string) {
 		part["kv"], comments = object{"path": path}, append(comments, more...)
 		comments = append(comments, odd(object{}, extract)...)
 		if property := text(extract, "property"); property != "" {
-			comments = append(comments, "NOT CARRIED OVER: extract of the JSON in property "+property+" of "+path)
+			comments = append(comments, "NOT CARRIED OVER: dataFrom.extract, which reads the JSON in property "+property+" of "+path)
 		}
 	}
 	if find, found, _ := unstructured.NestedMap(entry, "find"); found {
@@ -176,7 +176,7 @@ func whole(entry, store object) (object, []string) {
 			search["match"] = pattern
 		}
 		part["find"], comments = search, append(comments, more...)
-		comments = append(comments, "CHECK find in "+path+": each key of each secret becomes a key named PATH_KEY, instead of one JSON value per secret")
+		comments = append(comments, "CHECK find in "+path+": a VaultSecret writes each key of each matching secret separately, as PATH_KEY; it does not write one JSON value per secret")
 		comments = append(comments, lost("find", find, "path", "name", "conversionStrategy", "decodingStrategy")...)
 	}
 	if len(part) == 0 {
@@ -207,7 +207,7 @@ func aim(spec object, name string) (object, []string) {
 	case "Orphan":
 		target["deletionPolicy"] = "Retain"
 	case "Merge", "None":
-		comments = append(comments, "NOT CARRIED OVER: creationPolicy "+policy+": a VaultSecret owns its whole Secret")
+		comments = append(comments, "NOT CARRIED OVER: creationPolicy "+policy+": a VaultSecret always manages every key of its target Secret")
 	}
 	if policy := text(from, "deletionPolicy"); policy == "Delete" || policy == "Merge" {
 		comments = append(comments, "NOT CARRIED OVER: deletionPolicy "+policy+": if the source is deleted, the Secret keeps its last values and the status reports the problem")
@@ -231,7 +231,7 @@ func aim(spec object, name string) (object, []string) {
 		shape["stringData"] = data
 		comments = append(comments, "CHECK the functions in spec.target.template: docs/guides/operator-templates.md lists the supported functions")
 		if text(template, "mergePolicy") == "Merge" {
-			comments = append(comments, "NOT CARRIED OVER: mergePolicy Merge: if templates are set, the Secret has only the keys that the templates define")
+			comments = append(comments, "NOT CARRIED OVER: mergePolicy Merge: a VaultSecret that has templates writes only the templates' keys to the Secret")
 		}
 	}
 	if len(shape) > 0 {

@@ -63,7 +63,7 @@ func (c *call) dial(at *account) (*vault.Client, error) {
 	// Not vault.DefaultConfig, which takes more from the environment than can be undone: VAULT_SKIP_VERIFY, VAULT_AGENT_ADDR.
 	client, err := vault.NewClient(&vault.Config{Address: address, DisableRedirects: true, HttpClient: &http.Client{
 		Transport: reconnect.New(transport), CheckRedirect: func(*http.Request, []*http.Request) error {
-			return errors.New("the server redirects to another address, and redirects are not followed: pass --address")
+			return errors.New("the server redirects to another address, but this command does not follow redirects: pass the final address with --address")
 		},
 	}, CheckRetry: isUnavailable, MaxRetries: sealedRetries, MinRetryWait: sealedPause, MaxRetryWait: sealedPause})
 	if err != nil {
@@ -160,7 +160,7 @@ func (w *walk) try(ctx context.Context, at *account) {
 			w.note(fmt.Sprintf("cannot check the login's capabilities on %s: %s", path, says(err)))
 		case !slices.Contains(able, need) && !slices.Contains(able, "root"):
 			w.haltDenied(ctx, client, at, path, need,
-				fmt.Sprintf("role %s has [%s] on %s: attach a policy with path %q { capabilities = [%q] }", at.role, strings.Join(able, ", "), path, path, need))
+				fmt.Sprintf("role %s has only the capabilities [%s] on %s: attach a policy with path %q { capabilities = [%q] }", at.role, strings.Join(able, ", "), path, path, need))
 		default:
 			w.says[atPolicy] = fmt.Sprintf("%s on %s: verified", strings.Join(able, ", "), path)
 		}
@@ -196,7 +196,7 @@ func read(ctx context.Context, client *vault.Client, object *unstructured.Unstru
 	var refused *vault.ResponseError
 	switch {
 	case errors.As(err, &refused) && refused.StatusCode == http.StatusForbidden:
-		return nil, fmt.Errorf("the login is not allowed to read %s", path)
+		return nil, fmt.Errorf("the token is not allowed to read %s", path)
 	case err != nil:
 		return nil, fmt.Errorf("read %s: %s", path, says(err))
 	case answer == nil:

@@ -42,7 +42,7 @@ func migrate(ctx context.Context, c *call) error {
 		case "SealedSecret":
 			m.sealed(each)
 		default:
-			m.print(nil, fmt.Sprintf("%s %s was skipped: only ExternalSecret, SecretStore, ClusterSecretStore, PushSecret and SealedSecret are carried over",
+			m.print(nil, fmt.Sprintf("%s %s was skipped: migrate converts only ExternalSecret, SecretStore, ClusterSecretStore, PushSecret and SealedSecret",
 				text(each, "kind"), text(each, "metadata", "name")))
 		}
 	}
@@ -209,7 +209,7 @@ func (m *migration) sealed(each object) {
 	}
 	option := in(namespace)
 	comments := []string{
-		"SealedSecret " + name + ". Only the cluster can decrypt its values, so copy them to the server first:",
+		"SealedSecret " + name + ". Only the Kubernetes cluster can decrypt a SealedSecret, so first copy the decrypted values to the server:",
 		fmt.Sprintf("  kubectl get secret %s%s -o json | jq '.data | map_values(@base64d)' | vault kv put %s -", name, option, path),
 		"(write binary values one by one as base64, and decode them with a template: {{ .KEY | b64dec }})",
 		"Then delete the SealedSecret but keep its Secret: kubectl delete sealedsecret " + name + option + " --cascade=orphan",
@@ -217,7 +217,7 @@ func (m *migration) sealed(each object) {
 	if data, _, _ := unstructured.NestedStringMap(template, "data"); len(data) > 0 {
 		shape["stringData"] = data
 		target["template"] = shape
-		comments = append(comments, "CHECK spec.target.template: if templates are set, the Secret has only the keys that the templates define")
+		comments = append(comments, "CHECK spec.target.template: a VaultSecret that has templates writes only the templates' keys to the Secret")
 	}
 	m.print(made("VaultSecret", namespace, name, object{"vaultAuthRef": "default", "source": object{"kv": object{"path": path}}, "target": target}), comments...)
 }

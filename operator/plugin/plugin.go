@@ -110,8 +110,8 @@ type call struct {
 func (c *call) exportFlags(flags *flag.FlagSet) {
 	flags.StringVar(&c.namespace, "n", "", "Kubernetes `namespace` to write into the manifests (default none)")
 	flags.StringVar(&c.namespace, "namespace", "", "same as -n")
-	flags.StringVar(&c.authRef, "auth-ref", "", "`name` of the VaultAuth to write into the manifests (default: none, so the operator's default applies)")
-	flags.StringVar(&c.serverNamespace, "server-namespace", "", "server `namespace` to export (default $VAULT_NAMESPACE, or the root)")
+	flags.StringVar(&c.authRef, "auth-ref", "", "`name` of the VaultAuth that the manifests refer to (if unset, the operator uses its default VaultAuth)")
+	flags.StringVar(&c.serverNamespace, "server-namespace", "", "Vault `namespace` to export (default $VAULT_NAMESPACE, or the root namespace)")
 	flags.StringVar(&c.address, "address", "", "`URL` of the server (default $VAULT_ADDR)")
 	flags.DurationVar(&c.timeout, "timeout", 5*time.Minute, "maximum `time` for the export")
 }
@@ -119,23 +119,23 @@ func (c *call) exportFlags(flags *flag.FlagSet) {
 // clusterFlags defines the options of the other commands.
 func (c *call) clusterFlags(flags *flag.FlagSet) {
 	flags.StringVar(&c.kubeconfig, "kubeconfig", "", "kubeconfig `file` (default $KUBECONFIG, or ~/.kube/config)")
-	flags.StringVar(&c.context, "context", "", "`name` of the kubeconfig's context to use")
+	flags.StringVar(&c.context, "context", "", "`name` of the kubeconfig context to use")
 	flags.StringVar(&c.namespace, "n", "", "`namespace` (default: the namespace of the context)")
 	flags.StringVar(&c.namespace, "namespace", "", "same as -n")
 	if c.command == "migrate" {
-		flags.Func("f", "`file` of manifests, - for stdin; may be repeated (default: the resources in the cluster)", func(name string) error {
+		flags.Func("f", "`file` to read manifests from, or - for stdin; may be repeated (default: read the resources from the cluster)", func(name string) error {
 			c.files = append(c.files, name)
 			return nil
 		})
 		flags.BoolVar(&c.all, "A", false, "read resources from all namespaces")
-		flags.StringVar(&c.mount, "mount", "secret", "`mount` of the KV engine that will store the values of SealedSecrets")
+		flags.StringVar(&c.mount, "mount", "secret", "KV `mount` that will store the values from SealedSecrets")
 		flags.StringVar(&c.operatorNamespace, "operator-namespace", "vault-secrets-operator", "`namespace` for the resources that replace ClusterSecretStores")
 	} else {
-		flags.StringVar(&c.kind, "kind", "", "`kind` of the resource, if several have the same name")
+		flags.StringVar(&c.kind, "kind", "", "`kind` of the resource, if resources of several kinds have the same name")
 		flags.DurationVar(&c.timeout, "timeout", 30*time.Second, "maximum `time` for the command")
 	}
 	if c.command == "explain" || c.command == "diff" {
-		flags.StringVar(&c.address, "address", "", "`URL` at which this machine reaches the server (default: the resource's address)")
+		flags.StringVar(&c.address, "address", "", "`URL` at which this machine reaches the server (default: the server address that the resource uses)")
 	}
 	if c.command == "explain" {
 		flags.BoolVar(&c.login, "login", false, "test the resource's login against the server; requires permission to create tokens for the login's service account")
@@ -231,7 +231,7 @@ func (c *call) find(ctx context.Context) (*unstructured.Unstructured, error) {
 	for i, object := range matches {
 		found2[i] = object.GetKind()
 	}
-	return nil, fmt.Errorf("%s are each named %s: pass --kind", strings.Join(found2, " and "), name)
+	return nil, fmt.Errorf("resources of the kinds %s share the name %s: pass --kind to choose one", strings.Join(found2, " and "), name)
 }
 
 // text is a string of an object; empty if there is none.

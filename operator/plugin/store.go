@@ -15,7 +15,7 @@ func (m *migration) store(each object) {
 	title := kind + " " + name
 	if kind == "ClusterSecretStore" {
 		namespace, auth = m.operatorNamespace, object{"allowedNamespaces": []any{"*"}}
-		title += ". CHECK allowedNamespaces of the VaultAuth: list the namespaces that are allowed to use it"
+		title += ". CHECK allowedNamespaces of the VaultAuth: list the namespaces that may use this VaultAuth"
 	} else {
 		auth = object{}
 	}
@@ -40,7 +40,7 @@ func (m *migration) store(each object) {
 		if text(provider, "type") == "Secret" && text(provider, "key") == "ca.crt" {
 			spec["caCertSecretRef"] = text(provider, "name")
 		} else {
-			comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: caProvider: put key %s of %s %s into a Secret as key ca.crt, and name that Secret in caCertSecretRef",
+			comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: caProvider: the CA certificate is in key %s of %s %s; copy it to the key ca.crt of a Secret, and set caCertSecretRef to that Secret's name",
 				text(provider, "key"), text(provider, "type"), text(provider, "name")))
 		}
 	}

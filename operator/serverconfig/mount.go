@@ -81,7 +81,7 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 		case name == "description" || name == "plugin_version":
 			create[name], tune[name] = value, value
 		case current != nil && !equal(value, current[name], false):
-			return nil, fmt.Errorf("%s of %s is %q on the server and cannot be changed: correct the spec, or use another path",
+			return nil, fmt.Errorf("the parameter %s of %s is %q on the server and cannot be changed: correct the spec, or use another path",
 				name, path, scalar(current[name]))
 		default:
 			create[name] = value

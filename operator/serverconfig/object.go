@@ -33,7 +33,7 @@ type Object struct {
 // NewObject checks a spec. It refuses a field that the server would ignore, because that field may narrow access.
 func NewObject(spec Spec, schema Schema) (*Object, error) {
 	if schema.isKVSecret() {
-		return nil, fmt.Errorf("%s is a KV secret: write it with a VaultPushSecret, which does not lose concurrent writes", spec.Path)
+		return nil, fmt.Errorf("%s is a KV secret: write it with a VaultPushSecret, which protects concurrent writes from being lost", spec.Path)
 	}
 	o := &Object{Spec: spec, schema: Schema{Template: schema.Template, Fields: maps.Clone(schema.Fields)}}
 	o.Values, o.Secret = Values{}, map[string]bool{}
@@ -58,7 +58,7 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		field := o.currentName(name)
 		if _, twice := o.Values[field]; twice {
-			return nil, fmt.Errorf("%s is set twice, once under its old name: remove one of the two", field)
+			return nil, fmt.Errorf("%s is set twice, under two names for the same parameter: remove one of the two", field)
 		}
 		if !o.schema.has(field) && !o.schema.acceptsAnyField() && (!isMount(o.Path) || !strings.HasPrefix(field, "options.")) {
 			unknown = append(unknown, field)

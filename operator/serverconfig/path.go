@@ -19,7 +19,7 @@ func CleanPath(path string) (string, error) {
 	}
 	for segment := range strings.SplitSeq(path, "/") {
 		if segment == "" || segment == "." || segment == ".." || segment != strings.TrimSpace(segment) {
-			return "", fmt.Errorf("%q has a segment that is empty, . or .., or has a space at its start or end", path)
+			return "", fmt.Errorf("%q has an invalid segment: a segment must not be empty, be \".\" or \"..\", or start or end with a space", path)
 		}
 	}
 	return path, nil
@@ -33,9 +33,9 @@ func CheckConfigPath(path string) error {
 	case strings.HasPrefix(path, "sys/policy/"):
 		return errors.New("use a VaultPolicy for an ACL policy")
 	case isMount(path) && strings.HasSuffix(path, "/tune"), strings.HasPrefix(path, "sys/mounts/auth/"):
-		return errors.New("use the path of the mount, sys/mounts/NAME or sys/auth/NAME, and put its settings into data.config")
+		return errors.New("use the mount's own path (sys/mounts/NAME or sys/auth/NAME), and put the mount's settings in data.config")
 	case strings.Contains(path, "/sys/mounts/"), strings.Contains(path, "/sys/auth/"), strings.Contains(path, "/sys/polic"):
-		return errors.New("set the server's namespace in spec.namespace, not in the path")
+		return errors.New("set the Vault namespace in spec.namespace, not in the path")
 	}
 	return nil
 }

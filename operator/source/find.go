@@ -72,7 +72,7 @@ func (r *Reader) ReadAll(ctx context.Context, login vaultclient.Login, find Find
 		return nil, err
 	}
 	if len(all) == 0 {
-		return nil, condition.Problemf(v1beta1.ReasonNotFound, "no secret under %s/ matches: write one, or correct find", find.Path)
+		return nil, condition.Problemf(v1beta1.ReasonNotFound, "find matches no secret under %s/: write a matching secret, or correct the find settings", find.Path)
 	}
 	return all, nil
 }

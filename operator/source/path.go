@@ -74,7 +74,7 @@ func guess(kv KV) mount {
 func (m mount) locate(kv KV) (api, name string, err error) {
 	if kv.Version != 0 && kv.Version != m.version {
 		return "", "", condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"source.kv.version is %d, but %s on the server is a KV engine of version %d: set the field to %d, or omit it",
+			"source.kv.version is %d, but %s on the server is a KV engine of version %d: set source.kv.version to %d, or omit it",
 			kv.Version, m.path, m.version, m.version)
 	}
 	key := strings.TrimPrefix(kv.Path, m.path)
@@ -93,7 +93,7 @@ func parseMount(kv KV, data map[string]any) (mount, error) {
 	found := mount{path: strings.Trim(path, "/") + "/", version: 1}
 	if !found.covers(kv.Path) {
 		return mount{}, condition.Problemf(v1beta1.ReasonMountNotFound,
-			"the server reports that %q is mounted at %q, so source.kv.path names no key in that mount: use MOUNT/KEY", kv.Path, path)
+			"the server reports that %q is mounted at %q, so source.kv.path does not name a secret inside that mount: use the form MOUNT/KEY", kv.Path, path)
 	}
 	switch kind, _ := data["type"].(string); kind {
 	case "kv", "generic":

@@ -178,7 +178,7 @@ func (r *Reader) confirmMount(ctx context.Context, client *vaultclient.Client, l
 	var refused *vaultclient.Refused
 	if errors.As(err, &refused) || err == nil && response == nil {
 		return &condition.Problem{Reason: v1beta1.ReasonMountNotFound, Cause: err, Message: fmt.Sprintf(
-			"%s did not confirm that the engine is KV version 2, so nothing is generated: check the mount, and that no proxy blocks this path", lookup)}
+			"%s did not confirm that the engine is KV version 2, so no value is generated: check the mount path, and check that no proxy blocks this request", lookup)}
 	}
 	if err != nil {
 		return err

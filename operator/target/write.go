@@ -335,7 +335,7 @@ func refused(want Want, err error) error {
 		for _, cause := range status.Status().Details.Causes {
 			fields[cause.Field+" ("+string(cause.Type)+")"] = true
 		}
-		return condition.Problemf(v1beta1.ReasonTargetRefused, "the API server rejected %s %s: see %s of %s",
+		return condition.Problemf(v1beta1.ReasonTargetRefused, "the API server rejected %s %s because of %s: check %s",
 			want.kind(), want.Name, strings.Join(slices.Sorted(maps.Keys(fields)), ", "), want.spelled("template"))
 	case apierrors.IsForbidden(err), apierrors.IsRequestEntityTooLargeError(err):
 		return condition.Problemf(v1beta1.ReasonTargetRefused, "the API server rejected %s %s: %v", want.kind(), want.Name, err)

@@ -99,7 +99,7 @@ func (b *budget) set(m map[string]any, key string, v any) (map[string]any, error
 		return nil, err
 	}
 	if err != nil || holds(v, m) {
-		return nil, errors.New("set needs a string, a number, a list or a map that does not contain itself")
+		return nil, errors.New("set needs a string, a number, a list or a map as its value, and cannot make a map contain itself")
 	}
 	if err := atMost(len(m)); err != nil {
 		return nil, err
@@ -175,7 +175,7 @@ func omit(m map[string]any, keys ...string) map[string]any {
 // dig follows keys into maps: dig "a" "b" "default" map.
 func dig(arguments ...any) (any, error) {
 	if len(arguments) < 3 {
-		return nil, errors.New("dig needs keys, a default and a map")
+		return nil, errors.New("dig needs at least three arguments: one or more keys, a default value and a map")
 	}
 	last := len(arguments) - 1
 	current := arguments[last]

@@ -88,7 +88,7 @@ func blocks(text, kind string) []*pem.Block {
 func certificatesOf(text string) ([]*x509.Certificate, error) {
 	found := blocks(text, "CERTIFICATE")
 	if len(found) == 0 || len(found) > maxCertificates {
-		return nil, errors.New("the value contains no PEM certificate, or more than 512")
+		return nil, errors.New("the value must contain between 1 and 512 PEM certificates")
 	}
 	certificates := make([]*x509.Certificate, len(found))
 	for i, block := range found {

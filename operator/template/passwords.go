@@ -48,9 +48,9 @@ func (h *hasher) htpasswd(user, password string) (string, error) {
 func (h *hasher) hash(user, password string) (string, error) {
 	switch {
 	case password == "": // get returns this for a missing key, and its hash would let anybody log in
-		return "", errors.New("the password is empty: check that the source has this key")
+		return "", errors.New("the password is empty: check that the source has the key that the template reads")
 	case len(password) > bcryptMaxBytes || strings.Contains(password, "\x00"):
-		return "", fmt.Errorf("the password is longer than %d bytes or contains a NUL byte, which bcrypt cannot hash: choose another", bcryptMaxBytes)
+		return "", fmt.Errorf("the password is longer than %d bytes or contains a NUL byte, so bcrypt cannot hash it: choose another password", bcryptMaxBytes)
 	case h.saltKey == nil:
 		return "", errors.New("password hashes are not available in this template")
 	}

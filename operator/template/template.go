@@ -222,7 +222,7 @@ func (o *output) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-var errTooLong = fmt.Errorf("the result is longer than %d KiB, the limit of a Secret", maxOutput>>10)
+var errTooLong = fmt.Errorf("the result is longer than %d KiB, which is the size limit of a Secret", maxOutput>>10)
 
 var (
 	position = regexp.MustCompile(`^template: [^:]*:(\d+)(?::\d+)?: `)
@@ -253,7 +253,7 @@ func explain(key string, err error, secrets map[string]any) *Error {
 		name := missing.FindStringSubmatch(text)[1]
 		names := slices.Sorted(maps.Keys(secrets))
 		problem.Missing = name
-		problem.Text = fmt.Sprintf("the source has no key %q; it has %s", name, list(names))
+		problem.Text = fmt.Sprintf("the source has no key %q; available keys: %s", name, list(names))
 		return problem
 	}
 	text = quoted.ReplaceAllString(text, "$1 this value")

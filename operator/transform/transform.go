@@ -86,7 +86,7 @@ func (l Library) Resolve(ctx context.Context, namespace string, spec v1beta1.Tra
 			return nil, condition.Problemf(v1beta1.ReasonNamespaceNotAllowed,
 				"SecretTransformation %s does not allow namespace %s: add the namespace to the SecretTransformation's spec.allowedNamespaces", name, namespace)
 		case !found:
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "there is no SecretTransformation %s in namespace %s: create it, or name another", name.Name, name.Namespace)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "there is no SecretTransformation %s in namespace %s: create it, or refer to an existing SecretTransformation", name.Name, name.Namespace)
 		}
 		if err := rules.add(spec.TransformationRefs[i], &shared.Spec); err != nil {
 			return nil, err

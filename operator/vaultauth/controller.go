@@ -53,7 +53,7 @@ func (r *Reconciler) Register(mgr ctrl.Manager, concurrency int) error {
 func (r *Reconciler) users(ctx context.Context, used client.Object) []reconcile.Request {
 	auths := &v1beta1.VaultAuthList{}
 	if err := r.Connections.Cache.List(ctx, auths); err != nil {
-		log.FromContext(ctx).Error(err, "list the VaultAuths that may use another resource", "name", used.GetName())
+		log.FromContext(ctx).Error(err, "cannot list the VaultAuths that may depend on this resource", "name", used.GetName())
 		return nil
 	}
 	_, isGlobal := used.(*v1beta1.VaultAuthGlobal)
@@ -112,7 +112,7 @@ func (r *Reconciler) check(ctx context.Context, auth *v1beta1.VaultAuth) (string
 		return "", condition.Problemf(ready.Reason, "VaultConnection %s: %s", connection.Name, ready.Message)
 	}
 	if len(auth.Spec.AllowedNamespaces) > 0 {
-		return "available to other namespaces, where each resource logs in separately", nil
+		return "available to other namespaces; each resource that uses this VaultAuth logs in separately", nil
 	}
 	if err := r.Pool.Check(ctx, login); err != nil {
 		return "", err

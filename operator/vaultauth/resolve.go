@@ -87,7 +87,7 @@ func (r Resolver) resolve(ctx context.Context, namespace, ref, account string, n
 			"VaultAuth %s does not allow namespace %s: add the namespace to the VaultAuth's spec.allowedNamespaces%s", name, namespace, unnamed(ref))
 	case !found:
 		return vaultclient.Login{}, condition.Problemf(v1beta1.ReasonAuthNotFound,
-			"there is no VaultAuth %s in namespace %s: create it, or name another", name.Name, name.Namespace)
+			"there is no VaultAuth %s in namespace %s: create it, or refer to an existing VaultAuth", name.Name, name.Namespace)
 	}
 	return r.login(ctx, auth, namespace, account)
 }
@@ -97,7 +97,7 @@ func unnamed(ref string) string {
 	if ref != "" {
 		return ""
 	}
-	return ", or name a VaultAuth of this namespace in spec.vaultAuthRef"
+	return ", or set spec.vaultAuthRef to a VaultAuth in this resource's namespace"
 }
 
 func (r Resolver) watches(namespace string) bool {
@@ -163,7 +163,7 @@ func (r Resolver) global(ctx context.Context, auth *v1beta1.VaultAuth) (*v1beta1
 			"VaultAuth %s/%s has spec.vaultAuthGlobalRef without a name: set the name, or set allowDefault: true", auth.Namespace, auth.Name)
 	case !r.AllowDefaultGlobals:
 		return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"VaultAuth %s/%s requests the default VaultAuthGlobal, which this operator does not allow: set spec.vaultAuthGlobalRef.name, "+
+			"VaultAuth %s/%s requests the default VaultAuthGlobal, but default VaultAuthGlobals are disabled in this operator: set spec.vaultAuthGlobalRef.name, "+
 				"or start the operator with --global-vault-auth-options=allow-default-globals", auth.Namespace, auth.Name)
 	case ref.Namespace != "":
 		candidates = append(candidates, types.NamespacedName{Namespace: ref.Namespace, Name: defaultName})
@@ -187,7 +187,7 @@ func (r Resolver) global(ctx context.Context, auth *v1beta1.VaultAuth) (*v1beta1
 		}
 	}
 	return nil, condition.Problemf(v1beta1.ReasonAuthGlobalNotFound,
-		"there is no VaultAuthGlobal %s in namespace %s: create it, or name another", candidates[0].Name, candidates[0].Namespace)
+		"there is no VaultAuthGlobal %s in namespace %s: create it, or refer to an existing VaultAuthGlobal", candidates[0].Name, candidates[0].Namespace)
 }
 
 // connection finds a VaultConnection that namespace may use. Errors are Problems: NamespaceNotAllowed,
@@ -214,7 +214,7 @@ func (r Resolver) connection(ctx context.Context, name types.NamespacedName, nam
 			"VaultConnection %s does not allow namespace %s: add the namespace to the VaultConnection's spec.allowedNamespaces, or create a VaultConnection in %s", name, namespace, namespace)
 	case !found:
 		return nil, condition.Problemf(v1beta1.ReasonConnectionNotFound,
-			"there is no VaultConnection %s in namespace %s: create it, or name another", name.Name, name.Namespace)
+			"there is no VaultConnection %s in namespace %s: create it, or refer to an existing VaultConnection", name.Name, name.Namespace)
 	}
 	return connection, nil
 }
@@ -303,7 +303,7 @@ func credential(spec v1beta1.VaultAuthSpec, namespace, account string) (vaultcli
 			return login, needs("roleId")
 		}
 		if own.SecretIDPath != "" {
-			return login, errors.New("sets spec.appRole.secretIDPath, but this operator does not read files from paths given in a resource: store the secret ID in a Secret under the key id, and set secretRef")
+			return login, errors.New("sets spec.appRole.secretIDPath, but this operator does not read files from paths given in a resource: store the secret ID in a Secret under the key \"id\", and set secretRef to that Secret's name")
 		}
 		login.Role = own.RoleID
 		if own.SecretRef != "" {
@@ -319,7 +319,7 @@ func credential(spec v1beta1.VaultAuthSpec, namespace, account string) (vaultcli
 // plain refuses a reference that could be read as one to another namespace.
 func plain(field, name string) error {
 	if len(content.IsPathSegmentName(name)) > 0 || strings.Contains(name, " ") {
-		return fmt.Errorf("has %s %q, which must be the name of a Secret in the namespace of the resource that logs in", field, name)
+		return fmt.Errorf("has an invalid %s %q: give only the name of a Secret, without a namespace; each resource reads that Secret from its own namespace", field, name)
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func (r *Reconciler) Register(mgr ctrl.Manager, concurrency int) error {
 func (r *Reconciler) users(ctx context.Context, connection client.Object) []reconcile.Request {
 	globals := &v1beta1.VaultAuthGlobalList{}
 	if err := r.Auths.Connections.Cache.List(ctx, globals); err != nil {
-		log.FromContext(ctx).Error(err, "list the VaultAuthGlobals that may use a VaultConnection", "name", connection.GetName())
+		log.FromContext(ctx).Error(err, "cannot list the VaultAuthGlobals that may use a VaultConnection", "name", connection.GetName())
 		return nil
 	}
 	var users []reconcile.Request
@@ -74,7 +74,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err != nil && !known {
 		return reconcile.Result{}, err
 	}
-	if err := r.Reporter.Report(ctx, before, global, "Check", problem, "VaultAuths in the allowed namespaces can inherit from it"); err != nil {
+	if err := r.Reporter.Report(ctx, before, global, "Check", problem, "VaultAuths in the allowed namespaces can inherit from this VaultAuthGlobal"); err != nil {
 		return reconcile.Result{}, err
 	}
 	return reconcile.Result{RequeueAfter: r.Watcher.Next(request, problem, checkEvery)}, nil

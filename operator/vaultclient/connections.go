@@ -148,7 +148,7 @@ func (c *connections) closeIdle(all bool) {
 // elsewhere refuses a redirect. To follow one would let whoever answers choose where the token goes, and have the operator
 // ask addresses that a tenant cannot reach.
 func elsewhere(*http.Request, []*http.Request) error {
-	return errors.New("it redirects to another address, which the operator does not follow: use the final address")
+	return errors.New("the server redirects to another address, but the operator does not follow redirects: use the address that the server redirects to")
 }
 
 // client returns a client without a token. Nothing of the operator's own environment reaches it: the VAULT_

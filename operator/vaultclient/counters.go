@@ -18,7 +18,7 @@ func newCounters() *counters {
 	return &counters{
 		logins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "strongroom_operator_logins_total",
-			Help: "Logins to servers, by result: success, or the reason of the failure.",
+			Help: "Logins to servers, by result. The result is either success or the reason for the failure.",
 		}, []string{"result"}),
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "strongroom_operator_server_requests_total",
@@ -54,7 +54,7 @@ func (p *Pool) Collectors() []prometheus.Collector {
 			Name: "strongroom_operator_sessions", Help: "Number of cached logins.",
 		}, func() float64 { return float64(p.sessions.count()) }),
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "strongroom_operator_servers_out", Help: "Number of servers that are sealed or unreachable. They are probed a few times a minute and get no other requests.",
+			Name: "strongroom_operator_servers_out", Help: "Number of servers that are sealed or unreachable. The operator probes these servers a few times a minute and sends them no other requests.",
 		}, func() float64 { return float64(p.breakers.countOut()) }),
 	}
 }

@@ -69,7 +69,7 @@ func classify(address string, err error) error {
 	text := oneLine(answer.Errors)
 	switch {
 	case answer.RawError:
-		return unreachable(address, fmt.Sprintf("it returned HTTP %d, which is not a Vault error", answer.StatusCode))
+		return unreachable(address, fmt.Sprintf("the response is HTTP %d, and its body is not in Vault's error format", answer.StatusCode))
 	case strings.Contains(text, "not initialized"), strings.Contains(text, "not yet initialized"):
 		return uninitialised(address)
 	case answer.StatusCode == http.StatusServiceUnavailable && strings.Contains(strings.ToLower(text), "sealed"):
@@ -111,7 +111,7 @@ func cause(err error) string {
 	case errors.As(err, &dns):
 		return fmt.Sprintf("no such host %s", dns.Name)
 	case errors.As(err, &authority):
-		return "its certificate is signed by an unknown authority: set caCert, or caCertSecretRef in the VaultConnection"
+		return "its certificate is signed by an unknown authority: set caCertSecretRef in the VaultConnection, or caCert in an inline spec.vault"
 	case errors.As(err, &verify):
 		return verify.Err.Error()
 	case errors.As(err, &operation):

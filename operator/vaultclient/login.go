@@ -55,7 +55,7 @@ func Credentials(kube client.Client, live client.Reader) TokenSource {
 		switch {
 		case apierrors.IsNotFound(err):
 			return "", condition.Problemf(v1beta1.ReasonServiceAccountNotFound,
-				"there is no service account %s in namespace %s: create it, or name another", account.Name, account.Namespace)
+				"there is no service account %s in namespace %s: create it, or use an existing service account", account.Name, account.Namespace)
 		case apierrors.IsForbidden(err): // for good: a namespace that is deleted, or no right
 			return "", condition.Problemf(v1beta1.ReasonLoginFailed,
 				"the operator is not allowed to create a token for service account %s/%s: %v; check that the chart value controller.rbac.serviceAccountNames is empty or lists the account",
@@ -189,7 +189,7 @@ func loginProblem(login Login, mount string, err error) error {
 	}
 	return condition.Problemf(v1beta1.ReasonLoginFailed,
 		"service account %s in namespace %s cannot log in with role %q at auth/%s: %s; "+
-			"check that `vault read auth/%s/role/%s` shows bound_service_account_names with %s and bound_service_account_namespaces with %s",
+			"check that `vault read auth/%s/role/%s` lists the name %s in bound_service_account_names and the namespace %s in bound_service_account_namespaces",
 		account.Name, account.Namespace, login.Role, mount, refused, mount, login.Role, account.Name, account.Namespace)
 }
 

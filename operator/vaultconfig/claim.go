@@ -106,7 +106,7 @@ func arbitrate(object resource, rivals []rival, exists bool) (mayWrite bool, con
 	for _, other := range rivals {
 		switch {
 		case other.verified && claim.Owned:
-			return true, condition.Problemf(v1beta1.ReasonPathConflict, "%s also claims %s, which this resource still manages: delete one of the two resources", other, claim.Path)
+			return true, condition.Problemf(v1beta1.ReasonPathConflict, "%s also claims %s, but this resource continues to manage that path: delete one of the two resources", other, claim.Path)
 		case other.verified:
 			return false, condition.Problemf(v1beta1.ReasonPathConflict, "%s also claims %s, so neither resource writes to the path: delete one of the two resources", other, claim.Path)
 		}

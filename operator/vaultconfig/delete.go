@@ -39,7 +39,7 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 	if known {
 		if run.canRetry(ctx, problem) {
 			waiting := &condition.Problem{Reason: problem.Reason, Cause: problem.Cause,
-				Message: "deletion is waiting until " + run.status.Claim.Path + " is deleted (set spec.deletionPolicy: Retain to skip this): " + problem.Message}
+				Message: "this resource cannot be deleted until " + run.status.Claim.Path + " is deleted on the server (to keep that path instead, set spec.deletionPolicy: Retain): " + problem.Message}
 			if err := c.Reporter.Report(ctx, run.stored, object, action, waiting, ""); err != nil {
 				return reconcile.Result{}, err
 			}
@@ -78,7 +78,7 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 	}
 	for _, other := range rivals {
 		if spec, status := other.Managed(); other.verified && other.GetDeletionTimestamp().IsZero() && (spec.Adopt || status.Claim.Owned) {
-			s.event(corev1.EventTypeNormal, "Retained", "%s stays on the server, because %s adopts it", claim.Path, other)
+			s.event(corev1.EventTypeNormal, "Retained", "%s stays on the server, because %s adopts that path", claim.Path, other)
 			return nil
 		}
 	}
@@ -92,7 +92,7 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 			return err
 		}
 		if !sameServer(claim, now) || claimKey(claim) != claimKey(now) {
-			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the path was written on %s, but the login now points to another server or namespace", claim.Address)
+			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the path was written on %s, but this resource now logs in to another server or Vault namespace", claim.Address)
 		}
 		return server{client: client, login: login, namespace: now.Namespace, path: claim.Path}.delete(ctx)
 	})

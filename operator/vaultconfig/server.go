@@ -57,7 +57,7 @@ func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
 	switch {
 	case errors.Is(err, serverconfig.ErrNotReadable):
 		return schema, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"%s cannot be both written and read back, so the operator cannot manage it: send the request once, either manually or from an initialize block", s.path)
+			"the operator cannot manage %s, because that path does not support both writes and reads: send the request once, either manually or from an initialize block in the server's configuration", s.path)
 	case err != nil:
 		return schema, condition.Problemf(v1beta1.ReasonInvalidSpec,
 			"%s does not describe the parameters of %s: correct the path, or upgrade the server to the operator's version", s.login.Address, s.path)

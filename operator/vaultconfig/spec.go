@@ -48,7 +48,7 @@ func (d *desired) declareSecrets() error {
 	d.Secret = make(map[string]bool, len(d.secretData))
 	for _, secret := range d.secretData {
 		if _, twice := d.Values[secret.Field]; twice {
-			return fmt.Errorf("%s is set twice, at least once in secretData: keep one", secret.Field)
+			return fmt.Errorf("%s is set in secretData, and is also set elsewhere in the spec: set it only once", secret.Field)
 		}
 		d.Values[secret.Field], d.Secret[secret.Field] = "", secret.CreateOnly
 	}
@@ -101,7 +101,7 @@ func desiredRole(role *v1beta1.VaultAuthRole) (desired, error) {
 			continue
 		}
 		if _, twice := values[field]; twice {
-			return desired{}, fmt.Errorf("spec.data.%s duplicates a field of the spec: keep one", field)
+			return desired{}, fmt.Errorf("spec.data.%s sets the same parameter as another field of the spec: remove one of the two", field)
 		}
 		values[field] = value
 	}

@@ -94,9 +94,9 @@ func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) erro
 		claim.Owned, claim.AccessRule = old.Owned, old.AccessRule
 	case old != nil && old.Owned:
 		if isDryRun(s.object) {
-			return s.dryRun("leave " + old.Path + " on " + old.Address + ", and use another server or namespace")
+			return s.dryRun("leave " + old.Path + " on " + old.Address + ", and switch to another server or Vault namespace")
 		}
-		s.event(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on %s, because the login now points to another server or namespace", old.Path, old.Address)
+		s.event(corev1.EventTypeWarning, "ReleaseFailed", "%s is not deleted from %s, because this resource now logs in to another server or Vault namespace", old.Path, old.Address)
 		s.status.Applied = nil
 	}
 	s.status.Claim = claim
@@ -141,7 +141,7 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 		return "", conflict
 	}
 	if len(rivals) > 0 {
-		return fmt.Sprintf("%s matches the spec; %s also claims this path, through another server address", s.want.Path, rivals[0]), nil
+		return fmt.Sprintf("%s matches the spec; %s also manages this path, but uses a different server address", s.want.Path, rivals[0]), nil
 	}
 	return s.want.Path + " matches the spec", nil
 }
@@ -189,11 +189,11 @@ func (s *syncRun) apply(ctx context.Context, schema serverconfig.Schema, state s
 	}
 	switch {
 	case adopted:
-		s.event(corev1.EventTypeNormal, "Adopted", "%s already existed, and now matches the spec", s.want.Path)
+		s.event(corev1.EventTypeNormal, "Adopted", "%s already existed on the server, and now matches the spec", s.want.Path)
 	case applied != nil && state == nil:
 		s.event(corev1.EventTypeWarning, "Repaired", "%s was deleted on the server, and has been recreated", s.want.Path)
 	case len(drift) > 0:
-		s.event(corev1.EventTypeWarning, "Repaired", "%s was changed on the server; restored %s", s.want.Path, strings.Join(drift, ", "))
+		s.event(corev1.EventTypeWarning, "Repaired", "%s was changed on the server, so the operator restored %s", s.want.Path, strings.Join(drift, ", "))
 	}
 	if edited || state == nil {
 		s.Hub.RetryRefused()
@@ -229,7 +229,7 @@ func (s *syncRun) verify(ctx context.Context, object *serverconfig.Object, versi
 	}
 	state := object.State(data)
 	if state == nil {
-		return condition.Problemf(v1beta1.ReasonDrift, "the server accepted %s, but the path cannot be read back: check the path", s.want.Path)
+		return condition.Problemf(v1beta1.ReasonDrift, "the server accepted the write to %s, but reading that path returns nothing: check the path", s.want.Path)
 	}
 	if newBaseline {
 		baseline := object.Baseline(state)
@@ -265,12 +265,12 @@ func fingerprint(object *serverconfig.Object, state serverconfig.Values, fields 
 }
 
 func (s *syncRun) driftProblem(fields []string) error {
-	return condition.Problemf(v1beta1.ReasonDrift, "writing %s did not restore %s: copy the value from `vault read %s` into the spec, or correct the value on the server",
+	return condition.Problemf(v1beta1.ReasonDrift, "the operator wrote to %s, but that write did not restore the value of %s: copy the value from `vault read %s` into the spec, or correct the value on the server",
 		s.want.Path, strings.Join(fields, ", "), s.want.Path)
 }
 
 func (s *syncRun) dryRun(change string) error {
-	return condition.Problemf(v1beta1.ReasonDryRun, "would %s: remove the annotation %s to apply the change", change, v1beta1.DryRunAnnotation)
+	return condition.Problemf(v1beta1.ReasonDryRun, "the operator would %s: remove the annotation %s to apply the change", change, v1beta1.DryRunAnnotation)
 }
 
 func (s *syncRun) markSynced(written bool) {

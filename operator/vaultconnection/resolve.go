@@ -64,7 +64,7 @@ func (r Resolver) Server(ctx context.Context, connection *v1beta1.VaultConnectio
 		server.CACert = string(secret.Data[caKey])
 		if server.CACert == "" {
 			return server, condition.Problemf(v1beta1.ReasonInvalidSpec,
-				"VaultConnection %s trusts the CA in key %s of Secret %s, but the Secret or the key does not exist in namespace %s",
+				"VaultConnection %s reads its CA certificate from key %s of Secret %s, but the Secret or the key does not exist in namespace %s",
 				connection.Name, caKey, spec.CACertSecretRef, connection.Namespace)
 		}
 	}

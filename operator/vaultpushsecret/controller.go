@@ -105,7 +105,7 @@ func (r *Reconciler) pushers(ctx context.Context, secret client.Object) []reconc
 func (r *Reconciler) list(ctx context.Context, wanted func(*v1beta1.VaultPushSecret) bool, options ...client.ListOption) []reconcile.Request {
 	list := &v1beta1.VaultPushSecretList{}
 	if err := r.Client.List(ctx, list, options...); err != nil {
-		log.FromContext(ctx).Error(err, "list the VaultPushSecrets that a change affects")
+		log.FromContext(ctx).Error(err, "cannot list the VaultPushSecrets that a change affects")
 		return nil
 	}
 	var requests []reconcile.Request
@@ -257,7 +257,7 @@ func (r *Reconciler) push(ctx context.Context, push, before *v1beta1.VaultPushSe
 		says = fmt.Sprintf("version %d of %s", version, says)
 	}
 	if former := push.Status.Former; len(former) > 0 {
-		says += fmt.Sprintf("; the previous path %s/%s will be deleted or retained, according to deletionPolicy, when its server responds", former[0].Mount, former[0].Path)
+		says += fmt.Sprintf("; deletionPolicy will be applied to the previous path %s/%s when that path's server responds", former[0].Mount, former[0].Path)
 	}
 	return says, soon, nil
 }
@@ -291,6 +291,6 @@ func (r *Reconciler) note(push *v1beta1.VaultPushSecret, secret *corev1.Secret, 
 	status.SyncedGeneration = push.Generation
 	status.SourcePath, status.SourceResourceVersion, status.SecretVersion = where.data, secret.ResourceVersion, where.called(version)
 	if done == restore {
-		r.Reporter.Events.Eventf(push, nil, corev1.EventTypeNormal, "Repaired", "Push", "someone else wrote %s: the Secret's values have been restored", where.path)
+		r.Reporter.Events.Eventf(push, nil, corev1.EventTypeNormal, "Repaired", "Push", "another client wrote to %s, so the operator pushed the Secret's values again", where.path)
 	}
 }

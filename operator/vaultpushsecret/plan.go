@@ -157,17 +157,17 @@ func next(now remote, want map[string]string, s self) (step, error) {
 		return mark, nil
 	case !same && ours && drifted && s.report:
 		return "", condition.Problemf(v1beta1.ReasonDrift,
-			"someone else wrote %s, and driftPolicy is Report: correct the Secret and set driftPolicy: Restore, or write the Secret's values to the server", s.path)
+			"another client wrote to %s, and driftPolicy is Report: correct the Secret and set driftPolicy: Restore, or write the Secret's values to the server", s.path)
 	case !same && ours && drifted:
 		return restore, nil
 	case !same && (ours || s.overwrite || now.version == 0 && now.data == nil && owner == ""):
 		return write, nil
 	case lost:
 		return "", condition.Problemf(v1beta1.ReasonTargetConflict,
-			"%s on the server was taken over by %s (see its custom_metadata %s): choose another path, or delete that resource", s.path, printable(owner), ownerMark)
+			"%s on the server was taken over by %s (see the secret's custom_metadata key %s): choose another path, or delete that resource", s.path, printable(owner), ownerMark)
 	case owner != "":
 		return "", condition.Problemf(v1beta1.ReasonTargetConflict,
-			"%s on the server is managed by %s (see its custom_metadata %s): choose another path, delete that resource, or set overwrite: true to take it over", s.path, printable(owner), ownerMark)
+			"%s on the server is managed by %s (see the secret's custom_metadata key %s): choose another path, delete that resource, or set overwrite: true to take over the secret", s.path, printable(owner), ownerMark)
 	}
 	return "", condition.Problemf(v1beta1.ReasonTargetConflict,
 		"%s already exists on the server, and no VaultPushSecret wrote it: choose another path, delete it with `vault kv metadata delete %s`, or set overwrite: true to take it over", s.path, s.path)
@@ -223,11 +223,11 @@ func shape(spec v1beta1.VaultPushSecretSpec, data map[string][]byte) (map[string
 		name := key
 		for i, rule := range rules {
 			if name = rule.ReplaceAllString(name, spec.Rewrite[i].Replacement); name == "" || len(name) > 512 {
-				return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "key %q is empty or longer than 512 characters when rewritten", key)
+				return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "key %q is empty or longer than 512 characters after a rewrite rule is applied", key)
 			}
 		}
 		if other, taken := from[name]; taken {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "keys %q and %q both become %q: correct rewrite", other, key, name)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "keys %q and %q are both renamed to %q: correct the rewrite rules", other, key, name)
 		}
 		from[name] = key
 		switch {
@@ -240,7 +240,7 @@ func shape(spec v1beta1.VaultPushSecretSpec, data map[string][]byte) (map[string
 		}
 	}
 	if len(want) == 0 {
-		return nil, condition.Problemf(v1beta1.ReasonSourceNotFound, "none of the %d keys of Secret %s passes includes and excludes: correct these filters, or add keys to the Secret; the secret on the server is unchanged", len(data), spec.SecretRef.Name)
+		return nil, condition.Problemf(v1beta1.ReasonSourceNotFound, "the includes and excludes filters reject all %d keys of Secret %s: correct these filters, or add keys to the Secret; the secret on the server is unchanged", len(data), spec.SecretRef.Name)
 	}
 	return want, nil
 }

@@ -124,7 +124,7 @@ func (p place) write(ctx context.Context, now remote, want map[string]string) (i
 
 // raced says that somebody else was at it too.
 func (p place) raced(cause error) error {
-	return &condition.Problem{Reason: v1beta1.ReasonDrift, Cause: cause, Message: "someone else wrote " + p.path + " at the same time; retrying"}
+	return &condition.Problem{Reason: v1beta1.ReasonDrift, Cause: cause, Message: "another client wrote to " + p.path + " at the same time; retrying"}
 }
 
 // noting stores in the resource's status the HMAC of what is about to be written, and the version of its own that this

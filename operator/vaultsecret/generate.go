@@ -64,7 +64,7 @@ func parseGenerate(vs *v1beta1.VaultSecret) ([]*generatedSecret, error) {
 	var secrets []*generatedSecret
 	for _, part := range generatingParts(vs) {
 		if part.KV == nil {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "generate works only with kv, not with find or path")
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "generate works only with a kv source, not with a find or path source")
 		}
 		kv, err := source.ParseKV(*part.KV)
 		switch {
@@ -82,7 +82,7 @@ func parseGenerate(vs *v1beta1.VaultSecret) ([]*generatedSecret, error) {
 		for _, each := range part.Generate {
 			if other, ok := secrets[i].policies[each.Key]; ok && other != each.PasswordPolicy {
 				return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
-					"generate names the password policies %q and %q for key %q of %s: keep one", other, each.PasswordPolicy, each.Key, kv.Path)
+					"the generate list has two different password policies, %q and %q, for key %q of %s: use only one", other, each.PasswordPolicy, each.Key, kv.Path)
 			}
 			secrets[i].policies[each.Key] = each.PasswordPolicy
 		}

@@ -82,7 +82,7 @@ func (k *Kind) Read(ctx context.Context, vs *v1beta1.VaultSecret, held syncer.He
 		if !made.complete(vs, live) {
 			return nil, made.lacking
 		}
-		content.Partly = &condition.Problem{Reason: made.lacking.Reason, Message: fmt.Sprintf("%s; %s in Secret %s keeps its last value, and the other keys come from %s",
+		content.Partly = &condition.Problem{Reason: made.lacking.Reason, Message: fmt.Sprintf("%s; the last value of %s stays in Secret %s, and the other keys are synced from %s",
 			made.lacking.Message, strings.Join(made.lacks, ", "), vs.Spec.Target.Name, read.says)}
 	}
 	content.Data = made.data
@@ -101,7 +101,7 @@ func (k *Kind) login(ctx context.Context, vs *v1beta1.VaultSecret) (vaultclient.
 		return k.Auths.Inline(ctx, vs.Namespace, spec.Vault, spec.ServiceAccount)
 	}
 	return vaultclient.Login{}, condition.Problemf(v1beta1.ReasonInvalidSpec,
-		"set spec.vault (server and login inline) or spec.vaultAuthRef (the name of a VaultAuth)")
+		"specify how to log in: set the server and login in spec.vault, or name a VaultAuth in spec.vaultAuthRef")
 }
 
 // gathered is what was read, of one place or several. It must not be logged.
@@ -176,7 +176,7 @@ func (k *Kind) gather(ctx context.Context, login vaultclient.Login, vs *v1beta1.
 			for _, key := range slices.Sorted(maps.Keys(keys)) {
 				if other, taken := from[key]; taken {
 					return nil, condition.Problemf(v1beta1.ReasonInvalidSpec,
-						"%s and %s both provide key %q: rewrite or exclude the key in one of these sources", other, secret.Name, key)
+						"%s and %s both provide key %q: in one of these sources, exclude the key or rename it with a rewrite rule", other, secret.Name, key)
 				}
 				from[key] = secret.Name
 				all.data[key], named[key] = keys[key], keys[key]

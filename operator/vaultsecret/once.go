@@ -41,7 +41,7 @@ func writeCommand(latest *source.Version, key string) string {
 }
 
 func refuse(s *generatedSecret, key, format string, args ...any) error {
-	return condition.Problemf(v1beta1.ReasonGenerateRefused, "key %q of %s is missing and is not generated, because %s",
+	return condition.Problemf(v1beta1.ReasonGenerateRefused, "key %q of %s is missing, but the operator will not generate it, because %s",
 		key, s.latest.Name, fmt.Sprintf(format, args...))
 }
 
@@ -58,7 +58,7 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 			return err
 		}
 		if i := slices.IndexFunc(missing, earlier.Has); i >= 0 {
-			return refuse(s, missing[i], "version %d has a value for the key: read that value with `vault kv get -version=%[1]d -field=%s %s`, and write it with %s",
+			return refuse(s, missing[i], "the key had a value in version %d: read that value with `vault kv get -version=%[1]d -field=%s %s`, and write it back with %s",
 				n, missing[i], latest.Name, writeCommand(latest, missing[i]))
 		}
 		if earlier.Number == 0 || latest.Number-n == maxHistory && n > 1 { // the server drops the oldest versions first
@@ -74,12 +74,12 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 	}
 	for _, key := range missing {
 		if record := g.recorded(s, key); record != nil {
-			return refuse(s, key, "the key had a value in version %d: restore the server's data, or write the value that is in use with %s",
+			return refuse(s, key, "the key had a value in version %d: restore the server's data, or run %s to write the value that your application uses",
 				record.Version, writeCommand(latest, key))
 		}
 	}
 	if unreadable > 0 {
-		return refuse(s, missing[0], "version %d cannot be checked for an earlier value: write the value that is in use, or a new one, with %s",
+		return refuse(s, missing[0], "the operator cannot check whether the key had a value in version %d: run %s to write either the value that your application uses or a new value",
 			unreadable, writeCommand(latest, missing[0]))
 	}
 	return nil
@@ -136,7 +136,7 @@ func (g *generator) checkTarget(ctx context.Context) error {
 }
 
 func (g *generator) conflict(s *generatedSecret, key string, lost []string) error {
-	holds := fmt.Sprintf("%s may hold the password that is in use (in %.200s)", g.targetName(), strings.Join(lost, ", "))
+	holds := fmt.Sprintf("%s may hold a password that is still in use (keys: %.200s)", g.targetName(), strings.Join(lost, ", "))
 	if !s.latest.Has(key) {
 		return refuse(s, key, "%s: write that password to the server with %s, or delete %s to generate a new value", holds, writeCommand(s.latest, key), g.targetName())
 	}

@@ -54,11 +54,11 @@ func rename(part v1beta1.VaultSecretPart, secret *source.Secret) (map[string]any
 		name := key
 		for i, rule := range rules {
 			if name = rule.ReplaceAllString(name, part.Rewrite[i].Replacement); len(name) > 253 {
-				return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "key %q of %s is longer than 253 characters when rewritten", key, secret.Name)
+				return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "key %q of %s is longer than 253 characters after a rewrite rule is applied", key, secret.Name)
 			}
 		}
 		if other, taken := from[name]; taken {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "keys %q and %q of %s both become %q: correct rewrite", other, key, secret.Name, name)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "keys %q and %q of %s are both renamed to %q: correct the rewrite rules", other, key, secret.Name, name)
 		}
 		renamed[name], from[name] = secret.Data[key], key
 	}
@@ -105,7 +105,7 @@ func shape(vs *v1beta1.VaultSecret, read *gathered) (*shaped, error) {
 			return nil, problem
 		}
 		if len(read.parts) == 0 {
-			problem.Message += fmt.Sprintf(" (`vault kv put` replaces all keys; `vault kv patch %s %s=VALUE` adds one)", read.name, wrong.Missing)
+			problem.Message += fmt.Sprintf(" (`vault kv put` replaces all keys; `vault kv patch %s %s=VALUE` adds a single key)", read.name, wrong.Missing)
 		}
 		made.lacking = problem
 	}

@@ -95,7 +95,7 @@ func (r *Remover) reconcile(ctx context.Context, name types.NamespacedName, obje
 		}
 	case addedAgain:
 		r.Events.Eventf(object, nil, corev1.EventTypeWarning, "OldOperatorRunning", "Migrate",
-			"the finalizer of the Vault Secrets Operator was added again: stop that operator, or remove the finalizer from the manifest")
+			"something added the Vault Secrets Operator's finalizer back to this resource: stop the Vault Secrets Operator, or remove the finalizer from your manifest")
 		return reconcile.Result{RequeueAfter: removalInterval}, nil
 	}
 	return reconcile.Result{}, r.remove(ctx, object)

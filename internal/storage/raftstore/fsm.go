@@ -275,7 +275,7 @@ func (f *fsm) Restore(from io.ReadCloser) error {
 	}
 	received, ok := from.(*staged)
 	if !ok || !f.home.takeStaged(received) {
-		return errors.New("raftstore: restore without a received state")
+		return errors.New("raftstore: cannot restore, because no state was received")
 	}
 	received.state.folders.begin(received.applied)
 	if err := f.home.switchTo(received.state, received.applied, received.meta); err != nil {

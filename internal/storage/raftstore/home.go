@@ -247,7 +247,7 @@ func (h *home) readManifest() (manifest, error) {
 		return manifest{}, fmt.Errorf("raftstore: the storage directory has format %d, but this release supports only format 1; use the release that wrote it", m.Format)
 	}
 	if !strings.HasPrefix(m.State, statePrefix) || filepath.Base(m.State) != m.State {
-		return manifest{}, fmt.Errorf("raftstore: the manifest names the state %q: %w", m.State, errCorrupt)
+		return manifest{}, fmt.Errorf("raftstore: the manifest has an invalid state directory name %q: %w", m.State, errCorrupt)
 	}
 	return m, nil
 }

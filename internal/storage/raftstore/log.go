@@ -166,7 +166,7 @@ func mend(log raft.LogStore, m manifest, applied uint64) error {
 	case last < applied && applied > max(m.Received, snapshot):
 		return fmt.Errorf("raftstore: the log ends at %d although entry %d was applied: %w", last, applied, errCorrupt)
 	case last > 0 && first > snapshot+1:
-		return fmt.Errorf("raftstore: the log begins at %d but the state is known to be complete only up to %d: %w", first, snapshot, errCorrupt)
+		return fmt.Errorf("raftstore: the log begins at entry %d, but the state is only known to be complete up to entry %d: %w", first, snapshot, errCorrupt)
 	case last > 0 && last < snapshot:
 		// A state was received and the crash came before Raft emptied the log.
 		if err := log.DeleteRange(first, last); err != nil {

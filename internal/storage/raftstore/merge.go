@@ -78,7 +78,7 @@ func (f *fsm) merge(s *state, e restoreEntry) (refusal, err error) {
 		if found, err := s.hasPrefix(prefix); err != nil {
 			return nil, err
 		} else if found {
-			return fmt.Errorf("%w: there are keys below %s", storage.ErrConflict, prefix), nil
+			return fmt.Errorf("%w: keys already exist under the prefix %s", storage.ErrConflict, prefix), nil
 		}
 	}
 	checked := make(map[string]bool, len(e.batch.Checks))

@@ -48,7 +48,7 @@ func (s *StreamWriter) Put(key string, value []byte) error {
 	s.write(value)
 	s.count++
 	if _, err := s.to.Write(nil); err != nil { // that of any write before
-		return fmt.Errorf("raftstore: write a state: %w", err)
+		return fmt.Errorf("raftstore: write the state: %w", err)
 	}
 	return nil
 }
@@ -58,7 +58,7 @@ func (s *StreamWriter) Close() error {
 	s.write(binary.BigEndian.AppendUint64([]byte{recordEnd}, s.count))
 	_, _ = s.to.Write(s.sum.Sum(nil))
 	if err := s.to.Flush(); err != nil {
-		return fmt.Errorf("raftstore: write a state: %w", err)
+		return fmt.Errorf("raftstore: write the state: %w", err)
 	}
 	return nil
 }

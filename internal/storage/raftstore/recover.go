@@ -69,13 +69,13 @@ func (h *home) readPeers(self raft.ServerID) (raft.Configuration, error) {
 			return c, nil
 		}
 	}
-	return c, fmt.Errorf("it does not list this node, %q: add it, or do not start this node", self)
+	return c, fmt.Errorf("the file does not list this node, %q: add this node to the file, or do not start this node", self)
 }
 
 // parsePeers reads [{"id": …, "address": "host:port", "non_voter": false}, …].
 func parsePeers(b []byte) (c raft.Configuration, err error) {
 	if len(b) > peersLimit {
-		return c, fmt.Errorf("it has more than %d bytes", peersLimit)
+		return c, fmt.Errorf("the file has more than %d bytes", peersLimit)
 	}
 	var peers []struct {
 		ID       string `json:"id"`
@@ -120,7 +120,7 @@ func parsePeers(b []byte) (c raft.Configuration, err error) {
 		c.Servers = append(c.Servers, s)
 	}
 	if voters == 0 {
-		return c, errors.New("it lists no voters")
+		return c, errors.New("the file lists no voters")
 	}
 	return c, nil
 }

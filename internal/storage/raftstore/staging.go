@@ -22,7 +22,7 @@ func (s staging) encode() []byte {
 func readStaging(r pebble.Reader) (staging, error) {
 	v, err := readMeta(r, stagingKey, 16)
 	if err != nil {
-		return staging{}, fmt.Errorf("raftstore: read the restore in progress: %w", err)
+		return staging{}, fmt.Errorf("raftstore: read the record of the current restore: %w", err)
 	}
 	if v == nil {
 		return staging{}, nil

@@ -142,7 +142,7 @@ func openState(fs vfs.FS, dir, name string, mustExist bool, logger hclog.Logger)
 		EventListener: &pebble.EventListener{
 			BackgroundError: trouble.report,
 			DataCorruption: func(i pebble.DataCorruptionInfo) {
-				logger.Error("state: corrupt file; restore this node from its peers", "path", i.Path, "error", i.Details)
+				logger.Error("state: a file is corrupt; restore this node from its peers", "path", i.Path, "error", i.Details)
 			},
 		},
 	}

@@ -61,7 +61,7 @@ func (s *Scheduler) Probe(ctx context.Context, p Plan) (warnings []string, err e
 	if i := slices.IndexFunc(listing.Snapshots, func(one offsite.Snapshot) bool { return one.ClusterID != id }); i >= 0 {
 		other := listing.Snapshots[i]
 		warnings = append(warnings, fmt.Sprintf("%s has snapshots of another cluster (ID %s, newest from %s). This schedule never deletes those snapshots, "+
-			"but a restore from this prefix will need a cluster ID. If you meant to restore that cluster, delete this schedule. Otherwise, use another path_prefix.",
+			"but you will have to specify a cluster ID to restore from this prefix. If you meant to restore that cluster, delete this schedule. Otherwise, use another path_prefix.",
 			catalog.URL(), other.ClusterID, other.Created.Format(time.RFC3339)))
 	}
 	return warnings, nil

@@ -49,14 +49,14 @@ type S3 struct {
 	Bucket               string `json:"bucket" param:"aws_s3_bucket,trim" help:"Name of the bucket."`
 	Region               string `json:"region,omitempty" param:"aws_s3_region,trim" help:"Region of the bucket; auto for Cloudflare R2."`
 	Endpoint             string `json:"endpoint,omitempty" param:"aws_s3_endpoint,trim" help:"URL of the S3 service, if it is not Amazon's."`
-	AccessKeyID          string `json:"access_key_id,omitempty" param:"aws_access_key_id,trim,writeonly" help:"Access key ID. Without one, the server uses its AWS_* variables or the pod's identity."`
+	AccessKeyID          string `json:"access_key_id,omitempty" param:"aws_access_key_id,trim,writeonly" help:"Access key ID. If unset, the server uses its AWS_* environment variables or the pod's identity."`
 	SecretAccessKey      string `json:"secret_access_key,omitempty" param:"aws_secret_access_key,trim,writeonly" help:"Secret access key."`
 	SessionToken         string `json:"session_token,omitempty" param:"aws_session_token,trim,writeonly" help:"Session token of temporary credentials."`
-	DisableTLS           bool   `json:"disable_tls,omitempty" param:"aws_s3_disable_tls" help:"Use plain HTTP for an endpoint without a scheme."`
-	ForcePathStyle       bool   `json:"force_path_style,omitempty" param:"aws_s3_force_path_style" help:"Put the bucket's name in the path instead of the host name."`
-	CACertificate        string `json:"ca_certificate,omitempty" param:"aws_s3_ca_certificate" help:"CA certificates that verify the endpoint, in PEM."`
-	ServerSideEncryption bool   `json:"server_side_encryption,omitempty" param:"aws_s3_server_side_encryption" help:"Ask the service to encrypt objects with AES-256."`
-	EnableKMS            bool   `json:"enable_kms,omitempty" param:"aws_s3_enable_kms" help:"Ask the service to encrypt objects with KMS."`
+	DisableTLS           bool   `json:"disable_tls,omitempty" param:"aws_s3_disable_tls" help:"Use HTTP instead of HTTPS if aws_s3_endpoint has no scheme."`
+	ForcePathStyle       bool   `json:"force_path_style,omitempty" param:"aws_s3_force_path_style" help:"Put the bucket's name in the URL path, not in the host name."`
+	CACertificate        string `json:"ca_certificate,omitempty" param:"aws_s3_ca_certificate" help:"PEM-encoded CA certificates for verifying the endpoint's TLS certificate."`
+	ServerSideEncryption bool   `json:"server_side_encryption,omitempty" param:"aws_s3_server_side_encryption" help:"Ask the S3 service to encrypt objects with AES-256."`
+	EnableKMS            bool   `json:"enable_kms,omitempty" param:"aws_s3_enable_kms" help:"Ask the S3 service to encrypt objects with KMS."`
 	KMSKey               string `json:"kms_key,omitempty" param:"aws_s3_kms_key,trim" help:"KMS key to use with aws_s3_enable_kms."`
 }
 

@@ -86,7 +86,7 @@ func (a *bucketAttempt) identify(ctx context.Context, h *history) error {
 	}
 	own := a.listing.Own(w.forPlan(clusterID, a.name))
 	if slices.ContainsFunc(own, func(s offsite.Snapshot) bool { return s.Index > w.Uploads[a.name] }) {
-		a.Logger.Warn("the bucket has snapshots that are newer than the last upload that this cluster recorded, for example after a volume restore; those snapshots will not be deleted", "name", a.name)
+		a.Logger.Warn("some snapshots in the bucket are newer than this cluster's last recorded upload, which can happen after a volume restore; those snapshots will not be deleted", "name", a.name)
 		if w, err = ensureWriter(ctx, a.Store, w.ID); err != nil {
 			return err
 		}
@@ -117,7 +117,7 @@ func (a *bucketAttempt) checkOriginal(ctx context.Context, h *history) error {
 	}
 	h.Paused = true
 	return fmt.Errorf("paused: this cluster is a restored copy, and the original cluster wrote to %s at %s. "+
-		"Give this schedule another path_prefix, or stop the original cluster and write to sys/storage/raft/snapshot-auto/resume/%s",
+		"Give this schedule another path_prefix, or stop the original cluster and then resume the schedule by writing to sys/storage/raft/snapshot-auto/resume/%s",
 		a.catalog.URL(), original.Created.Format(time.RFC3339), a.name)
 }
 

@@ -122,7 +122,7 @@ func (w *worker) prune(ctx context.Context, a attempt) error {
 	if err == nil || ctx.Err() != nil {
 		return nil
 	}
-	w.Logger.Warn("old snapshots cannot be deleted", "name", w.name, "error", err)
+	w.Logger.Warn("cannot delete old snapshots", "name", w.name, "error", err)
 	return w.update(ctx, func(st *Status) {
 		st.LastError = "the snapshot was stored, but older snapshots could not be deleted: " + err.Error()
 	})

@@ -74,7 +74,7 @@ func WrapChecked(ctx context.Context, s Seal, key []byte) ([]byte, error) {
 	defer clear(got)
 	switch {
 	case errors.Is(err, secret.ErrOpen), err == nil && subtle.ConstantTimeCompare(got, key) != 1:
-		return nil, fmt.Errorf("%w: it cannot decrypt what it has just encrypted; check its address and key", ErrBadResponse)
+		return nil, fmt.Errorf("%w: the seal cannot decrypt data that it has just encrypted; check the seal's address and key", ErrBadResponse)
 	case err != nil:
 		return nil, err
 	}

@@ -57,14 +57,14 @@ func (s *Static) Check(context.Context) error {
 	}
 	next, err := s.reload()
 	if err != nil {
-		return fmt.Errorf("seal: static: %w: put the key back before this node restarts (%w)", ErrNoKey, err)
+		return fmt.Errorf("seal: static: %w: restore the static key before this node restarts (%w)", ErrNoKey, err)
 	}
 	defer next.current.Key.Zero()
 	if next.previous != nil {
 		defer next.previous.Key.Zero()
 	}
 	if subtle.ConstantTimeCompare(next.current.Key, s.current.Key) != 1 {
-		return fmt.Errorf("seal: static: current_key has changed since this node started; before this node restarts, put the original key back, or configure it as previous_key: %w", secret.ErrOpen)
+		return fmt.Errorf("seal: static: current_key has changed since this node started; before this node restarts, either put the original key back, or configure the original key as previous_key: %w", secret.ErrOpen)
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (s *Static) Unwrap(_ context.Context, wrapped []byte) ([]byte, error) {
 		}
 		key, err := secret.Open(k.Key, b.Box, staticAAD(k.ID))
 		if err != nil {
-			return nil, fmt.Errorf("seal: static: the key %q is not the one that sealed this data; put the original key back, and use a different ID for any new key: %w", k.ID, err)
+			return nil, fmt.Errorf("seal: static: the key with ID %q is not the key that sealed this data; put the original key back, and use a different ID for any new key: %w", k.ID, err)
 		}
 		return key, nil
 	}

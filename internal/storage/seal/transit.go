@@ -81,7 +81,7 @@ func (t *Transit) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 		return nil, fmt.Errorf("seal: transit: encrypt: %w", err)
 	}
 	if _, ok := transitVersion([]byte(out.Data.Ciphertext)); !ok {
-		return nil, fmt.Errorf("seal: transit: encrypt: %w: it has no ciphertext; check address and mount_path", ErrBadResponse)
+		return nil, fmt.Errorf("seal: transit: encrypt: %w: the response has no ciphertext; check address and mount_path", ErrBadResponse)
 	}
 	return []byte(out.Data.Ciphertext), nil
 }
@@ -101,7 +101,7 @@ func (t *Transit) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	case err != nil:
 		return nil, fmt.Errorf("seal: transit: decrypt: %w", decryptError(err))
 	case len(out.Data.Plaintext) == 0:
-		return nil, fmt.Errorf("seal: transit: decrypt: %w: it has no plaintext; check address and mount_path", ErrBadResponse)
+		return nil, fmt.Errorf("seal: transit: decrypt: %w: the response has no plaintext; check address and mount_path", ErrBadResponse)
 	}
 	return out.Data.Plaintext, nil
 }

@@ -48,22 +48,22 @@ func (e *transitError) explain() error {
 	kind, remedy := ErrRefused, "check key_name, and that the key's type can encrypt"
 	switch {
 	case e.status == http.StatusForbidden, e.status == http.StatusUnauthorized:
-		remedy = "the server rejected the token; check that the token is valid, that its policy grants update on the key's encrypt and decrypt paths, and that the key exists"
+		remedy = "the transit server rejected the token; check that the token is valid, that its policy grants update on the key's encrypt and decrypt paths, and that the key exists"
 	case e.status == http.StatusServiceUnavailable:
-		kind, remedy = ErrUnreachable, "the server is sealed or not ready; unseal it"
+		kind, remedy = ErrUnreachable, "the transit server is sealed or not ready; unseal it"
 	case e.status == http.StatusTooManyRequests, e.status == http.StatusPreconditionFailed, e.status >= 470:
-		kind, remedy = ErrUnreachable, "the server cannot serve the request now; check its log and its rate limits"
+		kind, remedy = ErrUnreachable, "the transit server cannot handle the request now; check its log and its rate limits"
 	case e.text == "":
 		kind, remedy = ErrBadResponse, checkAddress
 	case e.status == http.StatusNotFound:
-		kind, remedy = ErrNoKey, "no transit engine is mounted there; check mount_path and namespace"
+		kind, remedy = ErrNoKey, "no transit engine is mounted at mount_path; check mount_path and namespace"
 	case strings.Contains(e.text, "key not found"):
-		kind, remedy = ErrNoKey, "the transit engine has no key of that name; correct key_name, or restore the key from its backup"
+		kind, remedy = ErrNoKey, "the transit engine has no key with the configured name; correct key_name, or restore the key from its backup"
 	}
 	return fmt.Errorf("%w: %s (%w)", kind, remedy, e)
 }
 
-const checkAddress = "check that the address setting, with its scheme and port, leads to a server with Vault's API"
+const checkAddress = "check the address setting, including its scheme and port: it must point to a server that implements Vault's API"
 
 // decryptError makes the API's 400 a secret.ErrOpen. That includes a missing key: a migration to a key that the first
 // encryption creates relies on it. %.0w leaves out the text of ErrOpen, which would mislead here.
@@ -75,9 +75,9 @@ func decryptError(err error) error {
 	case errors.Is(err, ErrNoKey):
 		return fmt.Errorf("%w%.0w", err, secret.ErrOpen)
 	case strings.Contains(response.text, "too old"):
-		return fmt.Errorf("%.0wthe key was rotated, and the old version is retired; lower the key's min_decryption_version (%w)", secret.ErrOpen, response)
+		return fmt.Errorf("%.0wthe transit key was rotated, and the version that sealed this data is below the key's min_decryption_version; lower that setting (%w)", secret.ErrOpen, response)
 	}
-	return fmt.Errorf("%.0wthe key was replaced, or is not the one that sealed this data; check key_name, or restore the key from its backup (%w)", secret.ErrOpen, response)
+	return fmt.Errorf("%.0wthe transit key was replaced, or a different key sealed this data; check key_name, or restore the key from its backup (%w)", secret.ErrOpen, response)
 }
 
 // transportError explains a request that got no complete response.
@@ -87,9 +87,9 @@ func transportError(err error) error {
 	kind, remedy := ErrUnreachable, "check the address setting, and that the server is running"
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), network != nil && network.Timeout():
-		kind, remedy = ErrTimeout, "check the server's load, and the network path to it"
+		kind, remedy = ErrTimeout, "check the transit server's load and the network path to that server"
 	case untrusted:
-		remedy = "its certificate is not trusted; check tls_ca_cert and tls_server_name"
+		remedy = "the transit server's certificate is not trusted; check tls_ca_cert and tls_server_name"
 	case errors.Is(err, errRedirect), errors.Is(err, http.ErrSchemeMismatch):
 		kind, remedy = ErrBadResponse, checkAddress
 	}

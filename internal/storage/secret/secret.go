@@ -27,12 +27,12 @@ func (Bytes) Format(f fmt.State, _ rune) { io.WriteString(f, "[secret]") }
 
 // MarshalText refuses: a key leaves only by an explicit conversion.
 func (Bytes) MarshalText() ([]byte, error) {
-	return nil, errors.New("secret: key material is not encoded")
+	return nil, errors.New("secret: refusing to encode key material")
 }
 
 // MarshalJSON refuses, as MarshalText does.
 func (Bytes) MarshalJSON() ([]byte, error) {
-	return nil, errors.New("secret: key material is not encoded")
+	return nil, errors.New("secret: refusing to encode key material")
 }
 
 // Zero overwrites the material.

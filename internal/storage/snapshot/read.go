@@ -115,7 +115,7 @@ func open(r io.Reader) (*archive, error) {
 		return nil, damaged("%s is not in the format that this server writes", metaName)
 	}
 	if a.meta.Version != Version {
-		return nil, damaged("it has version %d, but this release supports %d", a.meta.Version, Version)
+		return nil, damaged("it has format version %d, but this release supports version %d", a.meta.Version, Version)
 	}
 	size, err := a.next(stateName)
 	if err != nil {
@@ -141,7 +141,7 @@ func (a *archive) next(name string) (int64, error) {
 		return 0, a.classify(err)
 	}
 	if h.Name != name || h.Typeflag != tar.TypeReg {
-		return 0, damaged("it contains another file where %s should be", name)
+		return 0, damaged("the next file in the archive should be %s, but is not", name)
 	}
 	for key := range h.PAXRecords {
 		if strings.HasPrefix(key, "GNU.sparse") { // it would be longer than what was written

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	scratchPattern = ".import-*" // also matches the temporary files of an uploaded import
+	scratchPattern = ".import-*" // the temporary files that store an import's upload also match this pattern
 	memtableSize   = 8 << 20
 	cacheSize      = 4<<20 + 2*memtableSize // Pebble counts its memtables against the cache size
 	// diskReserve is the disk space that staging leaves free for the running server, in addition to the space for the commit.
@@ -35,7 +35,8 @@ func (e *DiskFullError) Error() string {
 }
 
 // Scratch is a temporary storage.Store for staged changes. Its values are encrypted with a key that exists only in memory, so
-// files left by a crash cannot be read. It ignores a batch's checks. It is not safe for concurrent use.
+// files left by a crash cannot be read. Apply ignores the Checks of a batch.
+// A Scratch is not safe for concurrent use.
 type Scratch struct {
 	db      *pebble.DB
 	fs      vfs.FS
@@ -76,7 +77,7 @@ func (s *Scratch) Close() error { return errors.Join(s.db.Close(), os.RemoveAll(
 
 // RemoveLeftovers deletes the temporary files that an import left in dir when the server crashed.
 func RemoveLeftovers(dir string) error {
-	entries, _ := os.ReadDir(dir) // a missing directory has nothing to remove
+	entries, _ := os.ReadDir(dir) // if dir does not exist, there is nothing to remove
 	for _, e := range entries {
 		if matched, _ := filepath.Match(scratchPattern, e.Name()); matched {
 			if err := os.RemoveAll(filepath.Join(dir, e.Name())); err != nil {
@@ -115,7 +116,7 @@ func (s *Scratch) Version(ctx context.Context, key string) (uint64, error) {
 	return e.Version, err
 }
 
-// FolderChanges implements storage.Store. It does not track changes.
+// FolderChanges implements storage.Store. A Scratch does not track folder changes, so the result is always the zero value.
 func (s *Scratch) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
 	return storage.Changes{}, nil
 }
@@ -147,13 +148,13 @@ func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
 		return err
 	}
 	s.size += uint64(b.Size() + len(b.Writes)*storage.BatchOverhead)
-	// The commit writes everything twice more: once to the Raft log, and once to the state.
+	// The commit needs space for two more copies of the staged data: one in the Raft log, and one in the state database.
 	if usage, err := s.fs.GetDiskUsage(s.dir); err == nil && usage.AvailBytes < diskReserve+2*s.size {
 		return &DiskFullError{Free: usage.AvailBytes, Needed: diskReserve + 2*s.size}
 	}
 	s.version++
 	batch := s.db.NewBatch()
-	defer func() { _ = batch.Close() }() // only frees memory; Commit reports any error
+	defer func() { _ = batch.Close() }() // Close only frees memory, so its error does not matter
 	var stored []byte
 	for _, w := range b.Writes {
 		var err error
@@ -173,13 +174,13 @@ func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
 	return nil
 }
 
-// discardLogger drops Pebble's log. Errors that matter reach the caller.
+// discardLogger drops Pebble's log messages. Pebble returns the important errors to its caller anyway.
 type discardLogger struct{}
 
 func (discardLogger) Infof(string, ...any)  {}
 func (discardLogger) Errorf(string, ...any) {}
 
-// Fatalf must not return, by Pebble's contract.
+// Fatalf panics, because Pebble requires that it never returns.
 func (discardLogger) Fatalf(format string, args ...any) {
 	panic("stage: " + fmt.Sprintf(format, args...))
 }

@@ -1,6 +1,6 @@
-// Package stage handles changes that are too large for one batch. A Store collects them outside the real store, so that
-// neither requests nor background jobs see them. Commit makes all of them visible atomically. Discarding a Store without
-// committing it changes nothing.
+// Package stage handles changes that are too large for one batch. A Store collects the changes outside the real store,
+// so requests and background jobs cannot see them. Commit makes all the changes visible atomically. Discarding a Store
+// without committing it changes nothing.
 package stage
 
 import (
@@ -16,21 +16,22 @@ import (
 // stagedVersionOffset is added to the versions of staged keys, so that they differ from all versions in the base store.
 const stagedVersionOffset = 1 << 62
 
-// Store is a storage.Store whose reads return what base would contain after Commit. It is not safe for concurrent use.
+// Store is a storage.Store that stages writes to a base store until Commit. Reads include the staged writes.
+// A Store is not safe for concurrent use.
 type Store struct {
 	base          storage.Store
 	staged        storage.Store
-	readVersions  map[string]uint64 // the versions of the keys that were found in base
+	readVersions  map[string]uint64 // the version of each key that a read found in base
 	deleted       map[string]bool   // keys to delete from base
 	emptyPrefixes []string
 }
 
-// New returns a Store that collects changes to base in staged, which must be empty.
+// New returns a Store on top of base. The Store keeps its uncommitted writes in staged, which must be empty.
 func New(base, staged storage.Store) *Store {
 	return &Store{base: base, staged: staged, readVersions: map[string]uint64{}, deleted: map[string]bool{}}
 }
 
-// ExistsError means that a staged change affects an existing key of the base store, and the caller never read that key.
+// ExistsError means that the caller staged a change to a key that already exists in the base store, without reading that key.
 type ExistsError struct{ Key string }
 
 func (e *ExistsError) Error() string { return fmt.Sprintf("stage: %s already exists", e.Key) }
@@ -63,7 +64,7 @@ func (s *Store) Version(ctx context.Context, key string) (uint64, error) {
 	return e.Version, err
 }
 
-// FolderChanges implements storage.Store. It does not track changes.
+// FolderChanges implements storage.Store. A Store does not track folder changes, so the result is always the zero value.
 func (s *Store) FolderChanges(context.Context, string, uint64) (storage.Changes, error) {
 	return storage.Changes{}, nil
 }
@@ -122,10 +123,10 @@ func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 	return s.staged.Apply(ctx, storage.Batch{Writes: b.Writes})
 }
 
-// RequireEmpty makes Commit fail if the base has a key that begins with prefix at commit time.
+// RequireEmpty makes Commit fail if, at commit time, any key in the base begins with prefix.
 func (s *Store) RequireEmpty(prefix string) { s.emptyPrefixes = append(s.emptyPrefixes, prefix) }
 
-// Check returns an *ExistsError if Commit would overwrite a key in the base, and the caller never read that key.
+// Check returns an *ExistsError if Commit would overwrite a base key that the caller never read.
 func (s *Store) Check(ctx context.Context) error {
 	for key, err := range s.base.Keys(ctx, "", "") {
 		if err != nil {
@@ -143,8 +144,9 @@ func (s *Store) Check(ctx context.Context) error {
 	return nil
 }
 
-// Commit applies all staged changes to the base, which must be a storage.Merger. It returns storage.ErrConflict, and changes nothing,
-// if a key that was read has changed, or if a staged key has appeared in the base.
+// Commit applies all staged changes to the base, which must be a storage.Merger. If the base has changed in a conflicting
+// way, Commit changes nothing and returns storage.ErrConflict. Changing a key that the Store read is a conflict, and so is
+// creating a key that the Store has staged.
 func (s *Store) Commit(ctx context.Context) error {
 	m := storage.Merge{Deletes: slices.Sorted(maps.Keys(s.deleted)), Empty: s.emptyPrefixes}
 	for _, key := range slices.Sorted(maps.Keys(s.readVersions)) {

@@ -39,7 +39,7 @@ func write(t *testing.T, s storage.Store, w storage.Write) {
 	}
 }
 
-// listPairs lists the keys and values of s, in the order in which it yields them.
+// listPairs lists the keys and values of s, in the order of s.Keys.
 func listPairs(t *testing.T, s storage.Store, prefix, after string) (all []string) {
 	t.Helper()
 	for key, err := range s.Keys(t.Context(), prefix, after) {
@@ -52,8 +52,8 @@ func listPairs(t *testing.T, s storage.Store, prefix, after string) (all []strin
 	return all
 }
 
-// A Store returns the same data as a store that was written directly. The base is unchanged until Commit. After Commit, the
-// base equals the directly written store.
+// The test applies the same writes to a Store and to an in-memory model, and both must return the same data.
+// The Store's base is unchanged until Commit. After Commit, the base equals the model.
 func TestModel(t *testing.T) {
 	for seed := range uint64(30) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -119,7 +119,7 @@ func TestScratchFilesAreEncryptedAndRemoved(t *testing.T) {
 	}
 	var all []byte
 	if err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-		content, _ := os.ReadFile(path) // directories have no content
+		content, _ := os.ReadFile(path) // ReadFile fails for a directory, which adds no content
 		all = append(all, content...)
 		return err
 	}); err != nil {

@@ -57,13 +57,13 @@ func New(c Config) (*Seal, error) {
 	case c.KeyID == "":
 		return nil, errors.New("kms_key_id (or VAULT_AWSKMS_SEAL_KEY_ID) is required: set it to the ID, ARN or alias of a symmetric KMS key")
 	case (c.AccessKey == "") != (len(c.SecretKey) == 0):
-		return nil, errors.New("access_key and secret_key must be set together: set both, or neither to use the pod's identity")
+		return nil, errors.New("access_key and secret_key must be set together: set both, or remove both to use the pod's identity")
 	case c.Region != "" && !regionName.MatchString(c.Region):
 		return nil, fmt.Errorf("region: %q is not an AWS region, such as eu-west-1", c.Region)
 	}
 	if region := KeyRegion(c.KeyID); region != "" {
 		if c.Region != "" && c.Region != region {
-			return nil, fmt.Errorf("kms_key_id names a key in %s, but region is %s: for a multi-Region key, name the replica in %[2]s", region, c.Region)
+			return nil, fmt.Errorf("kms_key_id refers to a key in %s, but region is set to %s: for a multi-Region key, set kms_key_id to the replica in %[2]s", region, c.Region)
 		}
 		c.Region = region
 	}

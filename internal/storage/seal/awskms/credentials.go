@@ -89,7 +89,7 @@ func (c *client) webIdentity(tokenFile string) (aws.CredentialsProvider, error) 
 	role := cmp.Or(c.config.RoleARN, c.env.RoleARN)
 	switch {
 	case role == "":
-		return nil, errors.New("there is a token file, but neither role_arn nor AWS_ROLE_ARN is set")
+		return nil, errors.New("a web identity token file is configured, but neither role_arn nor AWS_ROLE_ARN is set")
 	case tokenFile == "":
 		return nil, errors.New("AWS_ROLE_ARN is set, but AWS_WEB_IDENTITY_TOKEN_FILE is not. To assume a role with other credentials, set role_arn instead")
 	}

@@ -82,7 +82,7 @@ func (c *client) kmsError(operation string, err error) error {
 	case seal.ErrNoKey:
 		remedy = "Check kms_key_id and the region. Enable the key, or cancel its deletion. The key must be a symmetric encryption key"
 	case secret.ErrOpen:
-		remedy = "Check that the region and the account have the KMS key that encrypted this data"
+		remedy = "Check that the KMS key that encrypted this data is in this region and AWS account"
 	}
 	return fmt.Errorf("kms:%s in %s failed (%s). %s: %w", operation, c.region, c.redact(cause), remedy, class)
 }
@@ -99,12 +99,12 @@ func (c *client) credentialsError(err error) error {
 	if c.source == sourceInstance && class != context.Canceled {
 		ignored := ""
 		if os.Getenv("AWS_ACCESS_KEY_ID") != "" && BucketOwnsVariables(os.Getenv, c.config.Endpoint) {
-			ignored = "AWS_ACCESS_KEY_ID is ignored, because AWS_ENDPOINT_URL or a similar variable names a bucket outside AWS. "
+			ignored = "AWS_ACCESS_KEY_ID is ignored, because AWS_ENDPOINT_URL or a similar variable points to a storage service outside AWS. "
 		}
 		return fmt.Errorf("no AWS credentials are configured, and the instance metadata service returned none (%s). "+
 			"%sGive the pod an identity, or set access_key and secret_key: %w", c.redact(cause), ignored, seal.ErrRefused)
 	}
-	return fmt.Errorf("cannot get AWS credentials from %s (%s). Fix that source, because no other source is tried: %w", c.source, c.redact(cause), class)
+	return fmt.Errorf("cannot get AWS credentials from %s (%s). Fix that source of credentials; the seal does not fall back to another source: %w", c.source, c.redact(cause), class)
 }
 
 // redact removes the credentials in use from text that another party wrote.

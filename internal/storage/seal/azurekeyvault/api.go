@@ -83,7 +83,7 @@ func (s *Seal) sign(ctx context.Context, version string, message []byte) ([]byte
 func (s *Seal) verify(ctx context.Context, version string, message, signature []byte) error {
 	if len(signature) == 0 {
 		return s.failed("verify", fmt.Errorf("%w: the stored copy of the unseal key has no signature, but signed = true is set. "+
-			"If the copy was stored before you added that setting, remove the setting. Otherwise the data may be forged", secret.ErrOpen))
+			"If the copy was stored before you added that setting, remove the setting. If the copy was stored later, the data may be forged", secret.ErrOpen))
 	}
 	var out struct {
 		Valid *bool `json:"value"`
@@ -118,11 +118,11 @@ func explain(e *restkms.StatusError, operation string) error {
 	case e.Status == http.StatusNotFound && e.Code != "":
 		return e.Explain(errNotFound, "Check vault_name and key_name. If the key was deleted, recover it with 'az keyvault key recover'")
 	case e.Status == http.StatusUnauthorized:
-		return e.Explain(seal.ErrRefused, "Check that tenant_id is the vault's tenant, and that the resource setting matches the type of vault")
+		return e.Explain(seal.ErrRefused, "Check that tenant_id is the key vault's tenant, and that the seal's \"resource\" setting matches the type of key vault")
 	case e.Status == http.StatusForbidden:
-		return e.Explain(seal.ErrRefused, "Check that the server's identity and the key both allow "+operation+", and check the vault's firewall")
+		return e.Explain(seal.ErrRefused, "Check that the server's identity has permission for "+operation+", and that the key permits this operation. Also check the key vault's firewall")
 	case e.Status == http.StatusBadRequest && e.Code == "BadParameter" && (operation == "unwrapkey" || operation == "verify"):
-		return e.Explain(secret.ErrOpen, "Configure the key that wrapped this data")
+		return e.Explain(secret.ErrOpen, "Configure the seal to use the key that wrapped this data")
 	case e.Status == http.StatusBadRequest && e.Code != "":
 		return e.Explain(seal.ErrRefused, "Check that the key's type is RSA or RSA-HSM")
 	}

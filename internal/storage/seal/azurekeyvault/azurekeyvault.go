@@ -70,7 +70,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	again, err := s.open(ctx, e)
 	defer clear(again)
 	if errors.Is(err, secret.ErrOpen) || err == nil && subtle.ConstantTimeCompare(again, key) != 1 {
-		err = s.failed("wrapkey", restkms.BadResponse(s.vault, "a result that it cannot unwrap"))
+		err = s.failed("wrapkey", restkms.BadResponse(s.vault, "a wrapped key that does not unwrap to the original key"))
 	}
 	if err != nil {
 		return nil, err
@@ -88,7 +88,7 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	}
 	key, err := s.open(ctx, e)
 	if errors.Is(err, errNotFound) && !strings.EqualFold(e.Key, s.keyURL()) {
-		return nil, s.failed("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key was wrapped with the key %.300q. Configure that key", secret.ErrOpen, e.Key))
+		return nil, s.failed("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key was wrapped with the key %.300q. Configure the seal to use that key", secret.ErrOpen, e.Key))
 	}
 	return key, err
 }
@@ -100,7 +100,7 @@ func (s *Seal) open(ctx context.Context, e *restkms.Envelope) ([]byte, error) {
 		}
 	} else if len(e.Signature) > 0 {
 		// Otherwise the next rotation would drop the signature without anybody's consent.
-		return nil, s.failed("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key is signed. Set signed = true", secret.ErrOpen))
+		return nil, s.failed("unwrapkey", fmt.Errorf("%w: the stored copy of the unseal key is signed. Set signed = true in the seal stanza", secret.ErrOpen))
 	}
 	dataKey, err := s.unwrapKey(ctx, e.Version, e.DataKey)
 	if err != nil {

@@ -53,7 +53,7 @@ func (c Config) vaultURL(resource string) (string, error) {
 		{"key_name", c.Key, "VAULT_AZUREKEYVAULT_KEY_NAME"},
 	} {
 		if p.value == "" {
-			return "", fmt.Errorf("%s is missing: set it in the stanza, or set %s", p.name, p.env)
+			return "", fmt.Errorf("%s is missing: set it in the seal stanza, or set %s", p.name, p.env)
 		}
 		if !regexp.MustCompile(`^[0-9A-Za-z_-]{1,127}$`).MatchString(p.value) {
 			return "", fmt.Errorf("%s must be the short name, not a URL", p.name)

@@ -99,22 +99,22 @@ func (c Credentials) identity(resource, authority string) (restkms.Identity, err
 	var missing string
 	switch method := c.method(); method {
 	case clientSecret:
-		id = restkms.Identity{Name: "the client secret", Remedy: "Check tenant_id, client_id and client_secret, and that the secret has not expired"}
+		id = restkms.Identity{Name: "the client secret", Remedy: "Check tenant_id, client_id and client_secret. Also check that the client secret has not expired"}
 		if len(c.ClientSecret) == 0 {
 			missing = "client_secret or AZURE_CLIENT_SECRET"
 		}
 	case certificate:
-		id = restkms.Identity{Name: "the client certificate", Remedy: "Check the file, and that the certificate is registered for client_id and has not expired"}
+		id = restkms.Identity{Name: "the client certificate", Remedy: "Check the certificate file. The certificate must be registered for client_id and must not have expired"}
 		if c.CertificatePath == "" {
 			missing = "cert_path or AZURE_CLIENT_CERTIFICATE_PATH"
 		}
 	case workloadIdentity:
-		id = restkms.Identity{Name: "workload identity", Remedy: "Check AZURE_FEDERATED_TOKEN_FILE, and the issuer, subject and audience of the federated credential"}
+		id = restkms.Identity{Name: "workload identity", Remedy: "Check AZURE_FEDERATED_TOKEN_FILE. Also check the federated credential's issuer, subject and audience"}
 		if c.TokenFile == "" {
 			missing = "AZURE_FEDERATED_TOKEN_FILE, which is set in pods that have the label azure.workload.identity/use"
 		}
 	case managedIdentity:
-		id = restkms.Identity{Name: "a managed identity", Remedy: "Assign the identity to the machine. If the identity is user-assigned, set client_id"}
+		id = restkms.Identity{Name: "a managed identity", Remedy: "Assign the managed identity to this machine. If the identity is user-assigned, set client_id"}
 		if c.Method != managedIdentity {
 			id.Name += ", because no other credentials are set"
 		}
@@ -187,7 +187,7 @@ func (c Credentials) certificateCredential(options azcore.ClientOptions) (azcore
 	}
 	chain, key, err := azidentity.ParseCertificates(content, password)
 	if err != nil {
-		return nil, fmt.Errorf("%s must have a certificate and its RSA key, in unencrypted PEM or in PKCS #12: %w", c.CertificatePath, err)
+		return nil, fmt.Errorf("%s must contain a certificate and its RSA key, in unencrypted PEM or in PKCS #12: %w", c.CertificatePath, err)
 	}
 	return azidentity.NewClientCertificateCredential(c.TenantID, c.ClientID, chain, key,
 		&azidentity.ClientCertificateCredentialOptions{ClientOptions: options, DisableInstanceDiscovery: true, SendCertificateChain: c.SendChain})

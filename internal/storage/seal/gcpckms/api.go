@@ -47,7 +47,7 @@ func (s *Seal) encrypt(ctx context.Context, plaintext []byte) (ciphertext []byte
 	_, version, _ = strings.Cut(out.Name, "/locations/"+inProject+"/cryptoKeyVersions/")
 	switch {
 	case !out.VerifiedPlaintext || !out.VerifiedAAD:
-		err = restkms.BadResponse(s.endpoint, "no confirmation of the request's checksums")
+		err = restkms.BadResponse(s.endpoint, "a response that does not confirm the request's checksums")
 	case len(out.Ciphertext) == 0 || out.CiphertextCRC32C.String() != checksum(out.Ciphertext):
 		err = restkms.BadResponse(s.endpoint, "a ciphertext that does not match its checksum")
 	case !restkms.ValidVersion(version):
@@ -83,17 +83,17 @@ func (s *Seal) call(ctx context.Context, method string, in request) (out respons
 func explain(e *restkms.StatusError) error {
 	switch {
 	case e.Status == http.StatusUnauthorized:
-		return e.Explain(seal.ErrRefused, "Check the clock, and that the service account and its key are enabled")
+		return e.Explain(seal.ErrRefused, "Check that this machine's clock is correct, and that the service account and its key are enabled")
 	case e.Status == http.StatusForbidden:
-		return e.Explain(seal.ErrRefused, "Grant roles/cloudkms.cryptoKeyEncrypterDecrypter on the key to the server's identity")
+		return e.Explain(seal.ErrRefused, "Grant the server's identity the role roles/cloudkms.cryptoKeyEncrypterDecrypter on the key")
 	case e.Code == "NOT_FOUND":
 		return e.Explain(seal.ErrNoKey, "Check project, region, key_ring and crypto_key")
 	case e.Code == "FAILED_PRECONDITION" && strings.Contains(e.Message, "is not enabled"):
 		return e.Explain(seal.ErrNoKey, "Enable that key version. If it is scheduled for destruction, restore it first")
 	case e.Code == "FAILED_PRECONDITION":
-		return e.Explain(seal.ErrRefused, "Check the project's billing, and that the key is for symmetric encryption and has a primary version")
+		return e.Explain(seal.ErrRefused, "Check that the project has billing enabled. The key must be a symmetric encryption key and must have a primary version")
 	case e.Code == "INVALID_ARGUMENT" && strings.HasPrefix(e.Message, "Decryption failed"):
-		return e.Explain(secret.ErrOpen, "Configure the key that encrypted this data")
+		return e.Explain(secret.ErrOpen, "Configure the seal to use the key that encrypted this data")
 	}
 	return e.Unexpected()
 }

@@ -39,14 +39,14 @@ func (c Config) WithEnvironment(getenv func(string) string) Config {
 func (c Config) identity() restkms.Identity {
 	if c.Credentials == "" {
 		return restkms.Identity{
-			Name:   "the metadata server, because neither credentials nor GOOGLE_APPLICATION_CREDENTIALS is set",
+			Name:   "the metadata server, because neither the seal's \"credentials\" setting nor GOOGLE_APPLICATION_CREDENTIALS is set",
 			Remedy: "Attach a service account to the machine, or set up Workload Identity for the pod",
 			Fetch:  c.tokenFromMetadata,
 		}
 	}
 	return restkms.Identity{
 		Name:   "the configured credentials",
-		Remedy: "Check the credentials file. For workload identity federation, check the projected token's audience and the pool's provider too",
+		Remedy: "Check the credentials file. For workload identity federation, also check the projected token's audience and the workload identity pool's provider",
 		Fetch:  c.tokenFromCredentials,
 	}
 }
@@ -126,7 +126,7 @@ func (c Config) readCredentials() (content []byte, file credentialsFile, err err
 		return nil, file, errors.New("the credentials are not a JSON file from Google Cloud")
 	}
 	if universe := cmp.Or(file.Universe, defaultUniverse); universe != c.universe() {
-		return nil, file, fmt.Errorf("the credentials are for the universe %.100q, so GOOGLE_CLOUD_UNIVERSE_DOMAIN must name it", universe)
+		return nil, file, fmt.Errorf("the credentials are for the universe domain %.100q: set GOOGLE_CLOUD_UNIVERSE_DOMAIN to that domain", universe)
 	}
 	return content, file, file.check()
 }

@@ -68,7 +68,7 @@ func New(c Config) (*Seal, error) {
 		{"crypto_key", c.CryptoKey, "VAULT_GCPCKMS_SEAL_CRYPTO_KEY"},
 	} {
 		if p.value == "" {
-			return nil, fmt.Errorf("%s is missing: set it in the stanza, or set %s", p.name, p.env)
+			return nil, fmt.Errorf("%s is missing: set it in the seal stanza, or set %s", p.name, p.env)
 		}
 		if !segment.MatchString(p.value) {
 			return nil, fmt.Errorf("%s must be the short name, without slashes or spaces", p.name)
@@ -99,7 +99,7 @@ func (s *Seal) Wrap(ctx context.Context, key []byte) ([]byte, error) {
 	again, err := s.decrypt(ctx, ciphertext, restkms.Purpose(Type))
 	defer again.Zero()
 	if errors.Is(err, secret.ErrOpen) || err == nil && subtle.ConstantTimeCompare(again, dataKey) != 1 {
-		err = s.failed("encrypt", restkms.BadResponse(s.endpoint, "a ciphertext that it cannot decrypt"))
+		err = s.failed("encrypt", restkms.BadResponse(s.endpoint, "a ciphertext that does not decrypt to the original key"))
 	}
 	if err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ func (s *Seal) Unwrap(ctx context.Context, wrapped []byte) ([]byte, error) {
 	}
 	dataKey, err := s.decrypt(ctx, e.DataKey, restkms.Purpose(Type))
 	if err != nil && e.Key != s.name {
-		return nil, fmt.Errorf("%w. The stored copy of the unseal key names the KMS key %.300q", err, e.Key)
+		return nil, fmt.Errorf("%w. The stored copy of the unseal key was wrapped with the KMS key %.300q", err, e.Key)
 	} else if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	}
 	plaintext, err := s.decrypt(ctx, ciphertext, nil)
 	if errors.Is(err, secret.ErrOpen) && b.KeyID != "" {
-		err = fmt.Errorf("%w. The data names the key %.300q", err, b.KeyID)
+		err = fmt.Errorf("%w. According to its metadata, the data was encrypted with the key %.300q", err, b.KeyID)
 	}
 	return plaintext, err
 }

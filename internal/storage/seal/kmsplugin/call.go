@@ -144,14 +144,14 @@ func (s *Seal) fail(ctx context.Context, cause error) error {
 		if in.process != nil {
 			in.process.Kill()
 			if line := in.process.Stderr(); line != "" && connectionLost(cause) {
-				message += ". Its output was: " + line
+				message += ". The plugin's output was: " + line
 			}
 		}
 	}
 	err := fmt.Errorf("seal: %s: %w: %s", s.Type(), kind, redact(message, in.secrets))
 	switch {
 	case slices.ContainsFunc(wrongPINCodes(), mentionedIn(cause)):
-		err = fmt.Errorf("%w. To avoid locking the token, this PIN is not tried again: correct the PIN, or restart the server", err)
+		err = fmt.Errorf("%w. To avoid locking the HSM token, the server does not try this PIN again: correct the PIN, or restart the server", err)
 		s.config.Rejected.errors.Store(in.pin, err)
 	case kind == seal.ErrTimeout && ctx.Err() != nil:
 		return s.interrupted(ctx.Err())

@@ -82,7 +82,7 @@ func connectionLost(err error) bool { return status.Code(err) == codes.Unavailab
 func describe(err error) string {
 	message := status.Convert(err).Message()
 	if connectionLost(err) {
-		return "the plugin exited or lost its connection, and will be restarted on the next attempt (" + message + ")"
+		return "the plugin exited or lost its connection; the next call to the seal restarts the plugin (" + message + ")"
 	}
 	return message
 }

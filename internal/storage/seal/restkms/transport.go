@@ -85,7 +85,7 @@ func networkError(ctx context.Context, host string, err error) error {
 	case ctx.Err() != nil:
 		return fmt.Errorf("%w: no response from %s (%w). Check the network and the status of the service", seal.ErrTimeout, host, ctx.Err())
 	case errors.As(err, &certificate):
-		return fmt.Errorf("%w: the certificate of %s is not trusted (%v). Check the clock, and the CA certificates or SSL_CERT_FILE", seal.ErrUnreachable, host, certificate.Err)
+		return fmt.Errorf("%w: the certificate of %s is not trusted (%v). Check this machine's clock and its trusted CA certificates (or SSL_CERT_FILE)", seal.ErrUnreachable, host, certificate.Err)
 	}
 	return fmt.Errorf("%w: the connection to %s failed (%w). Check DNS, the firewall and HTTPS_PROXY", seal.ErrUnreachable, host, err)
 }

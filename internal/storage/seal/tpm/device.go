@@ -52,9 +52,9 @@ func (d device) open(ctx context.Context, timeout time.Duration) (*conn, error) 
 	case err != nil:
 		return nil, d.openError(err)
 	case d.socket && info.Mode()&fs.ModeSocket == 0:
-		return nil, failure(seal.ErrUnreachable, "it is not a Unix socket: set device to /dev/tpmrmN, /dev/tpmN or the socket of swtpm")
+		return nil, failure(seal.ErrUnreachable, "the path is not a Unix socket: set device to /dev/tpmrmN, /dev/tpmN or the socket of swtpm")
 	case !d.socket && info.Mode()&fs.ModeCharDevice == 0:
-		return nil, failure(seal.ErrUnreachable, "it is not a character device: check that the machine has a TPM 2.0, and that a container gets the host's device")
+		return nil, failure(seal.ErrUnreachable, "the path is not a character device: check that the machine has a TPM 2.0; in a container, also check that the host's TPM device is passed in")
 	case d.socket:
 		socket, err := new(net.Dialer).DialContext(ctx, "unix", d.path)
 		if err != nil {
@@ -116,9 +116,9 @@ func (c *conn) exchange(command []byte) ([]byte, error) {
 	tag, size := tpm2.TPMST(binary.BigEndian.Uint16(response)), int64(binary.BigEndian.Uint32(response[2:]))
 	switch {
 	case tag == tagTPM12:
-		return nil, failure(seal.ErrBadResponse, "it is a TPM 1.2, and this seal needs a TPM 2.0: switch the TPM to 2.0 in the firmware's settings, or use another seal")
+		return nil, failure(seal.ErrBadResponse, "the device is a TPM 1.2, but this seal needs a TPM 2.0: switch the TPM to 2.0 in the firmware's settings, or use another seal")
 	case tag != tpm2.TPMSTNoSessions && tag != tpm2.TPMSTSessions, size < int64(n), size > maxResponse:
-		return nil, failure(seal.ErrBadResponse, "its response is not a TPM 2.0 response: check the device setting")
+		return nil, failure(seal.ErrBadResponse, "the device did not send a TPM 2.0 response: check the device setting")
 	}
 	if _, err := io.ReadFull(c.file, response[n:size]); err != nil {
 		return nil, ioError(err)

@@ -14,7 +14,7 @@ const (
 	nonceSize = 16
 	aesBits   = 128 // the size that every TPM has
 
-	resealRemedy = "unseal this node with key shares or another seal, and the node will seal the key to the TPM again"
+	resealRemedy = "unseal this node with key shares or another seal; the node then seals the key to the TPM again"
 )
 
 // seal creates a sealed data object that holds key.
@@ -55,7 +55,7 @@ func (c *conn) unseal(b *blob) ([]byte, error) {
 		ParentHandle: parent.asParent(), InPrivate: tpm2.TPM2BPrivate{Buffer: b.private}, InPublic: tpm2.BytesAs2B[tpm2.TPMTPublic](b.public),
 	}.Execute(c)
 	if errors.Is(err, tpm2.TPMRCIntegrity) {
-		return nil, failure(secret.ErrOpen, "it rejects the sealed key as altered: %s", resealRemedy)
+		return nil, failure(secret.ErrOpen, "the TPM reports that the sealed key was altered: %s", resealRemedy)
 	} else if err != nil {
 		return nil, fmt.Errorf("load the sealed key: %w", err)
 	}

@@ -38,7 +38,7 @@ func parsePCRs(list string) ([]uint8, error) {
 		case err != nil || index >= pcrCount:
 			return nil, fmt.Errorf(`pcrs: %q is not a list of numbers from 0 to 23, such as "7" or "0,2,7"`, list)
 		case index == debugPCR || index == applicationPCR:
-			return nil, fmt.Errorf("pcrs: any process can reset PCR %d, so it protects nothing: remove that PCR from the list", index)
+			return nil, fmt.Errorf("pcrs: any process can reset PCR %d, so that PCR provides no protection: remove it from the list", index)
 		}
 		pcrs = append(pcrs, uint8(index))
 	}
@@ -93,7 +93,7 @@ func (c *conn) readPCR(index uint8) (pcr, error) {
 	}
 	digests := response.PCRValues.Digests
 	if len(digests) == 0 {
-		return pcr{}, failure(seal.ErrRefused, "it has no PCR %d in its SHA-256 bank: enable that bank in the firmware's settings, or remove pcrs", index)
+		return pcr{}, failure(seal.ErrRefused, "the TPM has no PCR %d in its SHA-256 bank: enable that bank in the firmware's settings, or remove the pcrs setting", index)
 	}
 	if len(digests) != 1 || len(digests[0].Buffer) != sha256.Size {
 		return pcr{}, fmt.Errorf("PCR %d is not a single SHA-256 digest", index)
@@ -109,7 +109,7 @@ func (c *conn) readMeasuredPCRs(list []uint8) (pcrs []pcr, err error) {
 			return nil, err
 		}
 		if p == (pcr{index: index}) || bytes.Equal(p.value[:], bytes.Repeat([]byte{0xff}, sha256.Size)) {
-			return nil, failure(seal.ErrRefused, "nothing was measured into PCR %d, so it protects nothing: enable measured boot, or remove the PCR from pcrs", index)
+			return nil, failure(seal.ErrRefused, "nothing was measured into PCR %d, so that PCR provides no protection: enable measured boot, or remove the PCR from the pcrs setting", index)
 		}
 		pcrs = append(pcrs, p)
 	}
@@ -121,7 +121,7 @@ func (c *conn) readMeasuredPCRs(list []uint8) (pcrs []pcr, err error) {
 func checkStable(earlier, now []pcr) error {
 	for _, p := range now {
 		if slices.ContainsFunc(earlier, func(e pcr) bool { return e.index == p.index && e.value != p.value }) {
-			return failure(seal.ErrRefused, "PCR %d changed while the server was running, so the key is not sealed to the PCR's new value: find out what extends the PCR. If that happens routinely, remove the PCR from pcrs", p.index)
+			return failure(seal.ErrRefused, "PCR %d changed while the server was running, so the server does not seal the key to the new value: find out what extends this PCR. If the PCR changes routinely, remove it from the pcrs setting", p.index)
 		}
 	}
 	return nil
@@ -140,7 +140,7 @@ func (c *conn) changedPCRsError(sealed []pcr) error {
 		}
 	}
 	if len(changed) == 0 {
-		return fmt.Errorf("it rejects the sealed values of PCR %s, although it reports the same values now", formatPCRs(indexes(sealed)))
+		return fmt.Errorf("the TPM refuses to unseal the key, although the values of PCR %s have not changed since the key was sealed", formatPCRs(indexes(sealed)))
 	}
 	return failure(seal.ErrRefused, "PCR %s changed since the key was sealed: if you updated the firmware or changed how this machine boots, %s", formatPCRs(changed), resealRemedy)
 }

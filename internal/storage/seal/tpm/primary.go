@@ -39,9 +39,9 @@ func (c *conn) loadPrimary(pinned []byte) (*primary, error) {
 	case accepted(persistent):
 		return persistent, nil
 	case derived == nil && persistent == nil:
-		return nil, failure(seal.ErrRefused, "it has an owner password, and no storage root key with noDA at %#x: create that key as docs/operations/auto-unseal.md shows, or remove the password", uint32(srkHandle))
+		return nil, failure(seal.ErrRefused, "the TPM has an owner password, so the seal needs a storage root key at handle %#x with the noDA attribute: create that key as docs/operations/auto-unseal.md shows, or remove the password", uint32(srkHandle))
 	}
-	return nil, failure(secret.ErrOpen, "it is not the TPM that sealed the key: if the TPM was cleared or replaced, or the data moved to another machine, %s", resealRemedy)
+	return nil, failure(secret.ErrOpen, "this is not the TPM that sealed the key: if the TPM was cleared or replaced, or the data moved to another machine, %s", resealRemedy)
 }
 
 func (c *conn) derivePrimary() (*primary, error) {
