@@ -127,7 +127,7 @@ func withoutValues(err error) error {
 	case strings.HasPrefix(text, "Unknown token"):
 		return errors.New("expected a value: put strings in double quotes")
 	case strings.HasPrefix(text, "key '"):
-		return errors.New("expected = or { before this position")
+		return errors.New("expected \"=\" or \"{\" before this position")
 	}
 	return err
 }

@@ -29,7 +29,7 @@ func New(o Options, name string, out io.Writer) (_ hclog.Logger, close func() er
 	if o.File != "" {
 		f, err := open(o.File, name, o.Rotation)
 		if err != nil {
-			return nil, nil, fmt.Errorf("log_file: %w: set it to a file that this process can append to", err)
+			return nil, nil, fmt.Errorf("log_file: %w: set log_file to a file that this process can append to", err)
 		}
 		out, close = tee{out, f}, f.Close
 	}

@@ -112,7 +112,7 @@ func Listen(path string, a Access) (net.Listener, error) {
 		return nil, fmt.Errorf("%w; the socket's directory must exist and be writable", err)
 	}
 	if err = os.Lchown(path, a.Owner, a.Group); err != nil {
-		err = fmt.Errorf("%w; only root can set socket_user, and socket_group must be a group that this process belongs to", err)
+		err = fmt.Errorf("%w; only root can set socket_user, and this process must be a member of socket_group", err)
 	} else {
 		err = os.Chmod(path, a.Mode)
 	}

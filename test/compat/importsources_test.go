@@ -20,10 +20,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// recordings is the directory that contains data directories and sealed snapshots from real Vault servers.
+// recordings is the directory of test data from real Vault servers: their data directories and their sealed snapshots.
 const recordings = "../../internal/storage/foreign/testdata/"
 
-// recording holds the keys of one recorded Vault server, and the credentials and data that its clients had.
+// recording holds the keys of a Vault server whose storage was saved as test data. It also holds the credentials and data
+// of that server's clients.
 type recording struct {
 	Keys                            []string
 	Root, Token, Ciphertext, Backup string
@@ -68,7 +69,7 @@ func startImportTarget(t *testing.T, config string) *importTarget {
 	return &importTarget{server: s, root: root}
 }
 
-// run runs 'operator import', and checks its exit code and that its output contains want.
+// run runs 'operator import'. It checks that the command exits with code, and that the output contains want.
 func (s *importTarget) run(t *testing.T, code int, want, stdin string, args ...string) string {
 	t.Helper()
 	cmd := exec.Command(filepath.Join(binDir, "vault"), append([]string{"operator", "import"}, args...)...)
@@ -133,7 +134,7 @@ func TestImportOldVaultFormats(t *testing.T) {
 			if plain := secret(s.root.Logical().Write("transit/decrypt/k", map[string]any{"ciphertext": old.Ciphertext})); plain.Data["plaintext"] != "aGk=" {
 				t.Errorf("transit: %v", plain.Data)
 			}
-			// Vault 1.11 changed how it stores a CA. Only the later format is imported.
+			// Vault 1.11 changed how it stores a CA. The import supports only the format of 1.11 and later.
 			if name == "1.1.3-upgraded" && secret(s.root.Logical().List("pki/issuers")) == nil {
 				t.Error("the CA is missing")
 			}
@@ -158,7 +159,7 @@ func TestImportUnderTransitSeal(t *testing.T) {
 	s.run(t, 1, "Recovery keys and unseal keys cannot open an auto seal", strings.Join(old.Keys, "\n"), snapshot)
 	s.run(t, 1, `has no seal "transit" stanza`, "", config(`seal "shamir" {}`), snapshot)
 	s.run(t, 1, "does not have the key", "", config(stanza("second", `token = "root"`)), snapshot)
-	s.run(t, 1, "set VAULT_FROM_SEAL_TOKEN", "", config(stanza("first", "")), snapshot) // VAULT_TOKEN belongs to the new cluster, and is not sent to the seal
+	s.run(t, 1, "set VAULT_FROM_SEAL_TOKEN", "", config(stanza("first", "")), snapshot) // VAULT_TOKEN is for the new cluster, so the import does not send it to the transit server
 
 	migrating := config(stanza("second", `token = "root"`) + stanza("first", "token = \"root\"\ndisabled = \"true\""))
 	for _, name := range []string{"transit.snap", "transit-again.snap", "1.1.3-transit.tgz"} {
@@ -175,9 +176,9 @@ func TestImportUnderTransitSeal(t *testing.T) {
 	s.hasSecret(t, old, "2")
 }
 
-// sealDirectory returns Vault 1.1.3's data directory, converted to an auto seal that encrypts with key. In that version, the root
-// key is the unseal key. The sealed value includes a protobuf message that describes the key. keyInfo is stored in the given
-// field (3 or 5) of that message.
+// sealDirectory returns Vault 1.1.3's data directory, converted to an auto seal that encrypts with key. In Vault 1.1.3, the root
+// key is the unseal key. The sealed root key is stored with a protobuf message that identifies the seal's key. sealDirectory
+// puts keyInfo in the given field (3 or 5) of that message.
 func sealDirectory(t *testing.T, sealType string, key []byte, field protowire.Number, keyInfo string) string {
 	dir, keys := unpackRecording(t, "1.1.3"), readRecording(t, "1.1.3").Keys
 	binary := must[[]byte](t)

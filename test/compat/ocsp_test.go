@@ -16,7 +16,7 @@ import (
 	"golang.org/x/crypto/ocsp"
 )
 
-// withResponder creates a CA at pki, and issues a certificate for a.example.com. The certificate has the URL of the
+// withResponder creates a CA in the mount "pki", and issues a certificate for a.example.com. The certificate has the URL of the
 // CA's OCSP responder.
 func withResponder(t *testing.T, s *server) (root, leaf map[string]any) {
 	t.Helper()
@@ -35,7 +35,8 @@ func withResponder(t *testing.T, s *server) (root, leaf map[string]any) {
 	return root, leaf
 }
 
-// OpenSSL sends its OCSP requests with POST. A second client sends them with GET, as nginx and browsers do.
+// OpenSSL sends its OCSP requests with POST. The test also uses a client that sends OCSP requests with GET, as nginx and
+// browsers do.
 func TestOCSP(t *testing.T) {
 	s := startDev(t)
 	root, leaf := withResponder(t, s)

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata/volumes"
 )
 
-// The import command runs on the node that lags most. Only one node has applied the last acknowledged write.
+// Only one node has applied the last acknowledged write. The test runs the import command on the node that is furthest behind.
 func TestTakesOverThreeRaftNodes(t *testing.T) {
 	s := stopped(t, "raft", 3)
 	s.unpack("crashed", s.Nodes...)
@@ -38,7 +38,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 	if !dry.DryRun || !strings.Contains(fmt.Sprint(dry.Mounts), "kv/") {
 		t.Errorf("the dry run reported %+v", dry)
 	}
-	s.succeeds(s.Nodes[0], importInPlace+"-dry-run") // this succeeds only if n serves its peers again after its own dry run
+	s.succeeds(s.Nodes[0], importInPlace+"-dry-run") // needs n to respond to other nodes again, now that the dry run on n is over
 	nothingChanged()
 
 	s.succeeds(n, importInPlace, "unsealed and active")
@@ -53,7 +53,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 	s.write(s.Nodes[0], "new")
 	vaultUnchanged()
 
-	// The cluster still works after Vault's files are deleted, and keeps Vault's node IDs.
+	// After Vault's files are deleted, the cluster still works and its nodes keep the IDs that they had in Vault.
 	var ids []string
 	s.stop(s.Nodes...)
 	for _, n := range s.Nodes {
@@ -71,7 +71,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 	s.succeeds(n, "operator raft list-peers", ids...)
 }
 
-// The nodes of HashiCorp's chart have no retry_join. Strongroom's nodes may also have IDs that differ from Vault's node IDs.
+// HashiCorp's Helm chart does not configure retry_join. The test also gives Strongroom's nodes IDs that differ from Vault's.
 func TestNodesJoinWithoutRetryJoin(t *testing.T) {
 	s := stopped(t, "raft", 3)
 	s.configure(`retry_join \{[^}]*\}`, "")
@@ -81,11 +81,11 @@ func TestNodesJoinWithoutRetryJoin(t *testing.T) {
 		s.must(err)
 		s.must(os.WriteFile(n.Config, []byte(strings.Replace(string(text), `storage "raft" {`, fmt.Sprintf("storage \"raft\" {\nnode_id = %q", n.Name), 1)), 0o600))
 	}
-	s.remove(s.Nodes[1].Data, "node-id") // Vault writes no such file if node_id is configured
+	s.remove(s.Nodes[1].Data, "node-id") // Vault does not write this file if node_id is configured
 	s.start(s.Nodes...)
 	s.succeeds(s.Nodes[0], importInPlace)
 	s.unseal(s.Nodes[1])
-	s.start(s.Nodes[2]) // after a restart, the node does not know the cluster's address
+	s.start(s.Nodes[2]) // restart the node, so that it forgets the cluster's address
 	s.succeeds(s.Nodes[2], "operator raft join "+s.Nodes[0].Addr)
 	s.unseal(s.Nodes[2])
 	s.must(s.AwaitVoters(t.Context(), 3))
@@ -111,7 +111,7 @@ func TestTakesOverFileStorage(t *testing.T) {
 	s.hasSecrets(n, "deleted early new")
 }
 
-// The server also has initialize stanzas. They must not create an empty cluster.
+// The server's configuration also has initialize stanzas, which must not initialize an empty cluster before the import.
 func TestKeepsAnAutoSealAndItsRecoveryKeys(t *testing.T) {
 	keeper := cluster.NewReady(t, 1)
 	s := stopped(t, "transit", 1)
@@ -213,7 +213,8 @@ func TestUnreadableDataIsLeftAlone(t *testing.T) {
 	nothingChanged()
 }
 
-// Earlier releases joined a cluster without looking for Vault's files.
+// A cluster member can have Vault's files in its data directory, because earlier releases did not check for those files
+// before joining.
 func TestMemberBesideVaultFilesKeepsWorking(t *testing.T) {
 	s := &site{Cluster: cluster.NewReady(t, 1), t: t}
 	n := s.Nodes[0]

@@ -24,7 +24,7 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// steps are the lines that a server logs during an import. The step "" is the point at which the server has received
+// steps are the lines that a server logs during an import. The empty string stands for the moment when the server has received
 // half of the request.
 var steps = []string{"", "importing a snapshot", "the import is staged", "the import is committed"}
 
@@ -51,7 +51,7 @@ func (f fixture) leader() (*cluster.Node, *api.Client) {
 }
 
 // state returns a snapshot of the cluster, and the encrypted values in that snapshot. The map omits values that change
-// with time or leadership.
+// over time or after a leader election.
 func (f fixture) state() (saved []byte, values map[string]string) {
 	f.t.Helper()
 	_, client := f.leader()
@@ -69,7 +69,8 @@ func (f fixture) state() (saved []byte, values map[string]string) {
 	return file.Bytes(), values
 }
 
-// send imports the old cluster. If halfway is not nil, send transmits only half of the request and then calls halfway.
+// send asks a node to import the old cluster's snapshot. If halfway is not nil, send transmits only half of the request
+// and then calls halfway.
 func (f fixture) send(ctx context.Context, to *cluster.Node, halfway func()) error {
 	var form bytes.Buffer
 	w := multipart.NewWriter(&form)
@@ -98,7 +99,7 @@ func (f fixture) send(ctx context.Context, to *cluster.Node, halfway func()) err
 	return err
 }
 
-// cut is a reader that replaces the unsent part of a request: it calls the function and then fails.
+// cut is a reader that interrupts a request body. Its Read method calls the function and then returns an error.
 type cut func()
 
 func (c cut) Read([]byte) (int, error) {
@@ -135,7 +136,7 @@ func (f fixture) interrupt(step string, kill func(leader *cluster.Node, client c
 	return <-result
 }
 
-// watch returns a function that waits until n logs another occurrence of text.
+// watch returns a function that waits until text appears in the log of n once more than it does now.
 func (f fixture) watch(n *cluster.Node, text string) (wait func()) {
 	count := func() int {
 		log, err := os.ReadFile(n.Log())
@@ -152,7 +153,7 @@ func (f fixture) watch(n *cluster.Node, text string) (wait func()) {
 	}
 }
 
-// settle restarts killed nodes, and waits until no node has the temporary files of an import.
+// settle restarts killed nodes, and waits until every node has removed the import's temporary files.
 func (f fixture) settle() {
 	for _, n := range f.Nodes {
 		if !n.Running() {
@@ -172,8 +173,8 @@ func (f fixture) settle() {
 	}
 }
 
-// After a kill at any step, the cluster is either unchanged byte for byte, or contains the whole import. An acknowledged
-// import is never lost.
+// The test interrupts an import at each step. Afterwards, the cluster must either be unchanged byte for byte or contain the
+// whole import. An acknowledged import is never lost.
 func TestKillsDuringAnImport(t *testing.T) {
 	for name, c := range map[string]struct {
 		nodes int
@@ -202,7 +203,8 @@ func TestKillsDuringAnImport(t *testing.T) {
 	}
 }
 
-// finish compares the result of an interrupted import with that of a complete import, and then restores the saved cluster.
+// finish runs an uninterrupted import. If the interrupted import changed the cluster, both imports must have stored the same
+// keys. finish then restores the snapshot in saved.
 func (f fixture) finish(saved []byte, left map[string]string, unchanged bool) {
 	restore := func() {
 		_, client := f.leader()

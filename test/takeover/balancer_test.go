@@ -11,14 +11,15 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// balancer is the one address that clients know. Like the chart's Service, it passes connections to all nodes in turn, sealed or not.
+// balancer is a load balancer, and the only address that clients use. Like the Helm chart's Service, it passes connections to
+// all nodes in turn, even to sealed nodes.
 type balancer struct {
 	url string
 
 	mu         sync.Mutex
 	nodes      []*cluster.Node
 	next       int
-	routed     context.Context // cancelled when the list of nodes is replaced
+	routed     context.Context // cancelled when nodes is replaced, which closes the open connections
 	disconnect context.CancelFunc
 }
 
@@ -44,7 +45,7 @@ func startBalancer(t *testing.T, nodes []*cluster.Node) *balancer {
 	return b
 }
 
-// route closes all connections, and forwards new connections to the given nodes.
+// route closes all open connections. From then on, the balancer forwards new connections to the given nodes.
 func (b *balancer) route(nodes []*cluster.Node) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -21,7 +21,7 @@ type loop struct {
 	work   func() error
 	passes atomic.Int64
 	last   atomic.Pointer[error] // the most recent error that indicates an outage
-	fault  atomic.Pointer[error] // the first response that would make a client log in again or give up
+	fault  atomic.Pointer[error] // the first response that would force a real client to log in again or to give up
 }
 
 // errWrong marks a successful response with the wrong content.
@@ -45,11 +45,12 @@ func (l *loop) run(ctx context.Context, vaultStops *atomic.Bool) {
 	}
 }
 
-// clients are loops that run until stop is called.
+// clients holds the request loops of the simulated clients. The loops run until stop is called.
 type clients struct {
 	loops []*loop
 	stop  func()
-	// While vaultStops is set, all errors are ignored, because Vault responds with 400 if it loses its quorum during a renewal.
+	// vaultStops is set while Vault shuts down. The loops then ignore all errors, because Vault responds with 400 if it loses
+	// its quorum during a renewal.
 	vaultStops atomic.Bool
 }
 
@@ -72,8 +73,8 @@ func (c *clients) stopVault(t *testing.T, s *servers) *cluster.Node {
 	return s.stop(t)
 }
 
-// awaitProgress waits until each client has completed two more passes, so that at least one whole pass ran after the call. It
-// fails the test if any client was ever refused.
+// awaitProgress waits until each client's loop has completed two more passes. The first pass may have started before the
+// call, but the second has not. awaitProgress fails the test if any client was ever refused.
 func (c *clients) awaitProgress(t *testing.T) {
 	t.Helper()
 	for _, l := range c.loops {
@@ -112,7 +113,7 @@ func put(client *api.Client, name, value string) error {
 	return err
 }
 
-// expect checks a secret's value; "" means that the secret must not exist.
+// expect checks that the named secret has the value want. If want is empty, the secret must not exist.
 func expect(client *api.Client, name, want string) error {
 	secret, err := client.Logical().Read("secret/data/" + name)
 	if err != nil {
@@ -129,7 +130,7 @@ func expect(client *api.Client, name, want string) error {
 	return nil
 }
 
-// reader reads the secret, and renews its token if the token is renewable.
+// reader returns a loop that reads the secret "app". The loop also renews the client's token if the token is renewable.
 func reader(name string, client *api.Client, auth *api.SecretAuth) *loop {
 	client.SetToken(auth.ClientToken)
 	return &loop{name: name, work: func() error {
@@ -165,7 +166,7 @@ func newWriter(client *api.Client) *writer {
 	return w
 }
 
-// names returns the secrets whose writes were acknowledged so far.
+// names returns the names of the secrets that the cluster has acknowledged so far.
 func (w *writer) names() (names []string) {
 	for name := range w.acknowledged.Range {
 		names = append(names, name.(string))

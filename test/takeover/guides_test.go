@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// A section is a heading of a guide. commands is the number of command lines that the tests expect below it.
+// A section is the part of a guide under one heading. commands is the number of command lines that the tests expect there.
 type section struct {
 	page, heading string
 	commands      int
@@ -34,7 +34,7 @@ var (
 
 var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)\n *```")
 
-// lines returns the command lines between the heading and the next one.
+// lines returns the command lines in the section, from its heading to the next heading.
 func (s section) lines(t *testing.T) (lines []string) {
 	t.Helper()
 	_, text, _ := strings.Cut(string(must(os.ReadFile(s.page))(t)), "# "+s.heading+"\n")
@@ -50,8 +50,8 @@ func (s section) lines(t *testing.T) (lines []string) {
 	return lines
 }
 
-// TestGuidesHaveTheTypedCommands needs no Vault. It fails if commands are added to or removed from the guides without a
-// matching change in the other tests.
+// TestGuidesHaveTheTypedCommands needs no Vault. It fails if a guide gains or loses a command, as a reminder to update
+// the tests that run those commands.
 func TestGuidesHaveTheTypedCommands(t *testing.T) {
 	switchOver.lines(t)
 	importDirectory.lines(t)

@@ -52,8 +52,8 @@ func buildImages(t *testing.T, vault string) []string {
 	return []string{filepath.Join(dir, "strongroom.tar"), archive}
 }
 
-// dynamicLoader returns the path of a binary's dynamic loader, or "" if there is none. conda-forge's Vault needs the
-// loader, but no shared library.
+// dynamicLoader returns the path of a binary's dynamic loader, or "" if there is none. The Vault binary from conda-forge
+// needs a loader, although it uses no shared libraries.
 func dynamicLoader(t *testing.T, binary string) string {
 	file := must(elf.Open(binary))(t)
 	defer file.Close()

@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// TestInPlace takes over three Vault nodes while clients keep sending requests. It then goes back to Vault, and takes the nodes
-// over again.
+// TestInPlace replaces Vault with Strongroom on three nodes while clients keep sending requests. The test then rolls back to
+// Vault, and repeats the takeover.
 func TestInPlace(t *testing.T) {
 	s := startVault(t)
 	w := startWorkload(t, s)
@@ -78,11 +78,12 @@ func (s *servers) dryRun(t *testing.T) {
 	eventually(t, "the temporary server runs", func() error {
 		return term.command("strongroom status -address=http://" + address).Run()
 	})
-	// Importing an ordinary cluster loses nothing, so -fail-on-loss must pass.
+	// An import of this ordinary cluster skips no data, so the dry run must succeed even with -fail-on-loss.
 	term.run(t, strings.NewReplacer("127.0.0.1:8300", address, "-dry-run", "-dry-run -fail-on-loss").Replace(lines[2]))
 }
 
-// checkWaiting checks that no node serves requests or can be initialized, and that each node's status names the import command.
+// checkWaiting checks that every node refuses requests and refuses to be initialized. Each node's status must mention the
+// import command.
 func (s *servers) checkWaiting(t *testing.T) {
 	t.Helper()
 	for _, n := range s.Nodes {
@@ -91,7 +92,7 @@ func (s *servers) checkWaiting(t *testing.T) {
 			t.Fatalf("%s accepted init", n.Name)
 		}
 		for _, share := range s.Keys.Shares[:s.Keys.Threshold] {
-			_, _ = client.Sys().Unseal(share) // whether or not it accepts the share, the node must not serve requests
+			_, _ = client.Sys().Unseal(share) // the node may accept or reject the share, but must not serve requests
 		}
 		if _, err := client.Logical().Read("secret/data/app"); err == nil {
 			t.Fatalf("%s serves before the import", n.Name)
@@ -118,8 +119,8 @@ func (s *servers) takeOver(t *testing.T, first *cluster.Node) {
 	s.awaitVoters(t)
 }
 
-// testSecondTakeover starts Strongroom after Vault has run again. The data from the first takeover is stale: it has an outdated
-// secret, and a token that Vault has since revoked.
+// testSecondTakeover starts Strongroom after Vault has run again. The data that the first takeover imported is stale by then.
+// It contains an old version of a secret, and a token that Vault has since revoked.
 func testSecondTakeover(t *testing.T, s *servers, token string) {
 	root := s.root(t)
 	must(root.Auth().Token().Lookup(token))(t)

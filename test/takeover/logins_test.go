@@ -25,7 +25,7 @@ import (
 
 type fields = map[string]any
 
-// A login gets a new token with credentials that were set up once, on Vault.
+// A login function logs in and returns a new token. Its credentials are created only once, while Vault is still running.
 type login func(t *testing.T, client *api.Client) *api.Secret
 
 // tokenTTL is the TTL that every login and renewal grants.
@@ -36,7 +36,7 @@ func write(t *testing.T, client *api.Client, path string, body fields) *api.Secr
 	return must(client.Logical().Write(path, body))(t)
 }
 
-// writeRole writes a role or user whose tokens have the policy app.
+// writeRole writes an auth role or a user, and sets its token policy to "app".
 func writeRole(t *testing.T, root *api.Client, path string, body fields) {
 	t.Helper()
 	body["token_policies"], body["token_ttl"] = "app", tokenTTL
@@ -47,8 +47,8 @@ func loginAt(path string, body fields) login {
 	return func(t *testing.T, client *api.Client) *api.Secret { return write(t, client, path, body) }
 }
 
-// setUpLogins configures every auth method. identityDir contains the clients' certificate and key. The key also signs
-// the clients' JWT.
+// setUpLogins configures every auth method. identityDir contains the clients' certificate and key. That key also signs
+// the JWT with which clients log in.
 func setUpLogins(t *testing.T, root *api.Client, identityDir string) map[string]login {
 	for _, method := range []string{"userpass", "approle", "jwt", "oidc", "cert", "ldap", "kubernetes"} {
 		write(t, root, "sys/auth/"+method, fields{"type": method})
@@ -124,7 +124,7 @@ func setUpJWT(t *testing.T, root *api.Client, identityDir string) login {
 }
 
 func setUpOIDC(t *testing.T, root *api.Client) login {
-	const callback = "http://localhost:8250/oidc/callback" // never requested: the browser below does not follow redirects
+	const callback = "http://localhost:8250/oidc/callback" // nothing connects to this URL, because the browser client below does not follow redirects
 	provider := oidctest.Start(t)
 	write(t, root, "auth/oidc/config", fields{
 		"oidc_discovery_url": provider.URL, "oidc_discovery_ca_pem": provider.CA, "oidc_client_id": oidctest.Client, "oidc_client_secret": oidctest.Secret,

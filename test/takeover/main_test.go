@@ -1,5 +1,5 @@
-// Package takeover moves a real Vault cluster to Strongroom while its clients keep working. It runs the commands that the
-// guides show.
+// Package takeover moves a real Vault cluster to Strongroom while its clients keep working. The tests run the commands
+// from the migration guides.
 //
 // The tests need Vault's binary, so only `make takeover` runs them.
 package takeover
@@ -17,12 +17,12 @@ import (
 func TestMain(m *testing.M) {
 	flag.Parse()
 	if os.Getenv("TAKEOVER") == "" {
-		_ = flag.Set("test.run", "^TestGuides") // the testing package defines this flag
+		_ = flag.Set("test.run", "^TestGuides") // cannot fail, because the testing package defines this flag
 	}
 	os.Exit(m.Run())
 }
 
-// vaultBinary returns the file that TAKEOVER_VAULT names, or else conda-forge's Vault.
+// vaultBinary returns the path in TAKEOVER_VAULT. If that variable is not set, it installs Vault from conda-forge.
 func vaultBinary(t *testing.T) string {
 	t.Helper()
 	file := os.Getenv("TAKEOVER_VAULT")
@@ -41,7 +41,7 @@ func vaultBinary(t *testing.T) string {
 	return file
 }
 
-// must returns a function that fails the test on an error, and otherwise returns the value.
+// must returns a function that fails the test if err is not nil, and otherwise returns value.
 func must[T any](value T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()

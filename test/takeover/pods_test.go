@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/test/kubetest"
 )
 
-// pods is a Helm release of Vault in a Kubernetes cluster that runs real pods.
+// pods is a Helm release of Vault. It runs in a test Kubernetes cluster that starts real containers.
 type pods struct {
 	terminal
 	name    string
@@ -22,8 +22,8 @@ type pods struct {
 	token   string // the token from a client's Kubernetes login
 }
 
-// TestPods runs the guide's Kubernetes commands. The chart from test/charts stands in for HashiCorp's chart, but its pods run
-// the real Vault binary.
+// TestPods runs the guide's Kubernetes commands. It uses the chart in test/charts instead of HashiCorp's chart.
+// The pods run the real Vault binary.
 func TestPods(t *testing.T) {
 	archives := buildImages(t, vaultBinary(t))
 	k := kubetest.NewCluster(t, 3)
@@ -35,7 +35,8 @@ func TestPods(t *testing.T) {
 	values := strings.Replace(string(must(os.ReadFile(chart+"/values.yaml"))(t)), "  image: {repository: hashicorp/vault, tag: 1.20.1}", "  image: {repository: localhost/vault, tag: real}", 1)
 	check(t, os.WriteFile(chart+"/values.yaml", []byte(values), 0o600))
 
-	// HashiCorp's chart has no retry_join. A user who omits "raft join" gets a one-node cluster, and two pods with empty Raft files.
+	// HashiCorp's chart does not configure retry_join. A user who omits "raft join" therefore gets a one-node cluster, and the
+	// other two pods have empty Raft files.
 	for _, p := range []*pods{{name: "raft", count: 3, members: 3}, {name: "file", count: 1, members: 1}, {name: "unjoined", count: 3, members: 1}} {
 		t.Run(p.name, func(t *testing.T) {
 			p.terminal = terminal{dir: "../..", env: k.Env(), keys: &cluster.Keys{}}
@@ -130,8 +131,8 @@ func (p *pods) unsealFirst(t *testing.T, n int) {
 	}
 }
 
-// setUpVault initializes Vault and sets up Kubernetes auth. As in many tutorials, the token reviewer JWT is the token
-// of the pod vault-0.
+// setUpVault initializes Vault and sets up Kubernetes auth. As in many tutorials, token_reviewer_jwt is set to the
+// service account token of the pod vault-0.
 func (p *pods) setUpVault(t *testing.T) {
 	keys := must(p.client(t, 0).Sys().Init(&api.InitRequest{SecretShares: 5, SecretThreshold: 3}))(t)
 	*p.keys = cluster.Keys{Shares: keys.KeysB64, Threshold: 3, Root: keys.RootToken}
@@ -168,7 +169,7 @@ func (p *pods) logIn(t *testing.T) {
 	p.token = write(t, p.client(t, 0), "auth/kubernetes/login", fields{"role": "app", "jwt": p.output(t, "kubectl create token default -n default")}).Auth.ClientToken
 }
 
-// checkClient renews the client's token and reads its secret, through each Service.
+// checkClient connects through each Service in turn, renews the client's token, and reads the secret.
 func (p *pods) checkClient(t *testing.T, want string) {
 	t.Helper()
 	services := []string{"vault", "vault-active", "vault-standby"}

@@ -16,11 +16,11 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// servers are three nodes whose directories, configuration files and ports stay the same, whichever binary runs.
+// servers is a three-node cluster that can run Vault or Strongroom. Both use the same directories, configuration files and ports.
 type servers struct {
 	*cluster.Cluster
 	vault    string // Vault's binary
-	binary   string // the binary for the next start; "" means Strongroom
+	binary   string // the binary that the nodes run when they next start; empty for Strongroom
 	tlsDir   string
 	auditDir string
 }
@@ -28,7 +28,7 @@ type servers struct {
 // startVault starts an unsealed Vault cluster with Raft and TLS.
 func startVault(t *testing.T) *servers {
 	s := &servers{vault: vaultBinary(t), tlsDir: selfSigned(t, "server"), auditDir: t.TempDir()}
-	config := fmt.Sprintf("audit_directories = [%q]", s.auditDir) // as the guide says
+	config := fmt.Sprintf("audit_directories = [%q]", s.auditDir) // take-over-in-place.md tells users to add this setting
 	s.binary = s.vault
 	s.Cluster = cluster.NewWith(t, cluster.Options{Nodes: 3, Patience: 3, TLSDir: s.tlsDir, Config: config, Wrap: func(_ int, command []string) []string {
 		if s.binary != "" {
@@ -42,7 +42,8 @@ func startVault(t *testing.T) *servers {
 	return s
 }
 
-// unseal enters the keys on every node until the node is unsealed. A node that is still joining forgets or rejects the keys.
+// unseal submits the key shares to each node, and retries until that node is unsealed. A node that is still joining the
+// cluster forgets or rejects the shares.
 func (s *servers) unseal(t *testing.T) {
 	t.Helper()
 	for _, n := range s.Nodes {
@@ -98,7 +99,7 @@ func (s *servers) stop(t *testing.T) *cluster.Node {
 	return active
 }
 
-// start starts all nodes with the given binary; "" means Strongroom.
+// start starts all nodes with the given binary. If binary is empty, it starts Strongroom.
 func (s *servers) start(t *testing.T, binary string) {
 	t.Helper()
 	s.binary = binary
@@ -125,7 +126,8 @@ func (s *servers) vaultFiles(t *testing.T) map[string]string {
 	return files
 }
 
-// selfSigned returns a directory that contains tls.crt and tls.key. Either a client or a server on loopback can use the pair.
+// selfSigned returns a directory that contains tls.crt and tls.key. The certificate works as a client certificate, and as
+// a server certificate for loopback addresses.
 func selfSigned(t *testing.T, name string) (dir string) {
 	dir = t.TempDir()
 	check(t, cluster.WriteCertificate(dir, name))

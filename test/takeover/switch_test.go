@@ -7,8 +7,8 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// TestSwitch runs the guide's commands for moving to a new cluster while clients keep sending requests. It imports once from a
-// snapshot and once from a data directory.
+// TestSwitch runs the guide's commands for moving to a new cluster while clients keep sending requests. One subtest imports from a
+// snapshot, and the other from a data directory.
 func TestSwitch(t *testing.T) {
 	for _, source := range []string{"snapshot", "directory"} {
 		t.Run(source, func(t *testing.T) {

@@ -26,7 +26,7 @@ type workload struct {
 	auditFile string
 }
 
-// startWorkload configures Vault, logs in once with every method, and keeps those clients working.
+// startWorkload configures Vault, logs in once with every auth method, and starts clients that keep using those logins.
 func startWorkload(t *testing.T, s *servers) *workload {
 	root, identityDir := s.root(t), selfSigned(t, "app")
 	w := &workload{balancer: startBalancer(t, s.Nodes), auditFile: filepath.Join(s.auditDir, "audit.log")}
@@ -57,7 +57,7 @@ func startWorkload(t *testing.T, s *servers) *workload {
 	return w
 }
 
-// leaseDatabaseUser gets a database user for the application, and returns a loop that renews its lease.
+// leaseDatabaseUser gets a database user for the application, and returns a loop that renews the user's lease.
 func (w *workload) leaseDatabaseUser(t *testing.T, root, application *api.Client) *loop {
 	w.postgres = pgtest.New(t)
 	write(t, root, "sys/mounts/database", fields{"type": "database"})
@@ -71,14 +71,14 @@ func (w *workload) leaseDatabaseUser(t *testing.T, root, application *api.Client
 	w.lease = must(application.Logical().Read("database/creds/app"))(t)
 	return &loop{name: "database lease", work: func() error {
 		renewed, err := application.Sys().Renew(w.lease.LeaseID, 0)
-		if err == nil && (renewed.LeaseDuration > 1800 || renewed.LeaseDuration < 1700) { // the server deducts the time that the database call took
+		if err == nil && (renewed.LeaseDuration > 1800 || renewed.LeaseDuration < 1700) { // the server subtracts the duration of the database call from the 30m TTL
 			return fmt.Errorf("%w: renewed for %d seconds", errWrong, renewed.LeaseDuration)
 		}
 		return err
 	}}
 }
 
-// checkRevocation revokes the lease that Vault issued, and checks that its user is gone from PostgreSQL.
+// checkRevocation revokes the database lease that Vault issued, and checks that the lease's user is gone from PostgreSQL.
 func (w *workload) checkRevocation(t *testing.T, root *api.Client) {
 	t.Helper()
 	user := w.lease.Data["username"].(string)
@@ -99,7 +99,8 @@ func (w *workload) checkNewLogins(t *testing.T) {
 	}
 }
 
-// checkAudit checks the part of the audit log after offset. That part must contain the clients' requests, but no login and no secret.
+// checkAudit checks the audit log from byte offset to the end. Those entries must include the clients' requests, but no login
+// request and no plaintext secret.
 func (w *workload) checkAudit(t *testing.T, offset int64) {
 	t.Helper()
 	log := must(os.ReadFile(w.auditFile))(t)[offset:]

@@ -40,7 +40,7 @@ export function explain(error: unknown): { what: string; next?: string } {
     case 0:
       return {
         what: 'The server did not respond.',
-        next: 'Check that the server is running and that you are connected (a port-forward may have ended), then try again.',
+        next: 'Check that the server is running and that you can reach it, then try again. If you use a port-forward, it may have stopped.',
       }
     case 403:
       return {
@@ -54,7 +54,7 @@ export function explain(error: unknown): { what: string; next?: string } {
     case 429:
       return { what: text || 'Too many requests.', next: 'Wait a moment, then try again.' }
     case 503:
-      return { what: text || 'The server is unavailable.', next: 'It may be sealed or electing a new leader. Try again in a few seconds.' }
+      return { what: text || 'The server is unavailable.', next: 'The server may be sealed, or the cluster may be electing a new active node. Try again in a few seconds.' }
     default:
       return {
         what: text || `The server returned HTTP ${error.status}.`,

@@ -13,7 +13,7 @@ export async function passkey(needs: Needs, namespace: string, method: string, m
 
 /** Has the browser answer. Errors are for the reader. */
 export async function ask(question: Question, make: boolean): Promise<string> {
-  if (!window.isSecureContext) throw new Error('Passkeys require HTTPS. Open this page with https://.')
+  if (!window.isSecureContext) throw new Error('Passkeys require HTTPS. Open this page at an https:// address.')
   if (!window.PublicKeyCredential?.parseCreationOptionsFromJSON) throw new Error('This browser is too old for passkeys. Update it, or use another browser.')
   try {
     const answer = make

@@ -22,7 +22,7 @@ export function PgpKeys({ count, value, onChange }: { count: number; value: stri
           onChange={(v) => onChange(Array.from({ length: Math.max(count, value.length) }, (_, j) => (j === i ? v : (value[j] ?? ''))))}
         />
       ))}
-      <Note>A share can be decrypted only by its owner. Check that every owner still has the private key.</Note>
+      <Note>A share can be decrypted only by its owner. Check that every owner still has their PGP private key.</Note>
     </div>
   )
 }

@@ -67,7 +67,7 @@ export function Described({
     <>
       <Note>
         <p>
-          This form needs the server’s API description, but a policy denies your token access to it. Ask for “read” on{' '}
+          This form needs the server’s OpenAPI document, but a policy denies your token access to that document. Ask for “read” on{' '}
           <code className="break">sys/internal/specs/openapi</code>, or use the command line:
         </p>
         <p>

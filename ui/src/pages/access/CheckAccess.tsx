@@ -61,7 +61,7 @@ export function CheckAccess() {
             {needsName && (
               <TextField
                 label={target === 'role' ? 'Role' : 'Token accessor'}
-                hint={target === 'role' && 'Its name, or a path such as auth/kubernetes/role/app.'}
+                hint={target === 'role' && 'The role’s name, or a path such as auth/kubernetes/role/app.'}
                 value={input.name}
                 onChange={(name) => edit({ name })}
                 code

@@ -28,7 +28,7 @@ export function Authenticators({ namespace }: { namespace: string }) {
         {app.enrolled ? 'Replace…' : 'Set up…'}
       </Button>
     ) : (
-      <span className="small muted">An administrator can replace it.</span>
+      <span className="small muted">An administrator can replace this app’s secret.</span>
     )
   return (
     <Card title="Authenticator apps" flush={!!found.data?.length}>
@@ -38,7 +38,7 @@ export function Authenticators({ namespace }: { namespace: string }) {
             label="Authenticator apps"
             rows={apps}
             id={(app) => app.id}
-            empty={<p className="muted">You have no authenticator app. An administrator can enable these apps under “Second factors”.</p>}
+            empty={<p className="muted">You have no authenticator app. An administrator can enable authenticator apps on the “Second factors” page.</p>}
             columns={[
               { head: 'Name in the app', cell: (app) => <span className="break">{label(app)}</span> },
               { head: 'Status', cell: (app) => <Badge kind={app.enrolled ? 'good' : undefined}>{app.enrolled ? 'set up' : 'not set up'}</Badge> },
@@ -87,7 +87,7 @@ function Setup({ app, enrolment, current, namespace, onClose }: { app: App; enro
             code
           />
         )}
-        {!app.enrolled && <p className="small muted">Your sign-in asks for this code only if an administrator requires it.</p>}
+        {!app.enrolled && <p className="small muted">You are asked for a code at sign-in only if an administrator requires it.</p>}
       </ActForm>
     </Dialog>
   )

@@ -37,7 +37,7 @@ export function Passkeys({ namespace }: { namespace: string }) {
             label="Passkeys"
             rows={keys}
             id={(k) => k.id}
-            empty={<p className="muted">You have no passkeys. If an administrator requires passkeys, you create the first one when you sign in.</p>}
+            empty={<p className="muted">You have no passkeys. If an administrator requires passkeys, you are asked to create your first passkey when you sign in.</p>}
             columns={[
               { head: 'Name', cell: (k) => <span className="break">{called(k)}</span> },
               { head: 'For', cell: (k) => k.relying_party_name },
@@ -91,7 +91,7 @@ function Add({ keys, namespace, onClose, onDone }: { keys: Key[]; namespace: str
         {next ? (
           <>
             <p>Now create the new passkey on this device, another device or a security key.</p>
-            <TextField label="Name" hint="For example, the device that stores the passkey." value={name} onChange={setName} autoFocus />
+            <TextField label="Name" hint="For example, the name of the device that stores the passkey." value={name} onChange={setName} autoFocus />
           </>
         ) : (
           <>

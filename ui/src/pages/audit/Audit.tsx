@@ -24,7 +24,7 @@ export default function Audit() {
   const [, setTab] = useLinkedTab()
   return (
     <div>
-      <PageHead title="Audit" about="All requests and responses that the audit devices recorded. Secrets are stored as keyed hashes only." />
+      <PageHead title="Audit" about="All requests and responses that the audit devices recorded. In the log, secrets appear only as keyed hashes." />
       <Tabs
         label="About auditing"
         tabs={[
@@ -62,7 +62,7 @@ function NoLog() {
   return (
     <div className="card">
       <Empty icon="list" title="No audit log yet">
-        <p>This page searches the file of an audit device.</p>
+        <p>This page searches the log that a file audit device writes.</p>
         <Link className="button primary" to="/audit" search={{ tab: 'devices' }}>
           Go to devices
         </Link>

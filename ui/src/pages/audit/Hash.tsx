@@ -20,7 +20,7 @@ export function Hash({ onFind }: { onFind?: (hash: string) => void }) {
   }
   return (
     <div className="card pad stack">
-      <p className="muted">The log contains a keyed hash of each secret, token and accessor. Enter a known value to find where it was used.</p>
+      <p className="muted">The log contains a keyed hash of each secret, token and accessor. Enter the plaintext value to find the requests that used it.</p>
       {data?.length === 0 && <Note kind="warn">No audit device is enabled, so there is nothing to search.</Note>}
       <ActForm action="Compute the hash" disabled={!at || !input} onSubmit={async () => setHash((await write(`sys/audit-hash/${at}`, { input })).data.hash)}>
         <div className="columns">
@@ -32,7 +32,7 @@ export function Hash({ onFind }: { onFind?: (hash: string) => void }) {
               options={data.map((d) => ({ value: d.path, label: d.path }))}
             />
           ) : (
-            <TextField label="Device" hint="The device’s path in sys/audit." value={device} onChange={(d) => change(() => setDevice(d))} code />
+            <TextField label="Device" hint="The path at which the audit device is enabled." value={device} onChange={(d) => change(() => setDevice(d))} code />
           )}
           <SecretField
             label="Value"

@@ -37,7 +37,7 @@ export function Headers() {
             id={(h) => h.name}
             empty={
               <Empty icon="list" title="No recorded headers">
-                <p>For example X-Forwarded-For, which identifies clients behind a proxy.</p>
+                <p>For example, record X-Forwarded-For to identify clients behind a proxy.</p>
               </Empty>
             }
             columns={[
@@ -87,7 +87,7 @@ function Add({ onClose, onDone }: { onClose: () => void; onDone: () => Promise<v
         <Check checked={hmac} onChange={setHmac}>
           Record a keyed hash of the value
           <span className="muted small">
-            <br /> For headers that may contain secrets. Without this option, the value is logged in plain text and can be searched.
+            <br /> Select this for headers that may contain secrets. Without this option, the value is logged in plain text and can be searched.
           </span>
         </Check>
       </ActForm>

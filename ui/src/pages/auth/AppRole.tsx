@@ -100,7 +100,7 @@ export function AppRole({ at, role }: { at: string; role: string }) {
             writeIn('auth/approle', `auth/${at}/`, `role/${role}/secret-id-accessor/destroy`, { secret_id_accessor: ending }, confirmed).then(changed)
           }
         >
-          It can no longer be used to sign in.
+          The secret ID can no longer be used to sign in.
         </Confirm>
       )}
     </Card>

@@ -23,7 +23,7 @@ export function Config({ at, type }: { at: string; type: string }) {
               stored={stored}
               first={kind?.settings}
               merges={kind?.merges}
-              savedText={kind?.login ? 'Configuration saved. Test a sign-in to see whether it works.' : undefined}
+              savedText={kind?.login ? 'Configuration saved. To check the configuration, test a sign-in.' : undefined}
             />
           )}
         </Loaded>

@@ -62,7 +62,7 @@ function Item({ at, of, name }: { at: string; of: string; name?: string }) {
   if (!loading && !items)
     return (
       <Empty icon="user" title={mount ? `${at}/ has no ${of}` : `There is no auth method at ${at}/`}>
-        <p>{mount ? 'Check the address.' : 'It may have been disabled, or your policies give no access to it.'}</p>
+        <p>{mount ? 'Check the URL of this page.' : 'The auth method may have been disabled, or your policies do not give you access to it.'}</p>
       </Empty>
     )
   if (name && now === undefined && isForbidden(found.error) && mount?.type === 'approle') return <AppRoleCredentials at={at} name={name} />

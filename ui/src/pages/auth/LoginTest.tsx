@@ -30,8 +30,8 @@ export function LoginTest({ at, type }: { at: string; type: string }) {
       <p className="muted">
         This test signs in, and then immediately revokes the new token.{' '}
         {kubernetes
-          ? 'It checks that the server can reach the Kubernetes API and create TokenReviews, and that the role accepts this service account.'
-          : 'It checks that the server has the issuer’s keys and that the role accepts this token.'}{' '}
+          ? 'The sign-in checks that the server can reach the Kubernetes API and create TokenReviews. It also checks that the role accepts this service account.'
+          : 'The sign-in checks that the server has the issuer’s keys and that the role accepts this token.'}{' '}
         The audit log records the test like any other sign-in.
       </p>
       <ActForm action="Test" disabled={!chosen || !jwt.trim()} onSubmit={test}>

@@ -56,7 +56,7 @@ function Shown({ at }: { at: string }) {
               <div className="stack">
                 {!kinds[mount.type] && (
                   <Note>
-                    This method has no forms. Manage it with the CLI. <code>vault path-help auth/{at}</code> lists its paths.
+                    The UI has no forms for this auth method. Manage it with the CLI. <code>vault path-help auth/{at}</code> lists its paths.
                   </Note>
                 )}
                 <Card title="About this method">

@@ -30,7 +30,7 @@ export default function Methods() {
     <Loaded of={found}>
       {() => (
         <div>
-          <PageHead title="Auth methods" about="Auth methods verify the identity of users and applications. The roles of an auth method assign policies.">
+          <PageHead title="Auth methods" about="Auth methods verify the identity of users and applications. An auth method’s roles determine which policies a token gets.">
             {mayEnable && (
               <Button look="primary" icon="plus" onPress={() => setAsk({ what: 'enable' })} data-create>
                 Enable method
@@ -112,7 +112,7 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
               label="Type"
               value={type}
               onChange={setType}
-              hint={kinds[type]?.about ?? 'Your token is not allowed to list the types that this server supports.'}
+              hint={kinds[type]?.about ?? 'Your token is not allowed to list the auth method types that this server supports.'}
               code
             />
           )

@@ -92,14 +92,14 @@ export const kinds: Record<string, Kind> = {
     merges: true,
     settings: ['url', 'certificate', 'binddn', 'bindpass', 'userdn', 'userattr', 'groupdn', 'groupfilter', 'token_policies', 'token_ttl'],
     items: [
-      { path: 'groups', param: '{name}', one: 'group', many: 'groups', first: ['policies'], deleted: 'Its members can still sign in, without these policies.' },
+      { path: 'groups', param: '{name}', one: 'group', many: 'groups', first: ['policies'], deleted: 'The group’s members can still sign in, but no longer get its policies.' },
       {
         path: 'users',
         param: '{username}',
         one: 'user',
         many: 'users',
         first: ['policies', 'groups'],
-        deleted: 'The user can still sign in, with the policies of their directory groups only.',
+        deleted: 'The user can still sign in, but gets only the policies of their directory groups.',
       },
     ],
   },
@@ -111,10 +111,10 @@ export const kinds: Record<string, Kind> = {
     items: [
       mapping(
         'team',
-        'The team’s slug, as in its URL on GitHub. “default” applies to every member of the organization.',
-        'Its members can still sign in, without these policies.',
+        'The team’s slug, as in its URL on GitHub. Enter “default” to match every member of the organization.',
+        'The team’s members can still sign in, but no longer get its policies.',
       ),
-      mapping('user', 'The username on GitHub.', 'The user can still sign in, without these policies.'),
+      mapping('user', 'The username on GitHub.', 'The user can still sign in, but no longer gets these policies.'),
     ],
   },
   cert: {
@@ -134,7 +134,7 @@ export const kinds: Record<string, Kind> = {
     ],
   },
   token: {
-    about: 'Tokens created from other tokens. This method cannot be disabled.',
+    about: 'This method creates tokens from existing tokens. It cannot be disabled.',
     items: [
       {
         path: 'roles',

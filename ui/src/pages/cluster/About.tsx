@@ -18,7 +18,7 @@ const parts = queryOptions({
   staleTime: Infinity,
   queryFn: async ({ signal }) => {
     const answer = await fetch('/ui/licences.json', { signal })
-    if (!answer.ok) throw new Error('The list of components is missing. Rebuild the UI with make ui.')
+    if (!answer.ok) throw new Error('The list of components is missing. Rebuild the UI with “make ui”.')
     return (await answer.json()) as Part[]
   },
 })

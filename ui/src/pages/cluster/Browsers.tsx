@@ -77,7 +77,7 @@ function Cors() {
             >
               <TextArea
                 label="Allowed origins"
-                hint="One per line, such as https://console.example.com. * allows every website."
+                hint="One per line, such as https://console.example.com. Enter * to allow every website."
                 value={text}
                 onChange={setTyped}
                 rows={3}
@@ -144,7 +144,7 @@ function Headers() {
             id={(h) => h.name}
             empty={
               <Empty icon="code" title="No custom headers">
-                <p>For example Strict-Transport-Security, if the whole domain uses TLS.</p>
+                <p>For example, add Strict-Transport-Security if the whole domain uses TLS.</p>
               </Empty>
             }
             columns={[
@@ -178,7 +178,7 @@ function Headers() {
                   add(false)
                 }}
               >
-                <Note kind="warn">A Content-Security-Policy header replaces the UI’s strict default. An incorrect value can prevent the UI from loading.</Note>
+                <Note kind="warn">A Content-Security-Policy header replaces the UI’s strict default policy. An incorrect value can prevent the UI from loading.</Note>
                 <TextField label="Header" value={name} onChange={setName} code autoFocus />
                 <TextArea label="Values" hint="One per line." value={values} onChange={setValues} rows={2} code />
               </ActForm>

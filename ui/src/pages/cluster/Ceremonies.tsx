@@ -143,7 +143,7 @@ function Ceremony({
           onClose={() => cancel(undefined)}
           run={(confirmed) => remove(begin, confirmed, { body: { nonce: state?.nonce } }).then(again)}
         >
-          {proving ? 'The new shares are invalid: destroy them. The old ones stay valid.' : 'Shares entered so far are discarded. Nothing else changes.'}
+          {proving ? 'The new shares will never be valid: destroy them. The old shares stay valid.' : 'Shares entered so far are discarded. Nothing else changes.'}
         </Confirm>
       )}
       {cancelling === 'proof' && (
@@ -154,7 +154,7 @@ function Ceremony({
           onClose={() => cancel(undefined)}
           run={(confirmed) => remove(verify ?? begin, confirmed).then(again)}
         >
-          The new shares that were already entered must be entered again. The shares themselves do not change.
+          The share owners must enter their new shares again. The shares themselves do not change.
         </Confirm>
       )}
     </Card>
@@ -209,7 +209,7 @@ function Shares<T>({
           label={label}
           value={share}
           onChange={setShare}
-          hint="Each owner enters their share, either here or in another session with the same nonce."
+          hint="Each share owner enters one share, either on this page or from another session. All owners must use the same nonce."
         />
       </ActForm>
     </>
@@ -255,7 +255,7 @@ export function Rekey({ recovery, n, t }: { recovery: boolean; n: number; t: num
               Verify the new shares before the old ones stop working
               <span className="muted small">
                 <br />
-                This detects shares that were lost or copied incorrectly.
+                Verification detects shares that were lost or copied incorrectly.
               </span>
             </Check>
             <Check checked={pgp} onChange={setPgp}>
@@ -278,7 +278,7 @@ export function Rekey({ recovery, n, t }: { recovery: boolean; n: number; t: num
           <p>
             {made.verification_required
               ? 'These shares are not shown again. Give each share to its owner, who must then enter it here. The old shares stay valid until the new shares are verified.'
-              : 'The old shares no longer work. The new ones are not shown again: give each one to its owner.'}
+              : 'The old shares no longer work. The new shares are not shown again: give each share to its owner.'}
           </p>
           {!!made.pgp_fingerprints?.length && (
             <p>
@@ -306,7 +306,7 @@ export function GenerateRoot() {
         done={async (a) => {
           if (!otp)
             throw new Error(
-              `The token was created, but the one-time password is in the session that started the operation. Decode the token there: vault operator generate-root -decode=${a.encoded_token} -otp=…`,
+              `The token was created, but only the session that started the operation has the one-time password. Use that password to decode the token: vault operator generate-root -decode=${a.encoded_token} -otp=…`,
             )
           const answer = await request<SysDecodedToken>('POST', 'sys/decode-token', { body: { encoded_token: a.encoded_token, otp }, token: '' })
           setToken(answer.data.token)
@@ -320,14 +320,14 @@ export function GenerateRoot() {
               await started()
             }}
           >
-            <Note>Only this page has the one-time password that decodes the token. Keep this page open until all shares are entered.</Note>
+            <Note>The one-time password that decodes the token is kept only on this page. Keep the page open until all shares are entered.</Note>
           </ActForm>
         )}
       />
-      <Unsaved when={!!otp}>Only this page has the one-time password. Without that password, nobody can decode the new token.</Unsaved>
+      <Unsaved when={!!otp}>The one-time password is kept only on this page. Without that password, nobody can decode the new token.</Unsaved>
       {token && (
         <Made title="A root token" items={[{ name: 'Root token', value: token }]} onClose={() => setToken('')}>
-          It has full access and is not shown again.
+          This token has full access and is not shown again.
         </Made>
       )}
     </>
@@ -384,7 +384,7 @@ function Made({
           Saved
         </Button>
       </div>
-      <Unsaved when>These are not shown again.</Unsaved>
+      <Unsaved when>The values in this dialog are not shown again.</Unsaved>
     </Dialog>
   )
 }

@@ -51,7 +51,7 @@ export function Nodes() {
                   : `The cluster can survive the loss of ${pilot.failure_tolerance} more.`}
               </Note>
             ))}
-          {all.length === 1 && <Note>This cluster has one node. If it stops, no secrets are served. A cluster of three nodes survives the loss of one.</Note>}
+          {all.length === 1 && <Note>This cluster has one node. If that node stops, clients cannot read secrets. A cluster of three nodes survives the loss of one.</Note>}
           <div className="card">
             <div className="card-head">
               <h2>Nodes</h2>
@@ -139,7 +139,7 @@ export function Nodes() {
               onClose={close}
               run={(confirmed) => write('sys/storage/raft/remove-peer', { server_id: ask.node_id }, confirmed).then(changed)}
             >
-              It leaves the cluster immediately and cannot rejoin with its current data. Only remove nodes that are permanently lost.
+              The node leaves the cluster immediately and cannot rejoin with its current data. Remove a node only if it is permanently lost.
             </Confirm>
           )}
           {ask === 'step-down' && (
@@ -156,7 +156,7 @@ export function Nodes() {
                 })
               }
             >
-              A standby takes over within a second or two. Requests wait until then.
+              A standby takes over within a second or two. Requests wait until the standby is active.
             </Confirm>
           )}
           {ask === 'join' && <Join leader={rows.find((n) => n.leader)?.api?.api_address ?? location.origin} onClose={close} />}

@@ -63,7 +63,7 @@ export function Seal() {
           onClose={() => setAsk(false)}
           run={(confirmed) => write('sys/seal', {}, confirmed).then(() => undefined)}
         >
-          It discards its keys and serves no requests until {data.t}{' '}
+          The node discards its keys and serves no requests until {data.t}{' '}
           {data.recovery_seal ? 'recovery key shares are entered, or the server is restarted' : 'shares are entered again'}. If it is the active node, another
           node takes over.
         </Confirm>

@@ -33,7 +33,7 @@ export function Connection({ mount, name }: { mount: string; name: string }) {
         stored &&
         !type && (
           <Note>
-            This connection uses the plugin <code className="break">{String(stored.plugin_name)}</code>, which this page has no form for. Use{' '}
+            This connection uses the plugin <code className="break">{String(stored.plugin_name)}</code>. This page has no form for that plugin. Use{' '}
             <code>vault read</code> and <code>vault write</code> on <code className="break">{`${mount}config/${name}`}</code>.
           </Note>
         )

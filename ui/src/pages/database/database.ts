@@ -6,21 +6,21 @@ export const connections: Collection = {
   many: 'Connections',
   one: 'connection',
   about: 'A database’s address, and the account that manages the database’s users.',
-  deleted: 'The server can no longer delete the users created through this connection. Their leases remain until a connection with this name exists again.',
+  deleted: 'The server can no longer delete the users created through this connection. The leases of those users remain until you create a connection with the same name.',
 }
 export const roles: Collection = {
   id: 'roles',
   many: 'Roles',
   one: 'role',
-  about: 'Defines the users that are created on demand.',
-  deleted: 'Existing users are kept until their leases expire.',
+  about: 'A role defines the database users that are created on demand.',
+  deleted: 'Database users that this role created remain until their leases expire.',
 }
 export const staticRoles: Collection = {
   id: 'static-roles',
   many: 'Static roles',
   one: 'static role',
-  about: 'Permanent users with rotated passwords.',
-  deleted: 'Its database user keeps the current password, which can no longer be read here.',
+  about: 'A static role rotates the password of an existing database user.',
+  deleted: 'The database user keeps its current password, but you can no longer read that password here.',
 }
 
 export const isStatements = (name: string) => name.endsWith('_statements')

@@ -98,7 +98,7 @@ export function StaticCredentials({ mount, path, read }: { mount: string; path: 
   const found = useQuery({ queryKey: [...engineKey(mount), path], queryFn: async ({ signal }) => (await read(signal)).data, enabled: wanted, gcTime: 0 })
   if (!may) return null
   return (
-    <Card title="Credentials" about="The user of this static role and its current password.">
+    <Card title="Credentials" about="The username and current password of the account that this static role manages.">
       {!wanted ? (
         <Button onPress={() => want(true)}>Get credentials</Button>
       ) : (

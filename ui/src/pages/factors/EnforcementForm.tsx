@@ -49,7 +49,7 @@ export function EnforcementForm({ rule, onClose }: { rule?: MfaapiEnforcementInf
           onChange={set('mfa_method_ids')}
           options={known.map((m) => [m.id, `${kinds[m.type]}: ${called(m)}`])}
         />
-        <p className="muted">The rule applies to a login that matches any of these lists.</p>
+        <p className="muted">The rule applies to a login that matches an entry in any of the lists below.</p>
         <Checks label="Types of auth methods" value={lists.auth_method_types} onChange={set('auth_method_types')} options={types.map((t) => [t, t])} />
         <Checks
           label="Auth methods"

@@ -37,7 +37,7 @@ function Methods() {
       one="method"
       may={may}
       none="Start by creating a method: passkeys, or codes from an authenticator app."
-      gone="Users can no longer sign in with this method. Their passkeys or authenticator secrets for this method are deleted."
+      gone="Users can no longer sign in with this method. All passkeys or authenticator secrets that users enrolled in this method are deleted."
       columns={[
         { head: 'Kind', cell: (m) => kinds[m.type] ?? m.type },
         { head: 'Enrollment', cell: (m) => (m.enable_self_enrollment ? 'at the next sign-in' : 'by an administrator') },
@@ -62,7 +62,7 @@ function Enforcements() {
       one="rule"
       may={may}
       none={known.length ? 'Nobody needs a second factor.' : 'Create a method first.'}
-      gone="Logins that match no other rule will need only the password."
+      gone="A login will need only the password, unless it matches another rule."
       columns={[
         {
           head: 'Any of',

@@ -16,7 +16,7 @@ export default function Identity() {
     <div>
       <PageHead
         title="Entities and groups"
-        about="An entity represents a person or application across all auth methods. Groups assign policies to several entities."
+        about="An entity represents a person or application across all auth methods. A group assigns its policies to all of its members."
       />
       <Tabs
         label="About identity"
@@ -29,7 +29,7 @@ export default function Identity() {
   )
 }
 
-const texts = { entity: ['entities', 'Entities are created at the first sign-in.'], group: ['groups', 'A group assigns policies to its members.'] } as const
+const texts = { entity: ['entities', 'An entity is created when a user or application first signs in.'], group: ['groups', 'A group assigns policies to its members.'] } as const
 
 function List({ of }: { of: Of }) {
   const found = useQuery(named(of))

@@ -84,7 +84,7 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
           }}
         >
           {of === 'entity'
-            ? 'The entity’s policies and group memberships are removed immediately. The next sign-in creates a new entity without them.'
+            ? 'The entity’s policies and group memberships are removed immediately. The next sign-in creates a new entity that does not have those policies and memberships.'
             : 'Members lose the group’s policies on their next request.'}
         </Confirm>
       )}
@@ -122,12 +122,12 @@ function Form({ of, it, may, onDone }: { of: Of; it: Entity | Group; may: boolea
           await write(path, body(), (await reread(path)).checked)
           setSaved(typed)
           await onDone()
-          toast('Saved. Takes effect with the next request.')
+          toast('Saved. The change applies from the next request.')
         }}
       >
         <div className="form-grid">
           <TextField label="Name" value={name} onChange={setName} />
-          <TextArea label="Policies" hint="One per line. They are added to a token’s own policies." value={policies} onChange={setPolicies} rows={2} code />
+          <TextArea label="Policies" hint="One per line. These policies apply in addition to a token’s own policies." value={policies} onChange={setPolicies} rows={2} code />
           <TextArea label="Metadata" hint="key=value, one per line." value={metadata} onChange={setMetadata} rows={2} code />
           {internal && <Pick label="Member entities" of="entity" value={entities} onChange={setEntities} disabled={!may} />}
           {internal && <Pick label="Member groups" of="group" value={groups} onChange={setGroups} without={it.id} disabled={!may} />}
@@ -199,7 +199,7 @@ function AliasForm({
           code
         />
         {of === 'entity' && (
-          <TextArea label="Alias metadata" hint="key=value, one per line. Policy templates can use it." value={metadata} onChange={setMetadata} rows={2} code />
+          <TextArea label="Alias metadata" hint="key=value, one per line. Policy templates can use this metadata." value={metadata} onChange={setMetadata} rows={2} code />
         )}
       </ActForm>
     </Dialog>
@@ -289,7 +289,7 @@ function GroupAlias({ it, may, onDone }: { it: Group; may: boolean; onDone: () =
           ]}
         />
       ) : (
-        <p className="muted">An auth method provides the members of an external group. Choose the method and the group.</p>
+        <p className="muted">An external group gets its members from a group in an auth method. Choose the auth method and that group.</p>
       )}
       {ask === 'change' && <AliasForm of="group" it={it} alias={alias} onClose={() => setAsk(undefined)} onDone={onDone} />}
       {ask === 'remove' && alias && (
@@ -355,7 +355,7 @@ function Merge({ into, onClose, onDone }: { into: Entity; onClose: () => void; o
         onSubmit={async (guard) => {
           const confirmed = await guard.confirm({
             title: `Merge ${from.length} ${from.length === 1 ? 'entity' : 'entities'} into ${into.name}?`,
-            text: 'The merged entities are deleted, with their policies and metadata. This cannot be undone.',
+            text: 'The entities that you selected are deleted, along with their policies and metadata. This cannot be undone.',
             action: 'Merge',
           })
           await write('identity/entity/merge', { to_entity_id: into.id, from_entity_ids: from }, confirmed)
@@ -364,7 +364,7 @@ function Merge({ into, onClose, onDone }: { into: Entity; onClose: () => void; o
           onClose()
         }}
       >
-        <p className="muted">The selected entities are deleted, and their aliases and group memberships move to this entity. Their policies are not copied.</p>
+        <p className="muted">The selected entities are deleted, and their aliases and group memberships move to this entity. The policies of the deleted entities are not copied.</p>
         <Pick label="Entities to merge" of="entity" value={from} onChange={setFrom} without={into.id} />
       </ActForm>
     </Dialog>

@@ -9,17 +9,17 @@ export default function KubernetesEngine({ mount }: { mount: string }) {
     return (
       <ConfigPage
         mount={mount}
-        about="The Kubernetes API address, and the token used to create service accounts. If the server runs in a pod, empty fields default to the pod’s settings."
+        about="The address of the Kubernetes API, and the token that the engine uses to create service accounts. If this server runs in a pod, empty fields default to that pod’s API address, CA certificate and token."
         first={['kubernetes_host', 'kubernetes_ca_cert', 'service_account_jwt', 'disable_local_ca_jwt']}
       />
     )
   if (id === roles.id) return <Role key={path} mount={mount} name={name} />
   return (
-    <Overview mount={mount} about="Short-lived tokens for Kubernetes service accounts." collections={[roles]}>
+    <Overview mount={mount} about="This engine generates short-lived tokens for Kubernetes service accounts." collections={[roles]}>
       <ConfigSummary
         mount={mount}
         fields={['kubernetes_host']}
-        unset="No Kubernetes host is set. If the server runs in a pod, it can use that pod’s cluster."
+        unset="No Kubernetes host is set. If this server runs in a pod, the engine can use that pod’s cluster."
       />
     </Overview>
   )

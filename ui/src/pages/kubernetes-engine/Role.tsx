@@ -10,7 +10,7 @@ export const roles: Collection = {
   id: 'roles',
   many: 'Roles',
   one: 'role',
-  about: 'Defines the service account and the namespaces that tokens are generated for.',
+  about: 'A role defines which service account a token is for, and in which namespaces tokens can be generated.',
   deleted: 'Existing tokens and service accounts are kept until their leases expire.',
 }
 

@@ -22,7 +22,7 @@ function revocation(role?: Fields) {
   const kept = 'A token for an existing service account cannot be revoked: it works until it expires.'
   if (role && !role.service_account_name) return { text: deleted, done: 'Revoked. The service account was deleted.' }
   return {
-    text: role ? `Only the lease is removed. ${kept}` : `If the service account was generated, it is deleted. ${kept}`,
+    text: role ? `Only the lease is removed. ${kept}` : `If the engine generated the service account, that account is deleted. ${kept}`,
     done: `The lease was revoked. ${kept}`,
   }
 }
@@ -41,7 +41,7 @@ export function Token({ mount, role, stored }: { mount: string; role: string; st
   }
   return (
     <LeasedCredentials
-      about="Generates a service account token for you."
+      about="Generate a token for a Kubernetes service account."
       fields={fields}
       generate={generate}
       facts={(c) => [

@@ -50,7 +50,7 @@ export default function Kubernetes() {
               mounts={have?.secret}
               empty={
                 <Empty icon="search" title="No matches">
-                  <p>No reported resource matches this search in its name, kind, cluster or paths.</p>
+                  <p>No reported resource has this text in its name, kind, cluster or paths.</p>
                 </Empty>
               }
             />
@@ -91,7 +91,7 @@ function Recent({ since }: { since: string }) {
   if (now() - Date.parse(since) > settles) return null
   return (
     <Note>
-      The active node took over <When at={since} />. Reports are kept only in memory, so some may be missing. Operators report again within five minutes.
+      The active node took over <When at={since} />. Operator reports are kept only in memory, so this node may not have all of them yet. Each Kubernetes operator sends a new report within five minutes.
     </Note>
   )
 }
@@ -99,7 +99,7 @@ function Recent({ since }: { since: string }) {
 /** What cannot be here, so that nobody takes this page for all there is. */
 const Absent = () => (
   <p className="small muted">
-    A resource is not listed until it has signed in successfully, because the operator needs the resource’s own token to report it.{' '}
+    The operator reports each resource with that resource’s own token. A resource is therefore listed only after the operator has signed in for it.{' '}
     <code>kubectl get vault -A</code> lists all resources with their errors.
   </p>
 )
@@ -110,7 +110,7 @@ function TurnOn({ since }: { since: string }) {
       <Recent since={since} />
       <div className="card">
         <Empty icon="wheel" title="No operator reports to this server">
-          <p>If you set a cluster name, the operator reports which resources use secrets. It sends kinds, names, paths, versions and states, never values.</p>
+          <p>If you set a cluster name, the operator reports which resources use secrets. A report contains kinds, names, paths, versions and states, but never secret values.</p>
         </Empty>
         <div className="card-body">
           <Snippet
@@ -121,7 +121,7 @@ function TurnOn({ since }: { since: string }) {
           />
           <Absent />
           <p className="muted small">
-            Without the chart: <code>--report-as=prod</code>. This needs no additional policies.
+            If you do not use the chart, pass <code>--report-as=prod</code> to the operator. Reporting needs no additional policies.
           </p>
         </div>
       </div>

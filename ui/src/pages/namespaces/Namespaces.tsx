@@ -71,7 +71,7 @@ export default function Namespaces() {
             id={(n) => n.path}
             empty={
               <Empty icon="folder" title="No namespaces yet">
-                <p>Most clusters do not need namespaces. Policies can separate teams too.</p>
+                <p>Most clusters do not need namespaces. You can also separate teams with policies.</p>
               </Empty>
             }
             columns={[
@@ -124,7 +124,7 @@ export default function Namespaces() {
           onClose={() => end('')}
           run={(confirmed) => remove(`sys/namespaces/${ending}`, confirmed).then(changed)}
         >
-          Everything in it is deleted: secrets, policies, tokens and leases. This cannot be undone.
+          Everything in the namespace is deleted: secrets, policies, tokens and leases. This cannot be undone.
         </Confirm>
       )}
     </div>

@@ -52,7 +52,7 @@ function KeyWarning({ client }: { client: OidcapiClient }) {
   if (!key || allowsClient(key.allowed_client_ids as string[], client.client_id)) return null
   return (
     <Note kind="warn">
-      Nobody can sign in: the key <Link {...linksOf(mount, keys).page(client.key)}>{client.key}</Link> does not allow this client.
+      Nobody can sign in: the signing key <Link {...linksOf(mount, keys).page(client.key)}>{client.key}</Link> does not allow this client.
     </Note>
   )
 }

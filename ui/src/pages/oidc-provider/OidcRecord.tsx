@@ -48,8 +48,7 @@ function Client({ name }: { name: string }) {
   const stored = useQuery(record(mount, clients.id, name)).data as OidcapiClient | undefined
   const above = stored && (
     <p className="muted break">
-      This client is {stored.client_type}, and the key <Link {...linksOf(mount, keys).page(stored.key)}>{stored.key}</Link> signs its tokens. Neither can be
-      changed.
+      This client is {stored.client_type}, and the key <Link {...linksOf(mount, keys).page(stored.key)}>{stored.key}</Link> signs its tokens. You cannot change the client’s type or its key.
     </p>
   )
   return (
@@ -76,7 +75,7 @@ function RotateKey({ name }: { name: string }) {
       </Button>
       {asking && (
         <Confirm title={`Rotate the key ${name}?`} action="Rotate" look="primary" run={rotate} onClose={() => setAsking(false)}>
-          New tokens are signed with the next key pair. Existing tokens can still be verified until the verification TTL has passed.
+          New tokens are signed with the next key pair. Existing tokens can still be verified for the duration of the key’s verification TTL.
         </Confirm>
       )}
     </>

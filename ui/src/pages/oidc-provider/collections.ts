@@ -18,7 +18,7 @@ function collection(kind: string, rest: Omit<Collection, 'id' | 'one' | 'links'>
 export const clients = collection('client', {
   many: 'Clients',
   about: 'A client is an application, such as Grafana, whose users sign in with this server.',
-  deleted: 'Nobody can sign in to the application any more. Its client ID and secret are lost: a new client gets a different ID and secret.',
+  deleted: 'Nobody can sign in to the application any more. The client ID and secret are lost. If you create the client again, it gets a different ID and secret.',
 })
 
 export const providers = collection('provider', {
@@ -32,20 +32,20 @@ export const providers = collection('provider', {
 export const assignments = collection('assignment', {
   many: 'Assignments',
   about: 'An assignment lists the groups and entities that may sign in to a client.',
-  deleted: 'Its list of groups and entities is lost. You cannot delete an assignment while a client uses it.',
+  deleted: 'The assignment’s list of groups and entities is lost. You cannot delete an assignment while a client uses it.',
   builtIn: 'allow_all',
 })
 
 export const scopes = collection('scope', {
   many: 'Scopes',
   about: 'A scope adds claims, such as a name or groups, to ID tokens. To use a scope, add it to a provider.',
-  deleted: 'Its template is lost. You cannot delete a scope while a provider uses it.',
+  deleted: 'The scope’s claim template is lost. You cannot delete a scope while a provider uses it.',
 })
 
 export const keys = collection('key', {
   many: 'Keys',
   about: 'A key signs ID tokens, and is rotated automatically.',
-  deleted: 'Its private keys are lost, and tokens that it signed can no longer be verified. You cannot delete a key while a client or role uses it.',
+  deleted: 'The private keys are lost, and the tokens that they signed can no longer be verified. You cannot delete a key while a client or role uses it.',
   createNeeds: 'update',
   builtIn: 'default',
 })

@@ -12,12 +12,12 @@ export const clientForm = (isNew: boolean): FormLayout => ({
   hints: {
     redirect_uris: {
       title: 'Redirect URIs',
-      description: 'The application’s callback URLs. They must match exactly.',
+      description: 'The application’s callback URLs. A request’s redirect URI must match one of them exactly. For an HTTP loopback URL, the port may differ.',
       example: 'https://grafana.example.com/login/generic_oauth',
     },
     assignments: { description: 'Who may sign in. To allow only some people, first create an assignment.', input: AssignmentsInput },
     client_type: 'A confidential client gets a secret. Choose public for a CLI or a browser app. You cannot change this later.',
-    key: { title: 'Signing key', description: 'Signs the ID tokens. You cannot change this later.', input: KeyInput },
+    key: { title: 'Signing key', description: 'The key that signs the ID tokens. You cannot change this later.', input: KeyInput },
     id_token_ttl: 'Lifetime of ID tokens, at most the key’s verification TTL.',
     access_token_ttl: 'Lifetime of access tokens.',
   },
@@ -30,7 +30,7 @@ export const providerForm: FormLayout = {
   hints: {
     issuer: {
       description:
-        'A URL that works whichever node is active. The provider’s path is appended. Leave empty to use the active node’s address, which changes after a failover.',
+        'A URL that reaches the cluster no matter which node is active. The server appends the provider’s path to this URL. Leave empty to use the active node’s address, which changes after a failover.',
       example: 'https://vault.example.com:8200',
     },
     allowed_client_ids: { title: 'Allowed clients', description: 'The applications that may use this provider.', input: ClientsInput },
@@ -43,7 +43,7 @@ export const assignmentForm: FormLayout = {
   skip: ['name'],
   hints: {
     group_ids: { title: 'Groups', description: 'All members of these groups may sign in.', input: GroupsInput },
-    entity_ids: { title: 'Entities', description: 'These people may sign in too.', input: EntitiesInput },
+    entity_ids: { title: 'Entities', description: 'These entities may sign in, even if they are not in those groups.', input: EntitiesInput },
   },
 }
 
@@ -54,7 +54,7 @@ export const scopeForm: FormLayout = {
   begin: { template: '{\n  "name": {{identity.entity.name}},\n  "groups": {{identity.entity.groups.names}}\n}' },
   hints: {
     description: 'A note for administrators.',
-    template: 'The claims, as a JSON object. Write parameters without quotes, such as {{identity.entity.metadata.email}}.',
+    template: 'The claims, as a JSON object. Do not put quotes around a placeholder such as {{identity.entity.metadata.email}}.',
   },
 }
 

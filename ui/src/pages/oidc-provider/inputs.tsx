@@ -63,7 +63,7 @@ function Checkboxes({ options, none, ...props }: InputProps & { options: Option[
 
 export function AssignmentsInput(props: InputProps) {
   const { data, error } = useQuery(recordNames(mount, assignments.id))
-  if (error) return <Lines {...props} hint="Who may sign in. allow_all allows everybody." unit="name" />
+  if (error) return <Lines {...props} hint="The assignments that define who may sign in. The assignment “allow_all” allows everybody." unit="name" />
   return <Checkboxes {...props} options={data?.map((name) => ({ value: name, label: name === assignments.builtIn ? `Everybody (${name})` : name }))} />
 }
 

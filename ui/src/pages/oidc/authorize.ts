@@ -33,6 +33,6 @@ export async function authorize(provider: string, namespace: string, query: URLS
 /** Sends the browser back to the application. The server has compared the address with those that are registered. */
 export function leave(to: string) {
   const { href, protocol } = new URL(to)
-  if (protocol === 'javascript:' || protocol === 'data:') throw new Error('The server returned an invalid address.')
+  if (protocol === 'javascript:' || protocol === 'data:') throw new Error('The server returned an invalid redirect URL.')
   location.replace(href)
 }

@@ -15,7 +15,7 @@ import { EabKeys } from './EabKeys'
 import { EnableAcme } from './EnableAcme'
 import { settings, useRefresh } from './pki'
 
-const loopbackWarning = <Note kind="warn">Challenges may connect to this server’s loopback addresses. To prevent that, exclude 127.0.0.0/8 and ::1.</Note>
+const loopbackWarning = <Note kind="warn">To validate an ACME challenge, this server may connect to its own loopback addresses. To prevent that, exclude 127.0.0.0/8 and ::1.</Note>
 
 export function AcmeTab({ mount, may }: { mount: string; may: May }) {
   const status = useQuery({ ...acmeStatus(mount), enabled: may('config/acme', 'read') })
@@ -102,7 +102,7 @@ function Disable({ mount }: { mount: string }) {
       </Button>
       {asking && (
         <Confirm title="Disable ACME?" action="Disable" run={run} onClose={() => ask(false)}>
-          ACME clients can no longer renew their certificates. Their accounts and the settings are kept.
+          ACME clients can no longer renew their certificates. The ACME accounts and settings are kept.
         </Confirm>
       )}
     </>

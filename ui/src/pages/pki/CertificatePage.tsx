@@ -15,7 +15,7 @@ export function CertificatePage({ mount, serial }: { mount: string; serial: stri
   if (isMissing(found.error))
     return (
       <Empty icon="key" title="There is no such certificate">
-        <p>Either the issuing role does not store certificates, or a tidy deleted the certificate after it expired.</p>
+        <p>Either the role that issued the certificate does not store certificates, or a tidy operation deleted the certificate after it expired.</p>
       </Empty>
     )
   const name = commonName(found.data?.subject) || serial

@@ -23,12 +23,12 @@ export function CreateIntermediate({ mount }: { mount: string }) {
       <PageHead
         above={<Back mount={mount} />}
         title="Create an intermediate"
-        about="An intermediate is an issuer signed by another CA. With an intermediate, the root is not needed for daily use."
+        about="An intermediate is an issuer signed by another CA. The intermediate issues certificates, so you rarely need the root’s key."
       />
       <div className="stack">
         {csr ? (
           <Card title="1. Generate a CSR">
-            <Note>The CSR is not shown again. To have it signed elsewhere, download it now, and import the signed certificate here later.</Note>
+            <Note>The CSR is not shown again. To have another CA sign it, download the CSR now. Later, import the signed certificate here.</Note>
             <Pem title="CSR" text={csr} file="intermediate.csr" onSave={() => setDownloaded(true)} />
             <Unsaved when={!downloaded && !signed}>The CSR is not shown again. Download it first if you want to have it signed elsewhere.</Unsaved>
           </Card>

@@ -27,5 +27,5 @@ export function ImportForm({ mount, kind, action, ...input }: Input & { mount: s
 }
 
 export const IssuerNameField = (props: { value: string; onChange: (name: string) => void }) => (
-  <TextField {...props} label="Issuer name" hint="A short name for lists, roles and API paths." />
+  <TextField {...props} label="Issuer name" hint="A short name that identifies the issuer in lists, roles and API paths." />
 )

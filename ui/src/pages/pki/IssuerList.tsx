@@ -46,7 +46,7 @@ export function IssuerList({ mount }: { mount: string }) {
     ))
   const empty = (
     <Empty icon="server" title="No issuers yet">
-      <p>Issuers sign certificates. The engine needs a root, an intermediate or an imported CA.</p>
+      <p>Issuers sign certificates. This engine needs a root CA, an intermediate CA or an imported CA.</p>
     </Empty>
   )
   return (

@@ -15,8 +15,8 @@ export const roles: Collection = {
   id: 'roles',
   many: 'Roles',
   one: 'role',
-  about: 'A role defines the names and the lifetime of the certificates that it issues.',
-  deleted: 'Certificates issued with it stay valid until they expire or are revoked.',
+  about: 'A role limits the names that a certificate may contain, and sets the certificate’s lifetime.',
+  deleted: 'Certificates issued with this role stay valid until they expire or are revoked.',
 }
 
 /** The page of a role, or without `name` the form for a new one. */

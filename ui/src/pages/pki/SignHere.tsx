@@ -50,7 +50,7 @@ export function SignHere({ mount, csr, onSigned }: { mount: string; csr: string;
     await importing.signed(pem, name)
   }
   return (
-    <Card title="2. Sign it here" about="An issuer on this server signs the CSR, and the certificate is imported.">
+    <Card title="2. Sign it here" about="An issuer on this server signs the CSR. The signed certificate is then imported into this engine.">
       <ActForm action="Sign and import" onSubmit={sign}>
         <div className="form-grid">
           <Select label="Sign with" value={signer.value} onChange={choose} options={signers} />

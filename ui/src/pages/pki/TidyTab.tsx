@@ -56,7 +56,7 @@ function RunTidy({ mount }: { mount: string }) {
     toast(warnings?.some((text) => text.includes('still running')) ? 'A tidy is already running, so no new one was started.' : 'Tidy started.')
   }
   return (
-    <Card title="Tidy now" about="Expired certificates stay in storage until a tidy deletes them. A tidy runs in the background.">
+    <Card title="Tidy now" about="Expired certificates stay in storage until a tidy operation deletes them. The operation runs in the background.">
       <RequestForm
         mount={mount}
         route="tidy"

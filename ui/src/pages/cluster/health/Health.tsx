@@ -29,7 +29,7 @@ export default function Health() {
   const tooOld = isMissing(history.error)
   return (
     <div className="stack health">
-      {tooOld && <Note kind="warn">The node that responded runs an older release that keeps no history. Upgrade all nodes to keep the charts current.</Note>}
+      {tooOld && <Note kind="warn">The node that responded runs an older release, which keeps no metrics history. Upgrade all nodes to keep the charts current.</Note>}
       {tooOld ? history.data && <Dashboard history={history.data} /> : <Loaded of={history}>{(data) => <Dashboard history={data} />}</Loaded>}
     </div>
   )

@@ -75,7 +75,7 @@ const nodeLines = (report: HistoryReport, values: (node: HistoryNodeReport) => V
 
 function requestPanels(report: HistoryReport): Panel[] {
   const partial = report.requests.map((_, i) => report.nodes.some((node) => lacks(report, node, i)))
-  const empty = 'No data yet. The first point takes up to 15 seconds.'
+  const empty = 'No data yet. The first data point appears within 15 seconds.'
   const byNode = report.nodes.length > 1 ? nodeLines(report, (node) => perSecond(report, node.requests)) : []
   const total = { label: 'Total', values: perSecond(report, report.requests), color: '--chart-teal', filled: true }
   const latency = [
