@@ -54,7 +54,7 @@ func New() *Handler {
 		err = h.credit()
 	}
 	if err != nil {
-		panic("ui: this program was built with damaged files of the web UI: " + err.Error()) // every test of New would notice
+		panic("ui: the web UI files embedded in this binary are damaged: " + err.Error()) // every test of New would notice
 	}
 	return h
 }
@@ -150,7 +150,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case found && name != "":
 	case strings.HasPrefix(name, "assets/"): // of another version: a page instead would be taken for a script
-		http.Error(w, "not found: reload the page, the server has another version of the UI now", http.StatusNotFound)
+		http.Error(w, "not found: reload the page, because the server has a different version of the UI", http.StatusNotFound)
 		return
 	default:
 		f = h.files["index.html"]
@@ -184,7 +184,7 @@ func (f file) serve(w http.ResponseWriter, r *http.Request) {
 	case f.gz != nil:
 		var err error
 		if body, err = f.unpacked(); err != nil {
-			http.Error(w, "this file of the UI is damaged: install the program again", http.StatusInternalServerError)
+			http.Error(w, "this UI file is damaged: reinstall the server binary", http.StatusInternalServerError)
 			return
 		}
 	}

@@ -53,7 +53,7 @@ func Blocks(text string) ([]Block, error) {
 		}
 	}
 	if len(blocks) == 0 && first == nil {
-		first = errors.New("there is no PEM block, which starts with a line such as -----BEGIN CERTIFICATE-----")
+		first = errors.New("there is no PEM block: a PEM block starts with a line such as -----BEGIN CERTIFICATE-----")
 	}
 	return blocks, first
 }

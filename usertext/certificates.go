@@ -151,7 +151,7 @@ func CRLs(text string) ([]*x509.RevocationList, error) {
 func parseCRL(der []byte) (*x509.RevocationList, error) {
 	var signed struct{ Body, Algorithm, Signature asn1.RawValue }
 	if rest, err := asn1.Unmarshal(der, &signed); err != nil || len(rest) > 0 || len(signed.Body.Bytes) == 0 {
-		return nil, errors.New("not a single signed structure")
+		return nil, errors.New("the CRL is not exactly one signed ASN.1 structure")
 	}
 	if signed.Body.Bytes[0] == asn1.TagInteger {
 		return x509.ParseRevocationList(der)
@@ -179,9 +179,9 @@ func PublicKeyBlock(text string) (*pem.Block, error) {
 	case len(blocks) == 0 || errors.Is(err, ErrEncrypted):
 		return nil, err
 	case len(blocks) > 1:
-		return nil, fmt.Errorf("it contains %d PEM blocks: provide each key as a separate entry", len(blocks))
+		return nil, fmt.Errorf("the value contains %d PEM blocks: provide each key as a separate entry", len(blocks))
 	case !blocks[0].TrustedFor(AnyPurpose):
-		return nil, errors.New("its trust settings (TRUSTED CERTIFICATE) limit its use: to remove those settings, pass the certificate through openssl x509")
+		return nil, errors.New("the certificate has trust settings (TRUSTED CERTIFICATE) that limit its use: to remove those settings, pass the certificate through openssl x509")
 	}
 	return &blocks[0].Block, nil
 }

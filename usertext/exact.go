@@ -16,7 +16,7 @@ func Exact(content []byte) (string, error) {
 	case utf8.Valid(content):
 		return string(content), nil
 	case utf16Order(content) != nil:
-		return "", errors.New("it is UTF-16: save the file as UTF-8")
+		return "", errors.New("the input is UTF-16: save the file as UTF-8")
 	}
 	return "", notUTF8(content)
 }

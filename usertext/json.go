@@ -13,7 +13,7 @@ import (
 func Object(text string) (map[string]any, error) {
 	text = strings.TrimPrefix(text, mark)
 	if strings.TrimSpace(text) == "" {
-		return nil, errors.New("it is empty, but must be an object such as {\"key\": \"value\"}")
+		return nil, errors.New("the input is empty, but must be an object such as {\"key\": \"value\"}")
 	}
 	if err := CheckUnicode([]byte(text)); err != nil {
 		return nil, err
@@ -25,7 +25,7 @@ func Object(text string) (map[string]any, error) {
 		return nil, fault(text, err)
 	}
 	if object == nil {
-		return nil, errors.New("it is null, but must be an object such as {\"key\": \"value\"}")
+		return nil, errors.New("the input is null, but must be an object such as {\"key\": \"value\"}")
 	}
 	end := int(decoder.InputOffset())
 	if _, err := decoder.Token(); !errors.Is(err, io.EOF) {
@@ -44,9 +44,9 @@ func fault(text string, err error) error {
 		at := max(0, int(syntax.Offset)-1)
 		return fmt.Errorf("line %d: not JSON: %s", line(text[:min(at, len(text))]), cause(text, at, "a quote, comma or bracket is missing or misplaced"))
 	case errors.As(err, &kind):
-		return fmt.Errorf("it is a JSON %s, but must be an object such as {\"key\": \"value\"}", kind.Value)
+		return fmt.Errorf("the input is a JSON %s, but must be an object such as {\"key\": \"value\"}", kind.Value)
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		return errors.New("not JSON: it ends before its closing bracket, so the file may be truncated")
+		return errors.New("not JSON: the input ends before its closing bracket, so the file may be truncated")
 	}
 	return errors.New("not a JSON object")
 }
@@ -65,7 +65,7 @@ func cause(text string, at int, otherwise string) string {
 	case strings.HasPrefix(rest, "'"):
 		return "JSON requires double quotes, not single quotes"
 	case strings.HasPrefix(rest, "“"), strings.HasPrefix(rest, "”"), strings.HasPrefix(rest, "„"):
-		return "it has typographic quotes: use straight quotes"
+		return "JSON does not allow typographic quotes: use straight quotes"
 	case strings.HasPrefix(rest, "N"), strings.HasPrefix(rest, "I"), strings.HasPrefix(rest, "-I"):
 		return "JSON does not allow NaN or Infinity: use null or a quoted string"
 	case strings.HasPrefix(rest, "T"), strings.HasPrefix(rest, "F"):

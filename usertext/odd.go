@@ -8,9 +8,9 @@ import (
 // odd are characters that web pages and word processors put in the place of ordinary ones, and what to write instead.
 var odd = []struct{ characters, cause string }{
 	{"\u00a0\u2002\u2003\u2007\u2009\u202f\u3000", "a special space character: use an ordinary space"},
-	{"“”„‟«»", `a typographic quote: write "`},
-	{"‘’‚", "a typographic quote: use a straight quote"},
-	{"‐‑‒–—−", "a typographic dash: write -"},
+	{"“”„‟«»", `a typographic quote: replace it with a straight double quote (")`},
+	{"‘’‚", "a typographic quote: replace it with a straight quote"},
+	{"‐‑‒–—−", "a typographic dash: replace it with a hyphen (-)"},
 	{"\u200b\u200c\u200d\u2060\ufeff", "an invisible character: type the line again"},
 	{"\x00\x1b", "a control character: type the line again"},
 }

@@ -46,7 +46,7 @@ func utf16Order(content []byte) binary.ByteOrder {
 
 func decodeUTF16(content []byte, order binary.ByteOrder) (string, error) {
 	if len(content)%2 != 0 {
-		return "", errors.New("it is UTF-16 that ends in the middle of a character: the file is cut off")
+		return "", errors.New("the UTF-16 text ends in the middle of a character: the file is cut off")
 	}
 	units := make([]uint16, len(content)/2)
 	for i := range units {
@@ -69,7 +69,7 @@ func notUTF8(content []byte) error {
 		at += size
 	}
 	if bytes.IndexByte(content, 0) >= 0 {
-		return errors.New("it is binary, not text")
+		return errors.New("the input is binary, not text")
 	}
 	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8 (it may be Windows-1252 or Latin-1)", line(string(content[:at])))
 }

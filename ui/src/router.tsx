@@ -118,7 +118,7 @@ export const router = createRouter({
     <Front>
       <div className="front-card stack">
         <h1>Page not found</h1>
-        <p className="muted">Check the address. The page may belong to another version of Strongroom.</p>
+        <p className="muted">Check the address. The page may exist only in a different version of Strongroom.</p>
         <Link className="button primary wide" to="/secrets">
           Go to secrets
         </Link>

@@ -15,7 +15,7 @@ export function RootOnlyPages({ children }: { children: ReactNode }) {
       <PageHead title={entry.label} />
       <div className="card">
         <Empty icon={entry.icon} title="This page is in the root namespace">
-          <p>It applies to the whole cluster, with all its namespaces.</p>
+          <p>The page applies to the whole cluster, not to a single namespace.</p>
           {state.kind !== 'out' && state.who.home === '' && (
             <Link className="button" to="." search={(old) => ({ ...old, namespace: undefined })}>
               Open it there

@@ -46,7 +46,7 @@ export function useImport(mount: string) {
       const { data, warnings } = await writeIn('pki', mount, 'intermediate/set-signed', { certificate })
       warn(warnings)
       const id = data.imported_issuers.find((imported) => data.mapping[imported])
-      await finish(id, name, 'The input contains no new certificate that matches a key in this engine. Paste the certificate issued for this engine’s CSR.')
+      await finish(id, name, 'The input contains no new certificate that matches a key in this engine. Paste the certificate that the CA issued from this engine’s CSR.')
     },
     /** Imports certificates and keys. The name goes to the issuer that has a key, or else to the first. */
     bundle: async (bundle: string, name: string) => {
@@ -55,7 +55,7 @@ export function useImport(mount: string) {
       const id = data.imported_issuers.find((imported) => data.mapping[imported]) ?? data.imported_issuers[0]
       const completed = data.existing_issuers.find((existing) => data.imported_keys.includes(data.mapping[existing] ?? ''))
       if (!id && completed) return open(completed)
-      await finish(id, name, `The bundle contains no new CA certificate.${data.imported_keys.length > 0 ? ' Its private key was imported.' : ''}`)
+      await finish(id, name, `The bundle contains no new CA certificate.${data.imported_keys.length > 0 ? ' The private key in the bundle was imported.' : ''}`)
     },
   }
 }

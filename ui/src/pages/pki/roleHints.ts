@@ -14,12 +14,12 @@ const nameHints: Hints = {
   allowed_domains_template: { title: 'Allow templates in domains', description: 'Expands identity templates, such as {{identity.entity.name}}.' },
   allowed_uri_sans: { title: 'Allowed URIs', description: 'Use * as a wildcard.', example: 'spiffe://example.com/*' },
   allowed_uri_sans_template: { title: 'Allow templates in URIs', description: 'Expands identity templates in the allowed URIs.' },
-  allowed_other_sans: 'In the form OID;UTF8:value, with * as a wildcard. A single * allows all.',
-  allowed_serial_numbers: 'Serial numbers that a subject may contain. Use * as a wildcard.',
+  allowed_other_sans: 'Use the form OID;UTF8:value. In the value, * is a wildcard. A single * allows all custom SANs.',
+  allowed_serial_numbers: 'Values allowed in the subject’s serialNumber attribute. Use * as a wildcard.',
   allowed_user_ids: 'UID attributes that a subject may contain. Use * as a wildcard.',
   enforce_hostnames: 'Accepts only valid host names and email addresses.',
   require_cn: { title: 'Require a common name', description: 'Turn this off for clients that send only SANs, such as cert-manager.' },
-  cn_validations: { title: 'Common name formats', description: 'Use hostname, email or both. To accept any string, enter “disabled” and nothing else.' },
+  cn_validations: { title: 'Common name formats', description: 'Enter “hostname”, “email” or both. To accept any string, enter “disabled” and nothing else.' },
   use_csr_common_name: { title: 'Use the CSR’s common name', description: 'If this is off, the request must provide the common name.' },
   use_csr_sans: { title: 'Use the CSR’s SANs', description: 'If this is off, the request must provide the SANs.' },
   serial_number_source: {
@@ -35,17 +35,17 @@ const usageHints: Hints = {
   email_protection_flag: { title: 'For email', description: 'Adds the extended key usage EmailProtection.' },
   key_usage: 'Such as DigitalSignature, KeyAgreement or KeyEncipherment.',
   ext_key_usage: { title: 'Extended key usages', description: 'Such as TimeStamping or OCSPSigning.' },
-  ext_key_usage_oids: { title: 'Extended key usage OIDs', description: 'For usages that have no name.' },
+  ext_key_usage_oids: { title: 'Extended key usage OIDs', description: 'For usages that you cannot enter by name under “Extended key usages”.' },
   policy_identifiers: 'Certificate policies: one OID per line, or a JSON list of objects with oid, cps and notice.',
-  basic_constraints_valid_for_non_ca: { title: 'Add basic constraints', description: 'Certificates state CA:FALSE.' },
+  basic_constraints_valid_for_non_ca: { title: 'Add basic constraints', description: 'Adds the basic constraints extension, with CA:FALSE, to each certificate.' },
 }
 
 const otherHints: Hints = {
-  ttl: { description: 'Default lifetime. Empty or 0 uses the engine’s default.', example: '24h or 30d' },
-  max_ttl: { description: 'Maximum lifetime that can be requested. Empty or 0 uses the engine’s limit.', example: '90d' },
-  not_after: { title: 'Latest expiry date', description: 'No certificate is valid after this date, in UTC.', example: '2035-12-31T23:59:59Z' },
+  ttl: { description: 'Default lifetime. Leave empty or enter 0 to use the engine’s default.', example: '24h or 30d' },
+  max_ttl: { description: 'Maximum lifetime that can be requested. Leave empty or enter 0 to use the engine’s maximum.', example: '90d' },
+  not_after: { title: 'Latest expiry date', description: 'A date in UTC. No certificate from this role is valid after that date.', example: '2035-12-31T23:59:59Z' },
   not_before_duration: { title: 'Backdate by', description: 'Backdates certificates to allow for clock skew.', example: '30s or 5m' },
-  key_type: { description: 'With “Any”, the role only signs CSRs.', labels: { rsa: 'RSA', ec: 'EC', ed25519: 'Ed25519', any: 'Any' } },
+  key_type: { description: 'With “Any”, the role can sign CSRs but cannot generate private keys.', labels: { rsa: 'RSA', ec: 'EC', ed25519: 'Ed25519', any: 'Any' } },
   no_store: { title: 'Do not store certificates', description: 'Saves space, but you cannot list the certificates or revoke them by serial number.' },
   generate_lease: 'Each certificate gets a lease. Revoking the lease revokes the certificate.',
 }
@@ -55,7 +55,7 @@ function issuerHint(issuers: Issuer[], current: unknown): Hints[string] {
   const options = issuers.filter((i) => i.key_id).map((i) => [i.issuer_name && i.issuer_name === current ? i.issuer_name : i.id, i.label])
   const fallback = issuers.find((i) => i.is_default)
   const labels = Object.fromEntries([['default', fallback ? `Default (now ${fallback.label})` : 'Default'], ...options])
-  return { title: 'Issuer', description: 'Signs the certificates of this role.', enum: Object.keys(labels), labels }
+  return { title: 'Issuer', description: 'The CA that signs this role’s certificates.', enum: Object.keys(labels), labels }
 }
 
 export const roleHints = (issuers: Issuer[], currentIssuer: unknown): Hints => ({

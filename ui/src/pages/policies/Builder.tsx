@@ -56,7 +56,7 @@ function One({ number, rule, text, onChange }: { number: number; rule: Rule; tex
           </Check>
         ))}
       </div>
-      {rule.more && <p className="small muted">This rule has more settings, which are shown only in the text.</p>}
+      {rule.more && <p className="small muted">This rule has settings that this form cannot show. They appear only in the text of the policy.</p>}
     </fieldset>
   )
 }

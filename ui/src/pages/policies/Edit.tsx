@@ -75,7 +75,7 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
     setChanged(undefined)
     await client.invalidateQueries({ queryKey: ['policies'] })
     await client.invalidateQueries({ queryKey: ['capabilities'] })
-    toast(`Policy ${draft.name} saved. It takes effect with the next request.`)
+    toast(`Policy ${draft.name} saved. The policy applies to new requests immediately.`)
     if (!old) void navigate({ to: '/policies/edit/$name', params: { name: draft.name.toLowerCase() }, ignoreBlocker: true })
   }
   const markErrors = async (step: () => Promise<void>) => {
@@ -146,7 +146,7 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
           {(!old || maySave) && <Builder text={text} onChange={setText} paths={known ?? []} />}
         </div>
         <PathHints text={text} onChange={!old || maySave ? setText : undefined} />
-        {(!old || maySave) && <p className="small muted">Ctrl+Space completes paths and capabilities. Tab leaves the editor.</p>}
+        {(!old || maySave) && <p className="small muted">Ctrl+Space completes paths and capabilities. The Tab key moves the focus out of the editor.</p>}
         {changed !== undefined && (
           <Note kind="warn">
             <p>Someone else changed this policy since you opened it.</p>

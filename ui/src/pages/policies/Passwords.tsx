@@ -120,7 +120,7 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
           ) : (
             <Loading what="Loading the editor" />
           )}
-          {old && !may && <Note>Your token may read this but not change it.</Note>}
+          {old && !may && <Note>Your token is allowed to read this password policy but not to change it.</Note>}
         </ActForm>
         {old && <Sample name={old} stale={text !== base} />}
       </div>

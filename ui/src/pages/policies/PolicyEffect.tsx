@@ -9,7 +9,7 @@ export function PolicyEffect({ report }: { report: DryRun }) {
   return (
     <>
       <h3>Changed rules</h3>
-      {report.rules.length === 0 && <p className="muted">No rule changes.</p>}
+      {report.rules.length === 0 && <p className="muted">No rules are changed.</p>}
       <ReportRows label="Changed rules" rows={report.rules} name={(rule) => <code>{rule.path}</code>} details={describeRule} />
       <h3>Access to existing KV secrets</h3>
       {report.total === 0 && <p className="muted">{report.incomplete ? 'The check did not finish.' : 'Nobody gains or loses access.'}</p>}

@@ -17,7 +17,7 @@ export function PreviewDialog({ preview, onSave, onClose }: { preview: Preview; 
           </>
         ) : (
           <Note kind="warn">
-            <p>The effect could not be checked. You can still save.</p>
+            <p>The effect of this change could not be previewed. You can still save the policy.</p>
             <p>{explain(error).what}</p>
           </Note>
         )}

@@ -33,7 +33,7 @@ export function Tester({ accessor: given }: { accessor?: string }) {
   ]
   return (
     <div className="card pad stack">
-      <p className="muted">Check what a token may do, including the policies of its entity and groups.</p>
+      <p className="muted">Check what a token is allowed to do. The check includes the policies that the token gets from its entity and groups.</p>
       <ActForm action="Test" onSubmit={ask} disabled={paths.length === 0 || (whose === 'accessor' && !accessor) || (whose === 'token' && !token)}>
         <div className="columns">
           <Select

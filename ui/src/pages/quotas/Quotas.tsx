@@ -16,7 +16,7 @@ const texts = {
   'rate-limit': {
     one: 'rate limit',
     many: 'Rate limits',
-    none: 'A rate limit rejects requests from clients that send too many.',
+    none: 'A rate limit rejects requests when clients exceed the allowed request rate.',
     fields: ['path', 'rate', 'interval', 'block_interval', 'secondary_rate', 'role', 'inheritable'],
     shown: 3, // the others are folded
   },
@@ -40,7 +40,7 @@ export default function Quotas() {
   const mayConfig = useMay('sys/quotas/config', 'read')
   return (
     <div>
-      <PageHead title="Quotas" about="Limits for requests and leases. The most specific limit applies." />
+      <PageHead title="Quotas" about="Quotas limit the request rate and the number of leases. If several quotas of one type match a request, the most specific one applies." />
       <Tabs
         label="About quotas"
         tabs={[

@@ -20,7 +20,7 @@ export function Choose() {
     <>
       {wanted && (
         <Note>
-          To recover <code>{wanted.mount + wanted.path}</code>, load a snapshot from before it was deleted.
+          To recover <code>{wanted.mount + wanted.path}</code>, load a snapshot that was taken before the deletion.
         </Note>
       )}
       {mayList && <Scheduled />}
@@ -77,7 +77,7 @@ function Listing({ name }: { name: string }) {
     setLoading(url)
     void act.run(() => write(`${auto}/snapshot-load/${name}`, { url }, inRoot).then(afterLoad))
   }
-  if (mayRead === false) return <Empty icon="lock" title="Your token may not list this schedule’s snapshots" />
+  if (mayRead === false) return <Empty icon="lock" title="Your token is not allowed to list this schedule’s snapshots" />
   return (
     <Loaded of={found}>
       {(all) => (

@@ -65,7 +65,7 @@ export function Unload({ id }: { id: string }) {
             client.removeQueries({ queryKey: ['in-snapshot'] })
           }}
         >
-          Nobody can browse this snapshot or recover from it until it is loaded again. The snapshot itself and all live data are kept.
+          Nobody can browse this snapshot or recover from it until it is loaded again. Unloading does not delete the original snapshot or any live data.
         </Confirm>
       )}
     </>
@@ -86,7 +86,7 @@ export function InSnapshot({ children }: { children: (place: Place) => ReactNode
     <WithSnapshot>
       {(snapshot) =>
         snapshot?.status !== 'ready' ? (
-          <Unavailable title="No snapshot is loaded">It was unloaded, or it has expired.</Unavailable>
+          <Unavailable title="No snapshot is loaded">The snapshot was unloaded or has expired.</Unavailable>
         ) : (
           <div key={`${snapshot.snapshot_id} ${mount} ${path}`}>
             <Banner snapshot={snapshot} />
@@ -96,7 +96,7 @@ export function InSnapshot({ children }: { children: (place: Place) => ReactNode
                   children({ snapshot, source, path })
                 ) : (
                   <Unavailable title="This path is not mounted">
-                    To recover from <code className="break">{mount}</code>, first enable a mount of the same type at that path.
+                    To recover from <code className="break">{mount}</code>, first enable a mount at that path. The mount must have the same type as in the snapshot.
                   </Unavailable>
                 )
               }

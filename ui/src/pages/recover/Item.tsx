@@ -58,7 +58,7 @@ function Shown(place: Place) {
                 <Content source={source} name={name} data={data} />
               </div>
             ) : (
-              <NoValue place={place} title="This version was already deleted or destroyed" />
+              <NoValue place={place} title="This version was deleted or destroyed before the snapshot was taken" />
             )
           }
         </Loaded>
@@ -111,7 +111,7 @@ function RecoverItem({ snapshot, source, path, data, version }: Place & { data: 
     })
     await assertUnchanged(target, live)
     const response = await recover(target, conditions, confirmed).catch((e) => {
-      throw e instanceof ApiError && e.conflict ? new Error('Someone changed the live secret in the meantime, so nothing was recovered. Try again.') : e
+      throw e instanceof ApiError && e.conflict ? new Error('Someone changed the live secret after this page loaded it, so nothing was recovered. Try again.') : e
     })
     warn(response.warnings)
     setDone(response.data)
@@ -145,7 +145,7 @@ function RecoverItem({ snapshot, source, path, data, version }: Place & { data: 
 const changed = ({ outcome }: Result) => outcome === 'created' || outcome === 'updated'
 
 function outcomeText({ outcome, version }: Result, { kind }: Source) {
-  if (outcome === 'skipped') return `Nothing was changed: someone created this ${kind} in the meantime.`
+  if (outcome === 'skipped') return `Nothing was changed: someone created this ${kind} before you confirmed the recovery.`
   if (outcome === 'unchanged') return `Nothing to recover: the live ${kind} is already the same.`
   return version ? `Recovered as version ${version}.` : 'Recovered.'
 }
@@ -170,7 +170,7 @@ function Effect(props: { source: Source; data: Data; version?: number; live?: Se
         </p>
       ) : source.v2 ? (
         <p>
-          The value from the snapshot taken at {time} becomes version {result.version}, the current version. Clients that read this secret get that value.
+          The value in the snapshot from {time} is saved as version {result.version}. That version becomes current, so clients that read this secret get the recovered value.
         </p>
       ) : (
         <p>

@@ -78,7 +78,7 @@ function Sources({ all }: { all: Source[] }) {
           label="Paths in the snapshot"
           rows={all.filter((s) => s.kind === 'secret' || allows(have[s.mount], 'list', 'recover'))}
           id={(s) => s.mount}
-          empty={<Empty icon="lock" title="Your token may not recover anything here" />}
+          empty={<Empty icon="lock" title="Your token is not allowed to recover anything here" />}
           columns={[
             {
               head: 'Path',

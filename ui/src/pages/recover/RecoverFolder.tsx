@@ -38,7 +38,7 @@ export function RecoverFolder({ snapshot, source, path }: Place) {
         text: (
           <div className="stack-s">
             <p>
-              These secrets are missing, deleted or destroyed. They are restored to their values from <Moment at={snapshot.taken_at ?? ''} />:
+              These secrets are missing, deleted or destroyed in the live data. Recovery restores the values that they had on <Moment at={snapshot.taken_at ?? ''} />:
             </p>
             <Lines label="Secrets to recover" lines={plan.recovered} />
             <Rest tally={plan} />
@@ -61,7 +61,7 @@ export function RecoverFolder({ snapshot, source, path }: Place) {
           Recover this folder…
         </Button>
         {status && <Button onPress={() => running.current?.abort()}>Stop</Button>}
-        <span className="muted">{status || 'Restores missing secrets. No live value is replaced.'}</span>
+        <span className="muted">{status || 'Restores missing secrets. Existing values are not overwritten.'}</span>
       </div>
       {act.problem !== undefined && <Problem error={act.problem} />}
       {done && (

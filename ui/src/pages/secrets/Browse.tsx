@@ -61,7 +61,7 @@ function Folder({ kv, folder }: { kv: Kv; folder: string }) {
       ) : data.length === 0 ? (
         <div className="card">
           <Empty icon="key" title="No secrets here yet">
-            <p>{mayCreate ? 'Create the first one. Use slashes in its path for folders.' : 'There are no secrets that you can read.'}</p>
+            <p>{mayCreate ? 'Create the first secret. To put it in a folder, use slashes in its path.' : 'There are no secrets that you can read.'}</p>
           </Empty>
         </div>
       ) : (
@@ -96,7 +96,7 @@ function UnlistedFolder({ mount, folder, error }: { mount: string; folder: strin
     )
   return (
     <div className="card">
-      <Empty icon="lock" title="Your token may not list this folder">
+      <Empty icon="lock" title="Your token is not allowed to list this folder">
         {byPath}
         <OpenPath mount={mount} folder={folder} />
         <WhyDenied error={error} />

@@ -69,13 +69,13 @@ function Writer({ kv, path: fixed, folder = '', base, version }: { kv: Kv; path?
       <div className="stack">
         {version < 0 && (
           <Note kind="warn">
-            You can write this secret but not read it. {kv.v2 ? 'An existing secret is replaced only after you confirm.' : 'An existing secret is replaced.'}
+            You can write this secret but not read it. {kv.v2 ? 'If the secret already exists, you must confirm before it is replaced.' : 'If the secret already exists, saving replaces it.'}
           </Note>
         )}
         {isNew && (
           <TextField
             label="Path"
-            hint={`Relative to ${kv.mount}. Use slashes for folders.`}
+            hint={`Relative to ${kv.mount}. Separate folder names with slashes.`}
             value={name}
             onChange={setName}
             problem={bad ? badPathHint : undefined}

@@ -57,7 +57,7 @@ export default function Engines() {
               <Empty icon="key" title={filter ? 'No matches' : 'No engines yet'}>
                 <p>
                   {filter
-                    ? 'No path, type or description contains this text.'
+                    ? 'No engine has this text in its path, type or description.'
                     : mayEnable
                       ? 'Enable one. Most people start with key-value (kv).'
                       : 'Your policies give no access to any engine.'}
@@ -114,7 +114,7 @@ export default function Engines() {
               .then(() => toast(`${ask.path}/ disabled.`))
           }
         >
-          All its data is deleted: secrets, keys, roles and configuration. Its leases are revoked, including those of database users. This cannot be undone.
+          All of the engine’s data is deleted: secrets, keys, roles and configuration. The engine’s leases are revoked, including leases for database credentials. This cannot be undone.
         </Confirm>
       )}
     </div>

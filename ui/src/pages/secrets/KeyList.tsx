@@ -127,7 +127,7 @@ function AccessLink({ mount, path }: { mount: string; path: string }) {
       search={{ tab: 'access' }}
       preload={false}
       aria-label="Access"
-      title={`See who has access to ${path}, without reading it`}
+      title={`See who has access to ${path}. This does not read the secret.`}
     >
       <Icon name="people" />
     </Link>

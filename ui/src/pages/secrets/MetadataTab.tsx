@@ -38,7 +38,7 @@ function MetadataDetails({ kv, path, meta }: { kv: Kv; path: string; meta: Metad
         </div>
         {custom.length === 0 ? (
           <Empty icon="list" title="No custom metadata">
-            <p>Use it for notes that are not secret, such as an owner or a link.</p>
+            <p>Use custom metadata for notes that are not secret, such as an owner or a link.</p>
           </Empty>
         ) : (
           <dl className="pairs">
@@ -138,8 +138,8 @@ function MetadataForm({ kv, path, meta, onDone }: { kv: Kv; path: string; meta: 
         </div>
       </div>
       <div className="columns">
-        <TextField label="Versions to keep" type="number" min={0} hint="0 for the engine default." value={max} onChange={setMax} />
-        <TextField label="Delete versions after" hint="For example 720h, or 0s for never." value={after} onChange={setAfter} code />
+        <TextField label="Versions to keep" type="number" min={0} hint="Enter 0 to use the engine’s default." value={max} onChange={setMax} />
+        <TextField label="Delete versions after" hint="For example 720h. Enter 0s to use the engine’s setting." value={after} onChange={setAfter} code />
       </div>
       <Check checked={cas} onChange={setCas}>
         Require check-and-set: writes must specify the current version

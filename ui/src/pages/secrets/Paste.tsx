@@ -26,7 +26,7 @@ export function Paste({ onTake, onClose }: { onTake: (data: Data) => void; onClo
       <section onDragOver={(e) => e.preventDefault()} onDrop={drop} aria-label="Drop a file here">
         <TextArea
           label="Text of the file"
-          hint="Paste it, drop a file here, or choose one."
+          hint="Paste the text, drop a file here, or choose a file."
           value={text}
           onChange={setText}
           rows={8}

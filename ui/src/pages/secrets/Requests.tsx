@@ -26,8 +26,8 @@ export function Requests({ mount, type }: { mount: string; type: string }) {
         if (!one)
           return (
             <Note>
-              This engine has no forms: it is a plugin, or your token cannot read its API description. Manage it with the CLI.{' '}
-              <code>vault path-help {mount}</code> lists its paths.
+              The UI has no forms for this engine. Either the engine is a plugin, or your token cannot read the engine’s API description. Use the CLI instead.{' '}
+              <code>vault path-help {mount}</code> lists the engine’s paths.
             </Note>
           )
         return (

@@ -55,7 +55,7 @@ export function Taken({ kv, path, onClose }: { kv: Kv; path: string; onClose: ()
           {kv.mount}
           {path}
         </span>
-        . It was not changed, and your input is kept.
+        . That secret was not changed, and your input is still in the form.
       </p>
       <div className="buttons">
         <Button onPress={() => void navigate({ to: '/secrets/$mount/show/$', params: { mount: kv.mount, _splat: path }, ignoreBlocker: true })}>

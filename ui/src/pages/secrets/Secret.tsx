@@ -144,7 +144,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
                     <div className="card">
                       <Empty icon="trash" title={data.destroyed ? 'This version was destroyed' : 'This version was deleted'}>
                         <p>
-                          {data.destroyed ? 'Only a snapshot can restore its data.' : 'Its data is kept until it is destroyed.'}{' '}
+                          {data.destroyed ? 'You can recover this version’s data only from a snapshot.' : 'The data stays in storage until the version is destroyed.'}{' '}
                           <Badge kind={data.destroyed ? 'bad' : 'warn'}>{data.destroyed ? 'destroyed' : 'deleted'}</Badge>
                         </p>
                         {data.destroyed && <RecoverLink kv={kv} path={path} />}
@@ -227,7 +227,7 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
           run={(confirmed) => removeAll(kv, path, confirmed).then(changed).then(leave)}
           onClose={() => setAsk(undefined)}
         >
-          This cannot be undone. Applications that read it will fail.
+          This cannot be undone. Applications that read this secret will fail.
         </Confirm>
       )}
     </div>

@@ -27,7 +27,7 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
       {!wrapped ? (
         <>
           <p className="muted">
-            Creates a link that shows this version of the secret once. The recipient does not need to sign in. If the link does not work for the recipient, it
+            Creates a single-use link to this version of the secret. The recipient does not need to sign in. If the recipient cannot open the link, the link
             has expired or someone else has opened it.
           </p>
           <Select
@@ -62,7 +62,7 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
             <CopyButton text={link} what="the link" />
           </div>
           <p className="small muted">
-            On the command line: <code>{vaultCommand('unwrap', namespace)} TOKEN</code>, with the text after # as the token.
+            On the command line: <code>{vaultCommand('unwrap', namespace)} TOKEN</code>. Replace TOKEN with the part of the link after “#”.
           </p>
           <div className="buttons">
             <Button look="primary" onPress={onClose}>

@@ -28,7 +28,7 @@ export default function Unwrap() {
     } catch (e) {
       setProblem(
         e instanceof ApiError && (e.status === 400 || e.status === 403)
-          ? new Error('This link no longer works: it was already opened, or it has expired. If you did not open it, tell the sender immediately.')
+          ? new Error('This link no longer works: it was already opened, or it has expired. If you have not opened the link before, tell the sender immediately.')
           : e,
       )
     }
@@ -45,7 +45,7 @@ export default function Unwrap() {
           </>
         ) : (
           <>
-            <p className="muted">You can open it only once. Wait until you are ready to save its contents.</p>
+            <p className="muted">You can open the secret only once. Do not open it until you are ready to save its contents.</p>
             <SecretField label="Wrapping token" value={token} onChange={setToken} />
             {problem !== undefined && <Problem error={problem} />}
             <Button look="primary" wide busy={busy} isDisabled={!token.trim()} onPress={open}>

@@ -96,7 +96,7 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
           }
           onClose={() => setAsk(undefined)}
         >
-          Applications that read this version will fail. You can undelete it here.
+          Applications that read this version will fail. You can undelete the version on this tab.
         </Confirm>
       )}
       {ask?.kind === 'destroy' && (
@@ -111,7 +111,7 @@ export function Versions({ kv, path, meta, onOpen }: { kv: Kv; path: string; met
       )}
       {ask?.kind === 'rollback' && (
         <Confirm title={`Restore version ${ask.version}?`} action="Restore" look="primary" run={() => rollback(ask.version)} onClose={() => setAsk(undefined)}>
-          Its data is saved as version {meta.current_version + 1}. Existing versions do not change.
+          The data of this version is saved as a new version, {meta.current_version + 1}. Existing versions do not change.
         </Confirm>
       )}
     </div>

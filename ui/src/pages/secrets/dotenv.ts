@@ -35,11 +35,11 @@ export function parseEnv(file: string): Parsed {
     if (take(blank)) continue
     const where = `Line ${line}`
     const [, name, gap = ''] = take(assignment) ?? []
-    if (!name) throw new Error(`${where} is not NAME=value.`)
+    if (!name) throw new Error(`${where} is not in the form NAME=value.`)
     const read = /['"]/.test(text[at] ?? '') ? readQuoted(take) : readBare(gap + (take(restOfLine)?.[1] ?? ''))
-    if (!read) throw new Error(`${where}: the quotes around the value of ${name} do not match. Close them, and put nothing after them except a comment.`)
+    if (!read) throw new Error(`${where}: the quotes around the value of ${name} do not match. End the value with a matching quote. Only a comment can follow that quote.`)
     if (read.warning) warnings.push(`${where}, ${name}: ${read.warning}`)
-    if (values.has(name)) warnings.push(`${where}, ${name}: it is set twice. The last value is used.`)
+    if (values.has(name)) warnings.push(`${where}, ${name}: this key is set more than once. The last value is used.`)
     values.set(name, read.value)
   }
   return { data: Object.fromEntries(values), warnings }
@@ -66,8 +66,8 @@ function readQuoted(take: Take): Value | undefined {
 function readBare(rest: string): Value {
   const value = rest.replace(/[ \t]#[\s\S]*/, '').replace(/^[ \t]+|[ \t\r]+$/g, '')
   if (value.includes('#')) return { value, warning: '“#” was kept as part of the value. To start a comment, put a space before the “#”.' }
-  if (/^`.*`$|^[“”„‘’].*[“”‘’]$/.test(value)) return { value, warning: 'the quotes were kept as part of the value. To quote a value, use plain single quotes.' }
-  if (value !== value.trim()) return { value, warning: 'the value begins or ends with an invisible character, such as a no-break space. Nothing was removed.' }
+  if (/^`.*`$|^[“”„‘’].*[“”‘’]$/.test(value)) return { value, warning: 'the quotes were kept as part of the value. To quote a value, use straight single quotes.' }
+  if (value !== value.trim()) return { value, warning: 'the value begins or ends with an invisible character, such as a no-break space. That character was kept in the value.' }
   return { value }
 }
 
@@ -81,7 +81,7 @@ const shellVariable = new RegExp(
 
 function whyOmitted(key: string, value: string): string | undefined {
   if (!/^[A-Za-z_]\w*$/.test(key)) return 'Not a valid variable name'
-  if (shellVariable.test(key)) return 'Reserved by the shell'
+  if (shellVariable.test(key)) return 'The shell reserves this variable name'
   return value.includes('\0') ? 'Its value contains a NUL character' : undefined
 }
 

@@ -50,17 +50,17 @@ export function dataOf(draft: Draft): { data?: Data; problem?: string } {
   }
   const used = draft.rows.filter((r) => r.key !== '' || r.value !== '' || r.loadedKey === '')
   const unnamed = used.find((r) => r.key === '' && r.loadedKey !== '')
-  if (unnamed) return { problem: 'A value has no key. Enter a key or remove the row.' }
+  if (unnamed) return { problem: 'A row has a value but no key. Enter a key or remove the row.' }
   // The audit log hashes values but not keys, so PASSWORD=… must not be saved as a key.
   const line = draft.rows.findIndex((r) => r.key !== r.loadedKey && r.key.includes('=') && r.value === '')
-  if (line >= 0) return { problem: `Key ${line + 1} contains “=” and has no value. Move the value to its own field: keys appear in the audit log.` }
+  if (line >= 0) return { problem: `Key ${line + 1} contains “=” and has no value. Move the text after “=” to the value field, because key names appear unhashed in the audit log.` }
   const twice = used.find((r, i) => used.findIndex((o) => o.key === r.key) !== i)
   if (twice) return { problem: `The key “${twice.key}” exists twice.` }
   try {
     return { data: Object.fromEntries(used.map((r) => [r.key, r.json ? parse(r.value) : r.value])) }
   } catch {
     const wrong = used.find((r) => r.json && !isJSON(r.value))
-    return { problem: `“${wrong?.key}” must be JSON, such as 12, true or ["a"]. To store text instead, remove the key and add it again.` }
+    return { problem: `The value of “${wrong?.key}” must be JSON, such as 12, true or ["a"]. To store text instead, remove the key and add it again.` }
   }
 }
 

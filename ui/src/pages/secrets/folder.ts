@@ -18,7 +18,7 @@ export interface Steps {
 export async function transferFolder(kv: Kv, from: string, to: string, move: Confirmed | undefined, { signal, tell, only }: Steps) {
   const names = only ?? (await below(kv, from, '', signal))
   const sources = new Set(names.map((n) => from + n))
-  if (names.some((n) => sources.has(to + n))) throw new Error('The new folder overlaps with the old one. Choose another folder.')
+  if (names.some((n) => sources.has(to + n))) throw new Error('The destination overlaps the source: a copy would get the path of another secret that is being copied. Choose another folder.')
   const each = async (step: Parameters<Steps['tell']>[0], run: (source: string, target: string) => Promise<unknown>) => {
     for (const [i, name] of names.entries()) {
       signal.throwIfAborted()
@@ -35,7 +35,7 @@ export async function transferFolder(kv: Kv, from: string, to: string, move: Con
       return
     }
     if (!(await exists(kv, target))) return
-    if (!(await isCopy(kv, source, target))) throw new Error(`There is already another secret at ${kv.mount}${target}. Choose another folder.`)
+    if (!(await isCopy(kv, source, target))) throw new Error(`A different secret already exists at ${kv.mount}${target}. Choose another folder.`)
     settled.add(target)
   })
   await each('Copying', async (source, target) => {

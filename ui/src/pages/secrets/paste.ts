@@ -21,7 +21,7 @@ export function read(text: string): Parsed {
     return { data, warnings: [] }
   }
   const parsed = parseEnv(clean)
-  if (Object.keys(parsed.data).length === 0) throw new Error('The file has only comments, and no NAME=value.')
+  if (Object.keys(parsed.data).length === 0) throw new Error('The file contains only comments, and no line in the form NAME=value.')
   return parsed
 }
 

@@ -79,7 +79,7 @@ async function writeUnseen(kv: Kv, path: string, data: Data, guard: Guard) {
     if (!(e instanceof ApiError && e.conflict)) throw e
     await guard.confirm({
       title: `Replace ${path}?`,
-      text: 'This secret exists, and you may not read it. The new version has only the keys that you entered.',
+      text: 'This secret exists, but you are not allowed to read it. The new version will contain only the keys that you entered.',
       action: 'Replace',
       typed: path.split('/').at(-1),
     })
@@ -101,6 +101,6 @@ async function newer(kv: Kv, path: string): Promise<Seen> {
     const now = await readSecret(kv, path)
     return { data: now.data ?? {}, version: now.version }
   } catch (e) {
-    throw isForbidden(e) ? new Error('There is a secret at this path already, and your policies do not let you read it. It was not overwritten.') : e
+    throw isForbidden(e) ? new Error('There is a secret at this path already, and your policies do not let you read it. The existing secret was not overwritten.') : e
   }
 }

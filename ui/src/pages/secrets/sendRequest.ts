@@ -19,15 +19,15 @@ export interface Target {
   stores: boolean
 }
 
-const totpKey = 'The key’s shared secret is lost, because it cannot be exported. Authenticator apps that use this key must be set up again.'
+const totpKey = 'The key’s shared secret will be lost, and you cannot export a copy first. Authenticator apps that use this key must be set up again.'
 
 /** What a confirmation says is lost, by action, engine type and pattern. */
 const losses: Record<string, string> = {
   'Delete ssh config/ca':
-    'The private key of the CA is deleted. It cannot be exported, so only a snapshot can restore it. Hosts that trust this CA will refuse certificates from a new CA.',
-  'Replace ssh config/ca': 'A new key would replace the private key of the CA. The server refuses this until you delete the CA.',
-  'Delete ssh config/zeroaddress': 'The zero-address roles are limited to their own CIDR lists again.',
-  'Delete ssh roles/{role}': 'The role no longer signs keys or issues passwords. Certificates that it signed stay valid until they expire.',
+    'The private key of the CA is deleted. You cannot export that key, so a snapshot is the only way to get it back. Hosts that trust this CA will refuse certificates from a new CA.',
+  'Replace ssh config/ca': 'A new key would replace the private key of the CA. The server refuses a new key until you delete the current CA.',
+  'Delete ssh config/zeroaddress': 'The roles in this list no longer accept every IP address. Each role accepts only the addresses in its own CIDR list.',
+  'Delete ssh roles/{role}': 'The role no longer signs keys or issues passwords. Certificates that the role has signed stay valid until they expire.',
   'Delete totp keys/{name}': totpKey,
   'Replace totp keys/{name}': totpKey,
 }

@@ -10,7 +10,7 @@ export async function copySecret(kv: Kv, from: string, to: string) {
   if (!kv.v2) return writeSecret(kv, to, (await readSecret(kv, from)).data ?? {}, 0)
   const about = await settings(kv, from)
   const versions = readable(about)
-  if (versions.length === 0) throw new Error(`All versions of ${from} are deleted. Undelete one first.`)
+  if (versions.length === 0) throw new Error(`All versions of ${from} are deleted. Undelete a version first.`)
   await writeIn('kv-v2', kv.mount, `metadata/${to}`, carried(about), checked)
   for (const [written, version] of versions.entries()) {
     const { data } = await readSecret(kv, from, version)
@@ -22,7 +22,7 @@ export async function copySecret(kv: Kv, from: string, to: string) {
 export async function moveSecret(kv: Kv, from: string, to: string, confirmed: Confirmed) {
   await checkMovable(kv, from)
   await copySecret(kv, from, to)
-  if (!(await isCopy(kv, from, to))) throw new Error(`${from} changed while it was being copied, so both secrets were kept. Compare them and delete one.`)
+  if (!(await isCopy(kv, from, to))) throw new Error(`${from} changed while it was being copied, so the original and the copy were both kept. Compare the two secrets and delete one of them.`)
   await removeAll(kv, from, confirmed)
 }
 

@@ -26,7 +26,7 @@ export function BackupWarning() {
       <Note kind="warn">
         <p>
           <b>{data.offsite ? 'The off-site backup needs attention.' : 'There is no off-site backup.'}</b>{' '}
-          {data.offsite ? data.problem : 'If this cluster’s disks are lost, so are its secrets.'}
+          {data.offsite ? data.problem : 'If you lose this cluster’s disks, you lose all of its secrets.'}
         </p>
         {data.last_offsite_snapshot && (
           <p>

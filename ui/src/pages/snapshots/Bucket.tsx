@@ -21,7 +21,7 @@ export default function Bucket() {
       <PageHead
         above={<Trail steps={[{ label: 'Snapshots', link: back }]} />}
         title={name ?? 'Back up to a bucket'}
-        about="Snapshots in a bucket survive the loss of this cluster. The secrets in them are encrypted."
+        about="Snapshots in a bucket survive the loss of this cluster. The secrets in each snapshot are encrypted."
       />
       <MayWrite path={`${auto}/config/${name ?? draftOf('').name}`}>{name ? <Stored key={name} name={name} /> : <Form />}</MayWrite>
     </div>
@@ -36,7 +36,7 @@ function MayWrite({ path, children }: { path: string; children: ReactNode }) {
           children
         ) : (
           <Note>
-            Your token is not allowed to write this schedule. That requires “update” and “sudo” at <code>{path}</code>. Ask an administrator for access, or sign
+            Your token is not allowed to create or change this schedule. Saving a schedule requires “update” and “sudo” at <code>{path}</code>. Ask an administrator for access, or sign
             in with another token.
           </Note>
         )

@@ -75,9 +75,9 @@ function Credentials(props: Props) {
     keep:
       plan?.credentials_source === 'environment'
         ? 'The credentials come from the server’s environment.'
-        : 'The schedule has an access key, which is never shown.',
-    keys: 'The server stores the key encrypted, and never shows it again.',
-    environment: 'Every node needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or a pod identity.',
+        : 'The schedule keeps using its stored access key. The server never shows that key.',
+    keys: 'The server encrypts the access key before storing it, and never shows the key again.',
+    environment: 'Every node needs either a pod identity or the environment variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.',
   }
   return (
     <Card title="Credentials">
@@ -115,7 +115,7 @@ function Timing(props: Props) {
         <TextField
           {...field('retain')}
           label="Snapshots to keep"
-          hint={draft.onChange ? 'Hourly, daily and weekly snapshots are kept in addition to this number.' : undefined}
+          hint={draft.onChange ? 'In addition to this number of snapshots, the schedule keeps hourly, daily and weekly snapshots.' : undefined}
           inputMode="numeric"
           required
         />
@@ -123,12 +123,12 @@ function Timing(props: Props) {
       <Check checked={draft.onChange} onChange={(onChange) => set({ onChange })}>
         Also after each change
         <span className="muted small">
-          <br /> Triggered by changes to secrets, keys, policies, roles or mounts. Logins and renewals do not trigger a snapshot.
+          <br /> A change to a secret, key, policy, role or mount triggers a snapshot. Logins and renewals do not trigger a snapshot.
         </span>
       </Check>
       {draft.onChange && (
         <div className="form-grid">
-          <TextField {...field('delay')} label="Delay after a change" hint="In a large or busy cluster, the delay is longer." required />
+          <TextField {...field('delay')} label="Delay after a change" hint="In a large or busy cluster, the actual delay can be longer than this value." required />
         </div>
       )}
     </Card>

@@ -10,11 +10,11 @@ import { auto, locationOf } from './plans'
 
 function keysToKeep(seal?: SealStatus): [string, string] {
   const shares = `At least ${seal?.t} of the ${seal?.n} shares.`
-  if (!seal?.recovery_seal) return ['The unseal keys', `${shares} Without them, nobody can decrypt a snapshot.`]
-  if (seal.shares_unseal) return ['The recovery keys', `${shares} These shares can decrypt a snapshot, even if every other seal is lost.`]
+  if (!seal?.recovery_seal) return ['The unseal keys', `${shares} Without enough shares, nobody can decrypt a snapshot.`]
+  if (seal.shares_unseal) return ['The recovery keys', `${shares} The shares can decrypt a snapshot without any of the cluster’s other seals.`]
   // A TPM cannot open a snapshot on a new machine.
   const portable = { ...seal, seals: seal.seals?.filter((s) => s.type !== 'tpm') }
-  return ['The seal’s key', `The key of the ${autoSeals(portable)} seal, and the recovery keys. Recovery keys alone cannot decrypt a snapshot.`]
+  return ['The seal’s key', `Keep both the key of the ${autoSeals(portable)} seal and the recovery keys. Recovery keys alone cannot decrypt a snapshot.`]
 }
 
 /** Follows the setup of a bucket: what a restore needs, and what would be lost with the cluster. */
@@ -31,14 +31,14 @@ export function KeepOutside({ name, warnings }: { name: string; warnings: string
   return (
     <div className="stack">
       <div ref={top} tabIndex={-1}>
-        <Note kind="good">The bucket passed the test, and the schedule {name} is saved.</Note>
+        <Note kind="good">The server tested its access to the bucket, and saved the schedule {name}.</Note>
       </div>
       {warnings.map((text) => (
         <Note key={text} kind="warn">
           {text}
         </Note>
       ))}
-      <Card title="Keep these outside the cluster" about="A restore needs all three. Store them in a password manager or on paper, not only in this server.">
+      <Card title="Keep these outside the cluster" about="A restore needs all three items below. Store them in a password manager or on paper, not only as secrets in this cluster.">
         <Facts
           of={[
             [
@@ -50,10 +50,10 @@ export function KeepOutside({ name, warnings }: { name: string; warnings: string
                   {plan.aws_s3_region && `, region ${plan.aws_s3_region}`}
                 </span>
               ) : (
-                'Its name, prefix, endpoint and region.'
+                'The bucket name, prefix, endpoint and region.'
               ),
             ],
-            ['The bucket’s credentials', 'The access key ID and the secret access key. This server never shows them again.'],
+            ['The bucket’s credentials', 'The access key ID and the secret access key. The server does not show these credentials again.'],
             keysToKeep(seal),
           ]}
         />

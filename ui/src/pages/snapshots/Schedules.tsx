@@ -43,7 +43,7 @@ export function Schedules() {
         >
           {all.length === 0 && (
             <Empty icon="camera" title="No scheduled snapshots">
-              <p>Snapshots in a bucket survive the loss of the cluster. A local schedule writes them to a directory on the active node.</p>
+              <p>Snapshots in a bucket survive the loss of the cluster. A local schedule writes snapshots to a directory on the active node.</p>
             </Empty>
           )}
           {all.map((s) => (
@@ -122,13 +122,13 @@ function One({ name, plan, status }: Schedule) {
           onClose={close}
           run={(confirmed) => remove(`${auto}/config/${name}`, confirmed).then(changed)}
         >
-          No more snapshots are written there. Existing snapshots are kept.
+          The schedule stops taking snapshots. Existing snapshots are kept.
         </Confirm>
       )}
       {open === 'resume' && (
         <Confirm title={`Resume the schedule ${name}?`} action="Resume" onClose={close} run={() => write(`${auto}/resume/${name}`).then(changed)}>
-          This cluster was restored from a snapshot, and the original cluster wrote to the bucket afterwards. Resume only if the original cluster is shut down.
-          To keep both clusters, give this schedule another prefix.
+          This cluster was restored from a snapshot. The original cluster has written to the bucket since the restore. Resume only if the original cluster is shut down.
+          To keep both clusters running, give this schedule a different prefix in the bucket.
         </Confirm>
       )}
     </section>

@@ -45,7 +45,7 @@ function Take() {
         </Button>
       }
     >
-      <p className="muted">A snapshot contains all data, encrypted. Restoring it requires the unseal keys: store the keys separately from the snapshot.</p>
+      <p className="muted">A snapshot contains all of the cluster’s data in encrypted form. Restoring a snapshot requires the unseal keys: store the keys separately from the snapshot.</p>
       {act.problem !== undefined && <Problem error={act.problem} />}
     </Card>
   )
@@ -60,7 +60,7 @@ function Restore() {
   return (
     <Card title="Restore a snapshot">
       <p className="muted">
-        All changes since the snapshot are lost, including tokens and leases. The nodes may seal, and you may have to sign in again. To restore a single secret,{' '}
+        A restore discards all changes made after the snapshot was taken, including new tokens and leases. The nodes may seal, and you may have to sign in again. To restore a single secret,{' '}
         <Link to="/recover">recover it</Link> instead.
       </p>
       <div className="field">

@@ -14,7 +14,7 @@ export interface Provider {
 export const providers = {
   r2: {
     label: 'Cloudflare R2',
-    endpoint: { label: 'Account ID or S3 endpoint', hint: 'From R2’s overview page. For a bucket in a jurisdiction such as the EU, paste its S3 endpoint.' },
+    endpoint: { label: 'Account ID or S3 endpoint', hint: 'Copy the account ID from R2’s overview page. If the bucket is restricted to a jurisdiction, such as the EU, paste the bucket’s S3 endpoint instead.' },
     region: 'auto',
     pathStyle: true,
     keyHint: 'Create an R2 API token with “Object Read & Write” for this bucket only.',
@@ -28,15 +28,15 @@ export const providers = {
   },
   b2: {
     label: 'Backblaze B2',
-    endpoint: { label: 'Endpoint', hint: 'From the bucket’s page, such as s3.us-west-004.backblazeb2.com.' },
+    endpoint: { label: 'Endpoint', hint: 'Copy the endpoint from the bucket’s page in Backblaze. It looks like s3.us-west-004.backblazeb2.com.' },
     region: '',
     pathStyle: true,
-    keyHint: 'The keyID of an application key that may read and write this bucket. The master key does not work.',
+    keyHint: 'The keyID of an application key that may read and write this bucket. Backblaze’s master application key does not work here.',
   },
   minio: {
     label: 'MinIO or Garage',
     endpoint: { label: 'Endpoint', hint: 'Such as https://s3.example.com:9000. The service must run outside the cluster that you back up.' },
-    regionHint: 'Usually us-east-1 for MinIO, and garage for Garage.',
+    regionHint: 'Usually “us-east-1” for MinIO, and “garage” for Garage.',
     region: 'us-east-1',
     pathStyle: true,
     keyHint: 'The key must be allowed to read and write this bucket.',

@@ -40,9 +40,9 @@ function Trust({ mount, publicKey }: { mount: string; publicKey: string }) {
         <Snippet title="Download the key" text={downloadCa(location.origin, namespace, mount)} />
         <Snippet title="Add to sshd_config" text={`TrustedUserCAKeys ${trustedKeysFile}`} />
       </Card>
-      <Card title="Recognize hosts" about="If this CA signs host keys, SSH clients can trust those hosts without asking.">
+      <Card title="Recognize hosts" about="If this CA signs host keys, SSH clients can trust those hosts without asking the user to confirm a fingerprint.">
         <div className="form-grid">
-          <TextField label="Hosts" hint="Patterns, separated by commas." placeholder="*.example.com" value={hosts} onChange={setHosts} code />
+          <TextField label="Hosts" hint="Host name patterns, separated by commas." placeholder="*.example.com" value={hosts} onChange={setHosts} code />
         </div>
         <Snippet title="Add to known_hosts" text={`@cert-authority ${patterns.join(',') || '*.example.com'} ${publicKey}`} />
       </Card>
@@ -66,8 +66,8 @@ function DeleteCa({ mount }: { mount: string }) {
       </Button>
       {asking && (
         <Confirm title={`Delete the CA of ${mount}?`} action="Delete" typed={mount.slice(0, -1)} onClose={() => setAsking(false)} run={run}>
-          The private key is lost. It cannot be exported, so only a snapshot can restore it. No key can be signed until you set up a new CA, and every host must
-          then trust the new one. Existing certificates stay valid on hosts that trust the old key.
+          The CA’s private key is deleted. You cannot export that key, so a snapshot is the only way to get it back. This engine cannot sign keys until you set up a new CA. Every host must
+          then trust the new CA. Existing certificates stay valid on hosts that trust the old key.
         </Confirm>
       )}
     </>

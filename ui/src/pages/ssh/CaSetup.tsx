@@ -13,7 +13,7 @@ import { newKeyFields } from './IssueKey'
 const importSchema: Schema = {
   required: ['private_key'],
   properties: {
-    private_key: { type: 'string', description: 'In the format that ssh-keygen writes, without a passphrase.', example: '-----BEGIN OPENSSH PRIVATE KEY-----' },
+    private_key: { type: 'string', description: 'Use the format that ssh-keygen writes. The key must not have a passphrase.', example: '-----BEGIN OPENSSH PRIVATE KEY-----' },
   },
 }
 
@@ -47,7 +47,7 @@ export function CaSetup({ mount }: { mount: string }) {
       </div>
     )
   return (
-    <Card title="Set up the CA" about="The CA’s key signs all certificates of this engine. Its private key can never be exported.">
+    <Card title="Set up the CA" about="The CA signs every certificate that this engine issues. The CA’s private key can never be exported.">
       <ActForm action={`${label} CA`} fields={fields} onSubmit={create}>
         <div>
           <Segments label="Source of the key" value={source} options={options} onChange={setSource} />

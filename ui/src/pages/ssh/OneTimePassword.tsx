@@ -28,7 +28,7 @@ export function OneTimePassword({ mount, role, stored }: RoleUse) {
         ['Log in', <Copyable text={`ssh ${c.port === 22 ? '' : `-p ${c.port} `}${destination(c.username, c.ip)}`} what="command" />],
         ['Password', <Hidden text={c.key} what="password" />],
       ]}
-      revocation={() => ({ text: 'The password stops working. Open SSH sessions continue.', done: 'The password was revoked.' })}
+      revocation={() => ({ text: 'The password stops working. SSH sessions that are already open stay connected.', done: 'The password was revoked.' })}
     >
       <div className="form-grid">
         <SchemaForm schema={schema} values={values} onChange={setValues} only={fields} />

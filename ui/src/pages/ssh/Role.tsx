@@ -13,7 +13,7 @@ const keyTypes = [
   { value: 'ca', label: 'Certificates (ca)' },
   { value: 'otp', label: 'One-time passwords (otp)' },
 ]
-const typeHints = { ca: 'Hosts trust the CA, and need no other software.', otp: 'Hosts check each password with vault-ssh-helper.' }
+const typeHints = { ca: 'Hosts only have to trust the CA. They need no additional software.', otp: 'Hosts check each password with vault-ssh-helper.' }
 
 /** What a role is used for. `id` is the first segment of the route. */
 const uses = [

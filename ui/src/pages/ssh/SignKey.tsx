@@ -52,7 +52,7 @@ function PublicKeyField({ value, onChange }: { value: string; onChange: (key: Ke
   const [refusal, setRefusal] = useState<string>()
   const accept = (key: KeyInput) => {
     const isPrivate = isPrivateKey(key.text)
-    setRefusal(isPrivate ? 'This is a private key. It was not sent. Use the file whose name ends in .pub.' : undefined)
+    setRefusal(isPrivate ? 'This is a private key. The key was not sent to the server. Use the file whose name ends in .pub.' : undefined)
     onChange(isPrivate ? { text: '' } : key)
   }
   const load = async (file?: File) => {

@@ -16,7 +16,7 @@ function principalsHint(forHost: boolean, stored?: Fields) {
   if (forHost) return `Host names, separated by commas.${stored?.allowed_domains ? ` Allowed domains: ${stored.allowed_domains}.` : ''}`
   const allowed = stored?.allowed_users && stored.allowed_users !== '*' ? ` Allowed: ${stored.allowed_users}.` : ''
   const fallback = !stored ? ' Defaults to the role’s default user.' : stored.default_user ? ` Defaults to ${stored.default_user}.` : ''
-  return `Users to log in as, separated by commas.${allowed}${fallback}`
+  return `The user names that the certificate can log in as. Separate them with commas.${allowed}${fallback}`
 }
 
 /** The fields that signing and issuing share, plus `more`. They are not from the OpenAPI document, which a policy may deny. */
@@ -28,7 +28,7 @@ export function useCertificateRequest(stored: Fields | undefined, more: Schema['
       valid_principals: { type: 'string', title: 'Principals', description: principalsHint((edits.cert_type ?? usualType) === 'host', stored) },
       ttl: { type: 'string', format: 'duration', description: 'Leave empty to use the role’s default.' },
       cert_type: { type: 'string', title: 'Certificate type', enum: ['user', 'host'], default: usualType },
-      key_id: { type: 'string', description: 'Hosts log this ID. Only some roles let you choose it.' },
+      key_id: { type: 'string', description: 'An SSH host logs this ID when the certificate is used. Only some roles let you choose the ID.' },
       extensions: { type: 'object', description: 'Such as {"permit-pty": ""}. Leave empty to use the role’s defaults.' },
       critical_options: { type: 'object', description: 'Such as {"force-command": "uptime"}. Leave empty to use the role’s defaults.' },
       ...more,
@@ -43,7 +43,7 @@ export function useCertificateRequest(stored: Fields | undefined, more: Schema['
     props: { schema, values, onChange: setEdits, first, rest: names.filter((name) => !first.includes(name)) },
     body() {
       const misplaced = names.find((name) => isPrivateKey(values[name] ?? ''))
-      if (misplaced) throw new FieldError(misplaced, 'This is a private key. It was not sent.')
+      if (misplaced) throw new FieldError(misplaced, 'This is a private key. The key was not sent to the server.')
       return toBody(schema, values)
     },
   }

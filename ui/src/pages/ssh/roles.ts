@@ -7,30 +7,30 @@ export const roles: Collection = {
   many: 'Roles',
   one: 'role',
   about: 'A role defines the users and hosts that a certificate or password can be issued for.',
-  deleted: 'The role no longer signs keys or issues passwords. Certificates that it signed stay valid until they expire.',
+  deleted: 'The role no longer signs keys or issues passwords. Certificates that the role has signed stay valid until they expire.',
   replaces: true,
   createNeeds: 'update',
 }
 
 export type KeyType = 'ca' | 'otp'
 
-const template = 'Expand templates such as {{identity.entity.name}}.'
+const template = 'Expand identity templates, such as {{identity.entity.name}}.'
 
 const common: Hints = {
   default_user: { description: 'Used if a request does not specify a user.', example: 'ubuntu' },
   default_user_template: { title: 'Templates in the default user', description: template },
-  allowed_users: { description: 'Users that a request can specify, separated by commas. A single * allows any.', example: 'ubuntu,deploy' },
+  allowed_users: { description: 'A comma-separated list of the users that a request can specify. A single * allows any user.', example: 'ubuntu,deploy' },
   allowed_users_template: { title: 'Templates in allowed users', description: template },
-  ttl: 'Default lifetime. 0 uses the mount’s default.',
-  max_ttl: 'Maximum lifetime. 0 uses the mount’s maximum.',
+  ttl: 'Default lifetime. Enter 0 to use the mount’s default.',
+  max_ttl: 'Maximum lifetime. Enter 0 to use the mount’s maximum.',
 }
 
 const ofCertificates: Hints = {
   allow_user_certificates: 'Sign user keys, so that hosts accept those users.',
   allow_host_certificates: 'Sign host keys, so that clients recognize those hosts.',
-  allowed_domains: { description: 'Host domains, separated by commas. A single * allows any.', example: 'example.com' },
-  allow_subdomains: 'Allow hosts below these domains.',
-  allow_bare_domains: 'Allow the domains themselves.',
+  allowed_domains: { description: 'The domains that host certificates can be issued for, separated by commas. A single * allows any domain.', example: 'example.com' },
+  allow_subdomains: 'Allow host names that are subdomains of an allowed domain.',
+  allow_bare_domains: 'Allow a host name that exactly matches an allowed domain.',
   allowed_domains_template: { title: 'Templates in allowed domains', description: template },
   allow_empty_principals: 'Dangerous: a certificate without principals may be valid for every user or host.',
   allowed_critical_options: { description: 'Separated by commas. Leave empty to allow any.', example: 'force-command,source-address' },
@@ -39,7 +39,7 @@ const ofCertificates: Hints = {
     example: 'permit-pty,permit-port-forwarding',
   },
   default_critical_options: 'Used if a request has no critical options.',
-  default_extensions: 'Used if a request has no extensions. A terminal needs permit-pty.',
+  default_extensions: 'Used if a request has no extensions. An interactive shell requires the “permit-pty” extension.',
   default_extensions_template: { title: 'Templates in default extensions', description: template },
   allow_user_key_ids: { title: 'Allow custom key IDs', description: 'A request may choose the key ID that hosts log.' },
   key_id_format: { description: 'May use {{token_display_name}}, {{role_name}} and {{public_key_hash}}.' },

@@ -16,14 +16,14 @@ export default function StalePage() {
       <PageHead
         above={<Trail steps={[{ label: 'Secrets', link: { to: '/secrets' } }]} />}
         title="Stale secrets"
-        about="KV secrets that are expired, due for rotation or unread. Secrets with a certificate that expires soon are listed too."
+        about="KV secrets that have expired, are due for rotation, or have not been read recently. Secrets with a certificate that expires soon are listed too."
       />
       <div className="stack">
         <div className="card pad">
           <ActForm action="Apply" onSubmit={submit}>
             <div className="columns">
               <TextField label="Path" hint="A mount or folder. Leave empty for all." {...bind('path')} code data-search />
-              <TextField label="Days without a read" hint="0 turns this check off." type="number" min={0} required {...bind('unread_days')} />
+              <TextField label="Days without a read" hint="Enter 0 to skip the check for unread secrets." type="number" min={0} required {...bind('unread_days')} />
               <TextField label="Certificates that expire within" hint="For example 30d." required {...bind('expires_within')} code />
             </div>
           </ActForm>

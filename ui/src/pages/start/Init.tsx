@@ -34,7 +34,7 @@ export default function Init({ onFounding }: { onFounding: (on: boolean) => void
     !Number.isInteger(t) || t < 1 || t > n
       ? `Between 1 and ${n}.`
       : n > 1 && t === 1
-        ? `With a threshold of 1, any single share ${auto && !status?.shares_unseal ? 'is enough' : 'unseals the server'}. Use a threshold of at least 2, or create only one share.`
+        ? `With a threshold of 1, any single share ${auto && !status?.shares_unseal ? 'can authorize operations such as creating a root token' : 'unseals the server'}. Use a threshold of at least 2, or create only one share.`
         : undefined
 
   const submit = async (e: FormEvent) => {
@@ -87,14 +87,14 @@ export default function Init({ onFounding }: { onFounding: (on: boolean) => void
               All data is encrypted. This server unseals automatically with its <b>{autoSeals(status)}</b> seal. The recovery key shares authorize operations
               such as creating a root token or changing the seal.{' '}
               {status.shares_unseal
-                ? 'The shares can also unseal a server whose seals fail, and decrypt every snapshot. Anyone with enough shares can therefore decrypt a stolen disk.'
+                ? 'The shares can also decrypt every snapshot, and can unseal a server if its seals fail. Anyone with enough shares can therefore decrypt a stolen disk.'
                 : status.type === 'multiseal'
-                  ? 'They do not replace the seals: if the keys of all seals are lost, the data is lost.'
-                  : 'They do not replace the seal: if its key is lost, the data is lost.'}
+                  ? 'The shares cannot replace the seals: if the keys of all seals are lost, the data is lost.'
+                  : 'The shares cannot replace the seal: if the seal’s key is lost, the data is lost.'}
             </>
           ) : (
             <>
-              All data is encrypted with a key that is split into shares. A minimum number of shares is needed to unseal a server after each restart. Give each
+              All data is encrypted with a key that is split into shares. The threshold is the number of shares needed to unseal a server after each restart. Give each
               share to a different person.
             </>
           )}
@@ -123,7 +123,7 @@ export default function Init({ onFounding }: { onFounding: (on: boolean) => void
           <PgpKeys count={n} value={keys} onChange={setKeys} />
           <TextArea
             label="Public key for the root token"
-            hint={`Optional. If empty, the token is shown unencrypted. ${pgpHint}`}
+            hint={`Optional. If you leave this empty, the root token is shown unencrypted. ${pgpHint}`}
             code
             rows={2}
             value={rootKey}

@@ -32,11 +32,11 @@ export default function Join({ onBack }: { onBack: () => void }) {
     <form className="front-card stack" onSubmit={submit} aria-labelledby="join">
       <div className="stack-s">
         <h1 id="join">Join a cluster</h1>
-        <p className="muted">Enter the address of any unsealed node. Then unseal this node with the keys of the cluster.</p>
+        <p className="muted">Enter the address of any unsealed node. Then unseal this node with the cluster’s key shares.</p>
       </div>
       <TextField
         label="Node address"
-        hint="For example https://vault-0.example.com:8200. This node must be able to reach it."
+        hint="For example https://vault-0.example.com:8200. This node must be able to reach that address."
         value={address}
         onChange={setAddress}
         code
@@ -48,7 +48,7 @@ export default function Join({ onBack }: { onBack: () => void }) {
         <div className="stack more">
           <TextArea
             label="CA certificate"
-            hint="In PEM format. Needed if this machine does not trust the certificate of that node."
+            hint="In PEM format. Required if this node does not trust the TLS certificate of the node that you entered above."
             code
             rows={3}
             value={authority}

@@ -37,13 +37,13 @@ export function Keep({ founded, onKept }: { founded: Founded; onKept: () => void
       <div className="stack-s">
         <h1 id="keep">Save these now</h1>
         <Note kind="warn">
-          They are not shown again and cannot be recovered. {founded.threshold} of the {founded.shares.length} shares{' '}
+          The key shares and the root token are not shown again and cannot be recovered. {founded.threshold} of the {founded.shares.length} shares{' '}
           {!founded.recovery ? 'unseal the cluster' : founded.sharesUnseal ? 'unseal the cluster and decrypt every snapshot' : 'authorize recovery operations'}.
-          Store them in different places.
+          Store each share in a different place.
         </Note>
         {founded.encrypted && (
           <Note>
-            The shares are encrypted. Send each one to its owner, who decrypts it with <code className="nowrap">{decryptWith}</code>.
+            The shares are encrypted. Send each share to its owner. The owner decrypts the share with <code className="nowrap">{decryptWith}</code>.
             {founded.rootEncrypted ? ' The root token is encrypted too.' : ' The root token is not encrypted.'}
           </Note>
         )}
@@ -73,7 +73,7 @@ export function Keep({ founded, onKept }: { founded: Founded; onKept: () => void
         ))}
       </ul>
       <p className="small muted">
-        {founded.recovery ? 'The server is unsealed. Sign in next.' : `Next, enter ${founded.threshold} of the shares to unseal the server.`} Revoke the root
+        {founded.recovery ? 'The server is unsealed. The next step is to sign in.' : `Next, enter ${founded.threshold} of the shares to unseal the server.`} Revoke the root
         token once another way to sign in is set up.
       </p>
       <Button look="primary" wide isDisabled={left > 0} onPress={onKept}>

@@ -29,7 +29,7 @@ export default function OidcCallback() {
     <Front>
       <div className="front-card">
         {outcome === 'late' ? (
-          <Note kind="warn">The sign-in page is no longer open. Close this window and sign in again.</Note>
+          <Note kind="warn">The page where you started signing in is no longer open. Close this window and sign in again.</Note>
         ) : outcome === 'taken' ? (
           <p role="status">You are signed in. You can close this window.</p>
         ) : (

@@ -6,7 +6,7 @@ import { Moment } from '../../kit/When'
 const headlines: Record<string, string> = {
   waiting: 'This node is waiting to restore from a bucket.',
   'no-snapshot': 'The bucket has no snapshot to restore.',
-  restored: 'This node has a restored snapshot.',
+  restored: 'A snapshot was restored to this node.',
 }
 
 /** Says that the node waits for a bucket, or has a restored snapshot. The server's warnings say what to do next. */
@@ -40,7 +40,7 @@ export function Restoring({ status: { restore, warnings } }: { status: SysSealSt
 export function RestoreInstead() {
   return (
     <div className="stack-s">
-      <p className="small muted">Lost a cluster? Don’t create keys. Restore its snapshot here from a bucket or a file, then enter the old unseal keys:</p>
+      <p className="small muted">To replace a lost cluster, do not create new keys. Restore a snapshot to this node from a bucket or a file, then enter the lost cluster’s unseal keys:</p>
       <Snippet title="Restore command" text={'vault operator raft snapshot \\\n  restore s3://BUCKET/PREFIX'} plain />
     </div>
   )

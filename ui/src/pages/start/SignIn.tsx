@@ -36,7 +36,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
   const stop = useRef<AbortController>(undefined)
   const [factor, setFactor] = useState<{ needs: Needs; namespace: string; done: (token: string) => void; cancel: () => void }>()
   const prove: Prove = (needs, namespace) =>
-    new Promise<string>((done, fail) => setFactor({ needs, namespace, done, cancel: () => fail(new Error('The second step was not finished.')) })).finally(() =>
+    new Promise<string>((done, fail) => setFactor({ needs, namespace, done, cancel: () => fail(new Error('Multi-factor authentication was not completed.')) })).finally(() =>
       setFactor(undefined),
     )
 
@@ -145,14 +145,14 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
         />
       )}
       <Credentials way={way} field={field} />
-      {way.value === other && <TextField label="Mount path" hint="Relative to auth/." value={mount ?? way.mount} onChange={setMount} code required />}
+      {way.value === other && <TextField label="Mount path" hint="The path of the auth method, without the “auth/” prefix." value={mount ?? way.mount} onChange={setMount} code required />}
       <details>
         <summary className="small muted">More options</summary>
         <div className="stack more">
           {anywhere && way.value !== other && (
             <TextField
               label="Mount path"
-              hint="Relative to auth/. Change it if the method is enabled at another path."
+              hint="Omit the “auth/” prefix. Change this only if the auth method is enabled at a different path."
               value={mount ?? way.mount}
               onChange={setMount}
               code
@@ -160,7 +160,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
           )}
           <TextField
             label="Namespace"
-            hint={locked ? 'The namespace of your token. The page that you have open stays in its own namespace.' : 'Leave empty for the root namespace.'}
+            hint={locked ? 'The namespace of your token. Signing in does not change the namespace of the page that you have open.' : 'Leave empty for the root namespace.'}
             value={typed}
             onChange={setTyped}
             onBlur={() => setNamespace(trim(typed))}
@@ -181,7 +181,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
         Only this tab; reloading signs me out
         <span className="muted small">
           <br />
-          Keeps the token off this computer’s disk.
+          The token is not saved to this computer’s disk.
         </span>
       </Check>
       {problem !== undefined && <Problem error={problem} />}
@@ -244,7 +244,7 @@ function Credentials({
           <TextArea
             {...field(
               'jwt',
-              way.kind === 'jwt' ? { label: 'JWT' } : { label: 'Service account token', hint: 'kubectl create token NAME -n NAMESPACE prints one.' },
+              way.kind === 'jwt' ? { label: 'JWT' } : { label: 'Service account token', hint: 'To get a token, run “kubectl create token NAME -n NAMESPACE”.' },
             )}
             rows={4}
             code
@@ -262,11 +262,11 @@ function Credentials({
 function refused(e: unknown, kind: Kind) {
   if (!(e instanceof ApiError)) return e
   if (kind === 'token' && e.status === 403)
-    return new Error('Invalid token. It may have expired or been revoked, or belong to another namespace (see "More options") or server.')
+    return new Error('Invalid token. The token may have expired or been revoked. It may also belong to another server or namespace: check the namespace under "More options".')
   if (kind === 'cert' && e.status === 400)
     return new Error(
       'No role accepts your browser’s certificate, or the browser sent none. Import a certificate that a role accepts, restart the browser, and choose that certificate when asked.',
     )
-  if (e.status === 403 || e.status === 404) return new Error('Sign-in failed. Check your credentials, the mount path, and the namespace in "More options".')
+  if (e.status === 403 || e.status === 404) return new Error('Sign-in failed. Check your credentials and the mount path. Also check the namespace under "More options".')
   return e
 }

@@ -20,7 +20,7 @@ export default function Start() {
   const mayListStale = useMayListStale()
   return (
     <div>
-      <PageHead title="Start" about="What you can use, and what needs attention." />
+      <PageHead title="Start" about="An overview of what your token can access, and of any problems that need attention." />
       <div className="stack">
         <BackupWarning />
         {inRoot && <SealSummary />}
@@ -83,7 +83,7 @@ function Recently() {
     <Card title="Recent secrets">
       {all.length === 0 && (
         <p className="muted">
-          What you open in this tab is listed here. <Link to="/secrets">Browse the secrets</Link>
+          Secrets that you open in this browser tab are listed here. <Link to="/secrets">Browse the secrets</Link>
         </p>
       )}
       <ul className="steps" hidden={all.length === 0}>

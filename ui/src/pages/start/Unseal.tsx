@@ -21,7 +21,7 @@ export default function Unseal({ status }: { status: SysSealStatus }) {
       const now = await request<SysSealStatus>('POST', 'sys/unseal', { token: '', body })
       client.setQueryData(sealStatus.queryKey, now)
       if ('key' in body && now.sealed && now.progress > 0 && now.progress === status.progress)
-        setProblem(new Error('This share was already entered. Enter another one.'))
+        setProblem(new Error('This share was already entered. Enter a different share.'))
       setShare('')
     } catch (e) {
       setProblem(e)
@@ -39,7 +39,7 @@ export default function Unseal({ status }: { status: SysSealStatus }) {
       <div className="front-card stack">
         <h1>This node was removed</h1>
         <Note kind="bad">
-          It is no longer part of its cluster and cannot be unsealed. To rejoin, stop it, delete its data and start it again. Its data is in the subdirectory
+          This node is no longer part of its cluster and cannot be unsealed. To rejoin, stop the node, delete its data and start the node again. The data is in the subdirectory
           “strongroom” of the storage directory. If there is no such subdirectory, delete everything in the storage directory.
         </Note>
       </div>
@@ -62,13 +62,13 @@ export default function Unseal({ status }: { status: SysSealStatus }) {
         <Restoring status={status} />
         {status.migration && (
           <Note kind="warn">
-            Its configuration names a different seal than the cluster uses (<b>{status.type}</b>). Enter the current {auto ? 'recovery' : 'unseal'} key shares
+            The seal in this node’s configuration differs from the cluster’s current seal (<b>{status.type}</b>). Enter the current {auto ? 'recovery' : 'unseal'} key shares
             to migrate. Do this on every standby first, then step down the active node. The cluster’s seal changes when a migrated node takes over.
           </Note>
         )}
         {auto && !status.migration && !status.restore && !status.warnings?.length && status.progress === 0 && (
           <Note kind="warn">
-            It unseals automatically with its <b>{autoSeals(status)}</b> seal, unless someone sealed it manually. In that case, restart the server or enter{' '}
+            This node normally unseals automatically with its <b>{autoSeals(status)}</b> seal. If someone sealed the node manually, restart the server or enter{' '}
             {status.t} of the {status.n} recovery key shares.
           </Note>
         )}
@@ -101,7 +101,7 @@ export default function Unseal({ status }: { status: SysSealStatus }) {
         </Button>
       )}
       {status.seals && <SealList seals={status.seals} />}
-      <p className="small muted">This unseals only the node that serves this page. Open the UI at the address of each node to unseal it.</p>
+      <p className="small muted">This form unseals only the node that serves this page. To unseal another node, open the UI at that node’s address.</p>
     </form>
   )
 }

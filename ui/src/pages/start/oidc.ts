@@ -31,17 +31,17 @@ export async function oidcLogin(mount: string, role: string, namespace: string, 
       { role, redirect_uri: redirect, client_nonce: nonce },
       { token: '', namespace, signal },
     )
-    if (!data.auth_url) throw new Error(`The role does not allow this UI as a redirect URI. Add ${redirect} to its allowed_redirect_uris.`)
+    if (!data.auth_url) throw new Error(`The role does not allow redirects to this UI. Add ${redirect} to the role’s allowed_redirect_uris.`)
     popup.location.href = new URL(data.auth_url).href
     const answer = await hear(mount, new URL(data.auth_url).searchParams.get('state') ?? '', signal)
-    if (answer.error) throw new Error(`The provider refused: ${answer.error}`)
+    if (answer.error) throw new Error(`The OIDC provider refused the sign-in: ${answer.error}`)
     const { auth } = await request<Envelope<unknown>>('GET', `auth/${mount}/oidc/callback`, {
       token: '',
       namespace,
       signal,
       query: { state: answer.state, code: answer.code, client_nonce: nonce },
     })
-    if (!auth) throw new Error('The server issued no token. Check the role.')
+    if (!auth) throw new Error('The server issued no token. Check the configuration of the OIDC role.')
     return await tokenOf(auth, namespace, prove)
   } finally {
     popup.close()

@@ -59,7 +59,7 @@ export function Accessors({ onOpen }: { onOpen: (accessor: string) => void }) {
           id={(r) => r.accessor}
           empty={
             <Empty icon="clock" title="No matches">
-              <p>No loaded accessor contains “{filter}”.</p>
+              <p>None of the accessors loaded so far contains “{filter}”.</p>
             </Empty>
           }
           columns={[

@@ -24,19 +24,19 @@ export function Create() {
           setMade(auth ?? undefined)
         }}
       >
-        <p className="muted">The new token is a child of your token, and is revoked with it. Without “sudo”, you can grant only policies that you have.</p>
+        <p className="muted">The new token is a child of your token, so revoking your token also revokes the new token. Without “sudo”, you can grant only policies that you have.</p>
         <div className="form-grid">
           <TextField label="Name" hint="Shown in the audit log." value={values.name} onChange={set('name')} />
           <TextArea
             label="Policies"
-            hint="One per line. Leave empty for the policies of your token."
+            hint="One per line. Leave empty to give the new token the same policies as your token."
             value={values.policies}
             onChange={set('policies')}
             rows={2}
             code
           />
           <TextField label="TTL" hint="For example 30m or 24h." value={values.ttl} onChange={set('ttl')} code />
-          <TextField label="Number of uses" hint="Leave empty for unlimited." value={values.uses} onChange={set('uses')} inputMode="numeric" />
+          <TextField label="Number of uses" hint="Leave empty for unlimited uses." value={values.uses} onChange={set('uses')} inputMode="numeric" />
         </div>
         <Check checked={renewable} onChange={setRenewable}>
           Renewable

@@ -107,7 +107,7 @@ export function Leases() {
       {open && <Lease id={open} onClose={() => setOpen('')} onEnd={() => client.invalidateQueries({ queryKey: ['leases'] })} />}
       {ending && (
         <Confirm
-          title={`Revoke all below ${at}?`}
+          title={`Revoke all leases under ${at}?`}
           action="Revoke all"
           typed={parts.at(-1)}
           onClose={() => end(false)}
@@ -153,7 +153,7 @@ function Lease({ id, onClose, onEnd }: { id: string; onClose: () => void; onEnd:
             ]}
           />
           {isToken && data.renewable && (
-            <p className="small muted">This lease belongs to a token. Renew the token instead, either directly or by its accessor under “Look up”.</p>
+            <p className="small muted">This lease belongs to a token. To renew the token, enter the token or its accessor under “Look up”.</p>
           )}
           <div className="row-top">
             {mayRenew && data.renewable && !isToken && (
@@ -175,7 +175,7 @@ function Lease({ id, onClose, onEnd }: { id: string; onClose: () => void; onEnd:
                 onSubmit={async (guard) => {
                   const confirmed = await guard.confirm({
                     title: 'Revoke this lease?',
-                    text: 'Applications that use its token or credentials lose access immediately.',
+                    text: 'Applications that use the lease’s token or credentials lose access immediately.',
                     action: 'Revoke',
                   })
                   await write('sys/leases/revoke', { lease_id: id, sync: true }, confirmed)

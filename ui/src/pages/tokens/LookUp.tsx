@@ -130,7 +130,7 @@ export function LookUp({ given }: { given: string }) {
               ['Period', t.period && seconds(t.period)],
               ['Max TTL', t.explicit_max_ttl > 0 && seconds(t.explicit_max_ttl)],
               ['Uses left', t.num_uses > 0 && t.num_uses],
-              ['Parent', t.orphan ? 'none' : 'the token that created it'],
+              ['Parent', t.orphan ? 'none' : 'the token that created this token'],
               [
                 'Metadata',
                 t.meta &&

@@ -17,7 +17,7 @@ export default function Tokens() {
   const [accessor, setAccessor] = useState('')
   return (
     <div>
-      <PageHead title="Tokens and leases" about="Look up, create and revoke tokens and leases." />
+      <PageHead title="Tokens and leases" about="Create tokens, and look up or revoke tokens and leases." />
       <Tabs
         label="About tokens"
         tabs={[

@@ -13,7 +13,7 @@ export function Enrollment({ of: { barcode, url }, onDone }: { of: TotpMade; onD
       <div className="totp-enroll">
         {barcode && <img className="barcode" src={`data:image/png;base64,${barcode}`} alt="QR code" />}
         <div className="stack">
-          <Note kind="warn">The QR code and the secret are shown only once. Anyone who has them can generate the codes.</Note>
+          <Note kind="warn">The QR code and the secret are shown only once. Anyone who has either one can generate this key’s one-time codes.</Note>
           <Facts
             of={[
               ['Secret', <Hidden text={secret} what="secret" />],

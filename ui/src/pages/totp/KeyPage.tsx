@@ -65,7 +65,7 @@ function CheckCode({ mount, name }: { mount: string; name: string }) {
         <div className="form-grid">
           <TextField
             label="Code"
-            hint="A code is accepted once. After five wrong codes in a row, validation is blocked for 15 minutes."
+            hint="Each code is accepted only once. After five wrong codes in a row, validation is blocked for 15 minutes."
             inputMode="numeric"
             value={code}
             onChange={edit}

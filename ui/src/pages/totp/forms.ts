@@ -5,19 +5,19 @@ import { SecretField } from '../../kit'
 
 const common: Schema['properties'] = {
   issuer: { type: 'string', description: 'The service that asks for the codes.', example: 'Example' },
-  account_name: { type: 'string', description: 'The account at that service.', example: 'ada@example.com' },
+  account_name: { type: 'string', description: 'The user’s account name at the service named in “Issuer”.', example: 'ada@example.com' },
   period: { type: 'string', format: 'duration', default: '30s', description: 'How often the code changes.', example: '30s' },
-  digits: { type: 'integer', enum: ['6', '8'], default: 6, description: 'Many apps support only 6.' },
-  algorithm: { type: 'string', enum: ['SHA1', 'SHA256', 'SHA512'], default: 'SHA1', description: 'Many apps support only SHA1.' },
-  skew: { type: 'integer', enum: ['0', '1'], default: 1, description: 'If set to 1, the previous and the next code are also accepted.' },
+  digits: { type: 'integer', enum: ['6', '8'], default: 6, description: 'Many authenticator apps support only 6 digits.' },
+  algorithm: { type: 'string', enum: ['SHA1', 'SHA256', 'SHA512'], default: 'SHA1', description: 'Many authenticator apps support only SHA1.' },
+  skew: { type: 'integer', enum: ['0', '1'], default: 1, description: 'With 1, the server also accepts the codes of the previous and next time periods.' },
 }
 
 const generate: Schema = {
   required: ['issuer', 'account_name'],
   properties: {
     ...common,
-    key_size: { type: 'integer', default: 20, description: 'In bytes, from 16 to 512.' },
-    exported: { type: 'boolean', title: 'Show the QR code', default: true, description: 'If this is off, only this server can ever generate the codes.' },
+    key_size: { type: 'integer', default: 20, description: 'Length of the generated secret, from 16 to 512 bytes.' },
+    exported: { type: 'boolean', title: 'Show the QR code', default: true, description: 'If this is off, the secret is never shown, so only this server can generate the codes.' },
   },
 }
 
@@ -27,7 +27,7 @@ const imported: Schema = {
     key: {
       type: 'string',
       title: 'URL or secret',
-      description: 'An otpauth:// URL, or the Base32 secret that the service shows. Values in a URL override the other fields.',
+      description: 'An otpauth:// URL, or the Base32 secret from the service that issued the key. If you enter a URL, its parameters override the other fields in this form.',
       input: SecretField,
     },
     ...common,

@@ -19,7 +19,7 @@ const permanent = ['exportable', 'allow_plaintext_backup'] as const
 function risks(values: Values, info: Key) {
   const oldest = Number(values.min_decryption_version)
   return [
-    oldest > info.min_decryption_version && `Data from versions before ${oldest} can no longer be decrypted or verified.`,
+    oldest > info.min_decryption_version && `Key versions below ${oldest} will no longer decrypt data or verify signatures.`,
     values.exportable === 'true' && !info.exportable && 'The key becomes exportable. This cannot be undone.',
     values.allow_plaintext_backup === 'true' && !info.allow_plaintext_backup && 'The key can be backed up unencrypted. This cannot be undone.',
   ].filter(Boolean)

@@ -89,7 +89,7 @@ function Actions({ mount, name, info, may }: { mount: string; name: string; info
       )}
       {asking === 'rotate' && (
         <Confirm title={`Rotate ${name}?`} action="Rotate" look="primary" onClose={() => ask(undefined)} run={rotate}>
-          New data is encrypted and signed with the new version. Older versions still decrypt and verify.
+          Rotating creates a new key version, which encrypts and signs from then on. Older versions can still decrypt data and verify signatures.
         </Confirm>
       )}
       {asking === 'delete' && (

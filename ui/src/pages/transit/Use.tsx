@@ -81,7 +81,7 @@ function Inputs({ operation: { id, field }, info, input, set }: { operation: Ope
       )}
       {id === 'verify' && <TextArea label={proofLabel} placeholder="vault:v1:…" value={input.proof} onChange={(proof) => set({ proof })} rows={2} code />}
       {id === 'datakey' && <Select label="Size" value={input.bits} onChange={(bits) => set({ bits })} options={sizes} />}
-      {info?.derived && context('Selects the derived key. Use the same context to decrypt or verify.')}
+      {info?.derived && context('The context selects the derived key. Decrypting or verifying requires the context that was used to encrypt or sign.')}
       {field && id !== 'rewrap' && (
         <Check checked={input.base64} onChange={(base64) => set({ base64 })}>
           {isCiphertext ? 'Show the result in base64' : 'Input is already base64'}

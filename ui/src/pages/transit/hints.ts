@@ -16,13 +16,13 @@ const keyTypes = {
 
 export const keyHints: Hints = {
   type: { description: 'You cannot change the type later.', enum: Object.keys(keyTypes), labels: keyTypes },
-  key_size: 'In bytes, from 32 to 512.',
-  auto_rotate_period: { title: 'Rotate every', description: 'At least one hour. Empty or 0 disables automatic rotation.', example: '30d' },
+  key_size: 'Length of the key, from 32 to 512 bytes.',
+  auto_rotate_period: { title: 'Rotate every', description: 'At least one hour. Leave empty or enter 0 to disable automatic rotation.', example: '30d' },
   derived: 'Each request provides a context, such as a tenant ID, and a separate key is derived for each context.',
   convergent_encryption: 'The same plaintext and context always produce the same ciphertext.',
-  exportable: 'Tokens with the right policy can export the key. This cannot be undone.',
-  allow_plaintext_backup: 'Tokens with the right policy can back up an exportable key unencrypted. This cannot be undone.',
+  exportable: 'A token can export the key if its policies allow that. You cannot turn this off again.',
+  allow_plaintext_backup: 'If the key is exportable, a token can back it up unencrypted when the token’s policies allow that. You cannot turn this off again.',
   deletion_allowed: { title: 'Allow deletion', description: 'A key cannot be deleted until you turn this on.' },
-  min_decryption_version: 'Older versions no longer decrypt or verify.',
-  min_encryption_version: 'Requests cannot encrypt or sign with an older version. 0 allows all.',
+  min_decryption_version: 'Key versions below this number cannot decrypt data or verify signatures.',
+  min_encryption_version: 'Requests cannot encrypt or sign with a key version below this number. 0 sets no minimum.',
 }

@@ -25,11 +25,11 @@ const operations: Operation[] = [
   {
     id: 'datakey',
     label: 'Data key',
-    about: 'Generates a data key for an application, and encrypts it with this transit key. Store the ciphertext with the data.',
+    about: 'Generates a data key, and encrypts that key with this transit key. Store the encrypted data key next to the data that it protects.',
     needs: 'supports_decryption',
   },
   { id: 'sign', label: 'Sign', about: 'Uses the latest version of the key.', field: 'input', needs: 'supports_signing' },
-  { id: 'hmac', label: 'HMAC', about: 'A keyed hash that detects changes to the text.', field: 'input' },
+  { id: 'hmac', label: 'HMAC', about: 'Computes a keyed hash of the input. Use the hash to detect changes to that input.', field: 'input' },
   { id: 'verify', label: 'Verify', about: 'Checks a signature or an HMAC.', field: 'input' },
 ]
 

@@ -27,7 +27,7 @@ export function Unlisted({ mount, collection, one }: { mount: string; collection
           <TextField
             label={`${capital(one)} name`}
             placeholder={`${capital(one)} name`}
-            hint={`Your token is not allowed to see the full list. ${patterns.length > 0 ? `Your policies allow ${patterns.join(', ')}.` : 'You can open one by its name.'}`}
+            hint={`Your token is not allowed to see the full list. ${patterns.length > 0 ? `Your policies allow ${patterns.join(', ')}.` : 'Enter a name to open that item directly.'}`}
             hideLabel
             value={name}
             onChange={setName}

@@ -23,14 +23,14 @@ export function YourAccess() {
         {({ items, truncated }) => (
           <div className="usable-mounts">
             {items.length === 0 && (
-              <p className="muted">Your policies grant access to no secrets, roles or keys in this namespace. An administrator can grant access.</p>
+              <p className="muted">Your policies do not grant access to any secrets, roles or keys in this namespace. An administrator can grant access.</p>
             )}
             {[...new Set(items.map((item) => item.mount))]
               .sort((a, b) => Number(isAdministrative(a)) - Number(isAdministrative(b)))
               .map((mount) => (
                 <MountItems key={mount} mount={mount} items={items.filter((item) => item.mount === mount)} />
               ))}
-            {truncated && <p className="muted">Your policies grant access to more than these. Use the search to find the rest.</p>}
+            {truncated && <p className="muted">This list shows only part of what your policies let you access. Use the search to find the other items.</p>}
           </div>
         )}
       </Loaded>

@@ -97,6 +97,6 @@ function status({ results, total, warning, searching, error }: Found) {
   if (searching) return 'Searching…'
   if (error) return `Only pages and mounts were searched. ${explain(error).what}`
   if (warning) return warning
-  if (total === 0) return 'No matches among the names that your token can see in this namespace.'
+  if (total === 0) return 'No matches in this namespace. The search covers only names that your token can see.'
   return total > results.length ? `Showing the best ${results.length} of ${total.toLocaleString('en')}. Add a word to narrow them down.` : `${total} found`
 }
