@@ -66,7 +66,7 @@ function MetadataDetails({ kv, path, meta }: { kv: Kv; path: string; meta: Metad
           <dt>Check-and-set</dt>
           <dd>{meta.cas_required ? <Badge kind="good">required</Badge> : 'Engine default'}</dd>
           <dt>Deleted after</dt>
-          <dd>{meta.delete_version_after === '0s' ? 'never' : meta.delete_version_after}</dd>
+          <dd>{meta.delete_version_after === '0s' ? 'Engine default' : meta.delete_version_after}</dd>
         </dl>
       </section>
     </div>
