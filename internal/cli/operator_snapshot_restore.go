@@ -30,7 +30,7 @@ To restore on a server that was never initialized, you need no token and no -for
 with the unseal or recovery keys of the cluster that took the snapshot.
 
 A running cluster accepts only its own snapshots. With -force, it also accepts a snapshot of another cluster. Every
-node is then sealed until you unseal it with the other cluster's keys.`
+node is then sealed, and only the other cluster's keys or auto seal can unseal it.`
 
 func snapshotRestoreCommand() *command {
 	return &command{
