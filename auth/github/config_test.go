@@ -78,7 +78,7 @@ func TestChangedOrganizationDropsTheID(t *testing.T) {
 	f.must(engine.Update, "config", object{"base_url": f.github.URL, "organization_id": 7})
 	f.replace("/Acme", response(401, ""))
 	resp, err := f.Do(engine.Update, "config", object{"organization": "Acme", "organization_id": 7})
-	if err != nil || resp == nil || !strings.Contains(fmt.Sprint(resp.Warnings), "members of the same organization as before") {
+	if err != nil || resp == nil || !strings.Contains(fmt.Sprint(resp.Warnings), "logins are still checked against the same organization as before") {
 		t.Errorf("a new name with the old ID: %v, %v", resp, err)
 	}
 }

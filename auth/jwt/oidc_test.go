@@ -83,7 +83,7 @@ func TestOIDCRefuses(t *testing.T) {
 		{"another login's nonce", object{"nonce": "x"}, "mine", "invalid id_token nonce"},
 		{"no nonce", object{"nonce": nil}, "mine", "invalid id_token nonce"},
 		{"another issuer", object{"iss": "https://evil.example.com"}, "mine", "invalid issuer"},
-		{"another audience", object{"aud": "x"}, "mine", "not for oidc_client_id"},
+		{"another audience", object{"aud": "x"}, "mine", "do not include the configured oidc_client_id"},
 		{"several audiences", object{"aud": []string{"client id", "x"}, "azp": "x"}, "mine", "invalid authorized party"},
 		{"expired", object{"exp": now - 61}, "mine", "expired"},
 		{"without an end", object{"exp": nil}, "mine", "expired"},

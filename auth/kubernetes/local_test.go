@@ -32,7 +32,7 @@ func TestLocalVerification(t *testing.T) {
 		what, jwt, want string
 	}{
 		{"another account", s.token(t, "longhorn-system", "other", nil), "not authorized"},
-		{"another audience", s.token(t, "longhorn-system", "default", object{"aud": "vault"}), "audience must include its issuer"},
+		{"another audience", s.token(t, "longhorn-system", "default", object{"aud": "vault"}), "aud claim must include the value of its iss claim"},
 		{"expired", s.token(t, "longhorn-system", "default", object{"exp": time.Now().Add(-time.Minute).Unix()}), "the jwt expired"},
 		{"endless", s.token(t, "longhorn-system", "default", object{"exp": nil}), "never expires"},
 		{"of tomorrow", s.token(t, "longhorn-system", "default", object{"nbf": time.Now().Add(time.Hour).Unix()}), "not valid before"},

@@ -136,7 +136,7 @@ func TestLoginJudgesTheAnswer(t *testing.T) {
 		{"another namespace", "", yes("other", "default"), engine.Denied, "namespace not authorized"},
 		{"a user", "", status(object{"authenticated": true, "user": user("admin", "u")}), engine.Denied, "does not belong to a service account"},
 		{"no uid", "", status(object{"authenticated": true, "user": user(sa, "")}), engine.Denied, "does not belong to a service account"},
-		{"audience not confirmed", "vault", status(object{"authenticated": true, "user": user(sa, "u")}), engine.Denied, `did not confirm the role's audience "vault"`},
+		{"audience not confirmed", "vault", status(object{"authenticated": true, "user": user(sa, "u")}), engine.Denied, `did not confirm that the token has the role's audience "vault"`},
 		{"other audience", "vault", status(object{"authenticated": true, "user": user(sa, "u"), "audiences": []string{"x"}}), engine.Denied, "did not confirm"},
 		{"garbage", "", func(w http.ResponseWriter, _ kube.ReviewSpec) { fmt.Fprint(w, "<html>") }, engine.Upstream, "did not return a TokenReview"},
 		{"too long", "", func(w http.ResponseWriter, _ kube.ReviewSpec) {
@@ -199,12 +199,12 @@ func TestLoginUnreachable(t *testing.T) {
 	gone := httptest.NewServer(http.NotFoundHandler())
 	gone.Close()
 	for _, c := range []struct{ what, host, ca, want string }{
-		{"down", gone.URL, "", "connection refused; check kubernetes_host, and that the network"},
+		{"down", gone.URL, "", "connection refused; check kubernetes_host. Also check that the network"},
 		{"expired", expired.URL, expiredCA, "expired"},
 		{"expired, hint", expired.URL, expiredCA, "check kubernetes_ca_cert"},
 		{"another CA", other.URL, otherCA, "unknown authority; check kubernetes_ca_cert"},
-		{"another CA, after a restore", other.URL, otherCA, "on a new Kubernetes cluster, write the config again"},
-		{"name not in the certificate", strings.Replace(other.URL, "127.0.0.1", "localhost", 1), other.ca(), "check kubernetes_ca_cert, and that kubernetes_host is a name"},
+		{"another CA, after a restore", other.URL, otherCA, "on a new Kubernetes cluster, write this mount's config again"},
+		{"name not in the certificate", strings.Replace(other.URL, "127.0.0.1", "localhost", 1), other.ca(), "check kubernetes_ca_cert. Also check that the API server's certificate lists the host in kubernetes_host"},
 	} {
 		f, _ := ready(t, other, object{"kubernetes_host": c.host, "kubernetes_ca_cert": c.ca}, nil)
 		_, err := f.login(roleName, jwt)

@@ -97,7 +97,7 @@ func TestRealTokenReview(t *testing.T) {
 	good("by the cluster's keys", "r", jwt)
 	good("by the cluster's keys, with an audience", "audience", bound)
 	bad("forged, by the cluster's keys", "r", forged, engine.Denied, "not signed by any of the cluster's keys")
-	bad("made for somebody else, by the cluster's keys", "r", bound, engine.Denied, "audience must include its issuer")
+	bad("made for somebody else, by the cluster's keys", "r", bound, engine.Denied, "aud claim must include the value of its iss claim")
 
 	config(token("vault", "default"))
 	bad("reviewer without rights", "r", jwt, engine.Upstream, "bind the cluster role system:auth-delegator")

@@ -77,7 +77,7 @@ func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 func dropRotationSettings(r takeover.Record, into takeover.Target, names ...string) {
 	for _, name := range names {
 		if !r.IsBlank(name) {
-			into.ReportLoss("config", name+" is not supported. Logins are not affected. Before you rely on config/rotate-root, check that your directory supports it")
+			into.ReportLoss("config", name+" is not supported. Logins are not affected. Before you rely on config/rotate-root, check that it works with your directory")
 		}
 		r.Drop(name)
 	}

@@ -108,7 +108,7 @@ func FuzzNames(f *testing.F) {
 func TestTemplates(t *testing.T) {
 	for template, want := range map[string]string{
 		"({{.UserAttr}}={{- .Username -}})": "", "(&(a=b)(c={{ .Username }}))": "",
-		"(uid={{.Username}}": "check its parentheses", "(uid={{.UserName}})": "unknown variable {{.UserName}}", "(uid={{printf .Username}})": "only variables", "": "not a valid LDAP filter", "({{.Username}}=a)": "follow an =",
+		"(uid={{.Username}}": "check its parentheses", "(uid={{.UserName}})": "unknown variable {{.UserName}}", "(uid={{printf .Username}})": "only variables", "": "not a valid LDAP filter", "({{.Username}}=a)": "come after an equals sign",
 	} {
 		if err := checkFilter(template, "UserAttr", "Username"); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", template, err, want)

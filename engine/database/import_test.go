@@ -74,7 +74,7 @@ func TestImportOfMySQLRolesThatShareAName(t *testing.T) {
 		"static-role/near":  oldStaticRole("app", "one", "2020-01-02T00:00:00Z", period),
 		"static-role/other": oldStaticRole("app", "two", "2020-01-01T00:00:00Z", period),
 	})
-	if len(lost) != 1 || !strings.HasPrefix(lost[0], "static-roles/other: ") || !strings.Contains(lost[0], "read its credentials on the old server") {
+	if len(lost) != 1 || !strings.HasPrefix(lost[0], "static-roles/other: ") || !strings.Contains(lost[0], "read the role's credentials on the old server") {
 		t.Errorf("lost: %q", lost)
 	}
 }

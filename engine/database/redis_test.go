@@ -277,7 +277,7 @@ func TestRedisWithoutACLFile(t *testing.T) {
 		m.wantWarning("config/r", object{"verify_connection": true}, unsaved)
 		m.wantWarning("static-roles/app", redisStaticRole("app"), unsaved)
 		m.wantWarning("rotate-role/app", nil, unsaved)
-		m.fails(engine.Update, "rotate-root/r", nil, engine.Invalid, "lock this connection out")
+		m.fails(engine.Update, "rotate-root/r", nil, engine.Invalid, "this connection could no longer log in")
 		m.fails(engine.Update, "config/r", object{"persistence_mode": "aclfile"}, engine.Invalid, "no ACL file")
 		m.issue("reader")
 
@@ -287,7 +287,7 @@ func TestRedisWithoutACLFile(t *testing.T) {
 			t.Error("the configuration file was rewritten without being asked for")
 		}
 		m.server.Restart(t)
-		m.fails(engine.Read, "creds/reader", nil, engine.Upstream, "write the earlier password")
+		m.fails(engine.Read, "creds/reader", nil, engine.Upstream, "restored an earlier password, update the connection with that password")
 
 		m.wantWarning("config/r", object{"password": redistest.Password, "persistence_mode": "rewrite"}, "")
 		m.wantWarning("rotate-root/r", nil, "")
@@ -326,7 +326,7 @@ func TestRedisWithOtherNodes(t *testing.T) {
 			config["plugin_name"], config["verify_connection"], config["single_node"] = redisPlugin, true, false
 			m.fails(engine.Update, "config/r", config, engine.Invalid, words)
 			config["single_node"] = true
-			m.wantWarning("config/r", config, "on this node only")
+			m.wantWarning("config/r", config, "on this database node only")
 			creds, _ := m.issue("reader")
 			if err := server.Login(creds.Username, creds.Password); err != nil {
 				t.Errorf("%s: %v", words, err)

@@ -123,22 +123,22 @@ func TestStaticSettings(t *testing.T) {
 		return all
 	}
 	for want, more := range map[string]object{
-		"not both":                                {"rotation_period": 60, "rotation_schedule": "* * * * *"},
-		"set rotation_period, such as 24h":        {},
-		"5 seconds or more":                       {"rotation_period": 4},
-		"needs a rotation_schedule":               {"rotation_period": 60, "rotation_window": 3600},
-		"rotation_window must be at least":        {"rotation_schedule": "* * * * *", "rotation_window": 60},
-		"five fields":                             {"rotation_schedule": "@daily"},
-		"unknown time zone \"Mars\"":              {"rotation_schedule": "TZ=Mars 0 0 * * *"},
-		"unknown time zone \"Local\"":             {"rotation_schedule": "CRON_TZ=Local 0 0 * * *"},
-		"expected five fields, such as":           {"rotation_schedule": "TZ=UTC"},
-		"never matches a date":                    {"rotation_schedule": "0 0 30 2 *"},
-		"username is required":                    {"username": "", "rotation_period": 60},
-		"username: a name must":                   {"username": "it's", "rotation_period": 60},
-		"db_name is a required":                   {"db_name": "", "rotation_period": 60},
-		"does not exist: create it":               {"db_name": "none", "rotation_period": 60},
-		"the connection's own user":               {"username": "admin", "rotation_period": 60},
-		`credential_type "client_certificate" is`: {"credential_type": "client_certificate", "rotation_period": 60},
+		"not both": {"rotation_period": 60, "rotation_schedule": "* * * * *"},
+		"set either rotation_period (such as 24h)": {},
+		"5 seconds or more":                        {"rotation_period": 4},
+		"needs a rotation_schedule":                {"rotation_period": 60, "rotation_window": 3600},
+		"rotation_window must be at least":         {"rotation_schedule": "* * * * *", "rotation_window": 60},
+		"five fields":                              {"rotation_schedule": "@daily"},
+		"unknown time zone \"Mars\"":               {"rotation_schedule": "TZ=Mars 0 0 * * *"},
+		"unknown time zone \"Local\"":              {"rotation_schedule": "CRON_TZ=Local 0 0 * * *"},
+		"expected five fields, such as":            {"rotation_schedule": "TZ=UTC"},
+		"never matches a date":                     {"rotation_schedule": "0 0 30 2 *"},
+		"username is required":                     {"username": "", "rotation_period": 60},
+		"username: a name must":                    {"username": "it's", "rotation_period": 60},
+		"db_name is a required":                    {"db_name": "", "rotation_period": 60},
+		"does not exist: create it":                {"db_name": "none", "rotation_period": 60},
+		"the user that the connection logs in as":  {"username": "admin", "rotation_period": 60},
+		`credential_type "client_certificate" is`:  {"credential_type": "client_certificate", "rotation_period": 60},
 	} {
 		m.fails(engine.Update, "static-roles/app", with(more), engine.Invalid, want)
 	}

@@ -17,7 +17,7 @@ const configKey = "config"
 // config is the stored configuration.
 type config struct {
 	Host         string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. If this server runs in a pod, the default is the API server of that pod's cluster."`
-	CACert       string      `json:"kubernetes_ca_cert" help:"CA certificate of the API server, in PEM format. For the cluster that this server runs in, the default is the pod's ca.crt. For other clusters, the system CAs are used."`
+	CACert       string      `json:"kubernetes_ca_cert" help:"CA certificate of the API server, in PEM format. For the cluster that this server runs in, the default is the pod's ca.crt. For other clusters, the default is the system's CAs."`
 	JWT          auth.Secret `json:"service_account_jwt" param:",trim,writeonly" help:"Token that the engine uses to manage service accounts. For the cluster that this server runs in, the default is the token of this server's pod."`
 	DisableLocal bool        `json:"disable_local_ca_jwt" help:"Do not use the ca.crt and service account token of this server's pod."`
 }

@@ -152,7 +152,7 @@ func TestRefusedRequestsSendNothing(t *testing.T) {
 	f.role(object{"service_account_name": "app"})
 	f.fails("creds/r", object{"ttl": "9m"}, engine.Invalid, "at least 10 minutes")
 	f.fails("roles/r", object{"extra_labels": object{"a b": "c"}}, engine.Invalid, "extra_labels")
-	f.fails("roles/r", object{"allowed_kubernetes_namespace_selector": "{}"}, engine.Invalid, "no condition")
+	f.fails("roles/r", object{"allowed_kubernetes_namespace_selector": "{}"}, engine.Invalid, "no matchLabels or matchExpressions")
 	if sent := f.intercept(nil); len(sent) > 0 {
 		t.Errorf("sent %v", sent)
 	}

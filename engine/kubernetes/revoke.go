@@ -62,7 +62,7 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	case err != nil:
 		return c.explain(err)
 	case len(deleted) == 0 && c.id != l.Cluster:
-		return engine.Errorf(engine.Upstream, "the lease's objects were not found. kubernetes_host or the CA has changed, so the objects may be in the previous cluster. Point the config at %s again. Alternatively, go to that cluster and delete the %s, its binding and its role. Then revoke the lease with -force",
+		return engine.Errorf(engine.Upstream, "the lease's objects were not found. kubernetes_host or the CA has changed, so the objects may be in the previous cluster. Point the config at %s again. Alternatively, go to that cluster and delete the %s, its binding and its role, then revoke the lease with -force",
 			cmp.Or(l.Cluster.Host, "Vault's cluster"), l.Objects[max(len(l.Objects)-2, 0)])
 	case pending && !slices.Contains(deleted, l.Objects[len(l.Objects)-1]): // the last object proves that all creates have arrived
 		return engine.Errorf(engine.Unavailable, "Kubernetes may still be creating one of this lease's objects: the revocation will be retried, and will complete within about three minutes")

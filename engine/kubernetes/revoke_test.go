@@ -80,7 +80,7 @@ func TestLateCreate(t *testing.T) {
 		}
 		start := time.Now()
 		f.Engine.(*backend).now = func() time.Time { return start.Add(f.skew) }
-		f.wantError(f.Revoke(resp.Lease.Revoke), engine.Unavailable, "in flight")
+		f.wantError(f.Revoke(resp.Lease.Revoke), engine.Unavailable, "may still be creating")
 		create := <-late
 		f.admin("POST", create[0], "%s", create[1])
 		f.skew = 2 * time.Minute
@@ -149,11 +149,11 @@ func TestRevokeAfterConfigChange(t *testing.T) {
 		forward.ServeHTTP(w, r)
 	})
 	f.must("config", object{"kubernetes_ca_cert": f.proxyCA() + string(shared.CA)})
-	f.wantError(f.Revoke(resp.Lease.Revoke), engine.Upstream, "Restore the config for "+f.proxy.URL)
+	f.wantError(f.Revoke(resp.Lease.Revoke), engine.Upstream, "Point the config at "+f.proxy.URL)
 	other := newFixture(t)
 	other.intercept(f.hook)
 	f.must("config", other.config())
-	f.wantError(f.Revoke(resp.Lease.Revoke), engine.Upstream, "Restore the config for "+f.proxy.URL)
+	f.wantError(f.Revoke(resp.Lease.Revoke), engine.Upstream, "Point the config at "+f.proxy.URL)
 
 	f.must("config", f.config())
 	f.intercept(func(w http.ResponseWriter, r *http.Request, _ http.Handler) { http.NotFound(w, r) })

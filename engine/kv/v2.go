@@ -25,7 +25,7 @@ const (
 func (versioned) Routes() []engine.Route {
 	path := engine.Field{Name: "path", Type: engine.String, Required: true, Help: "Path of the secret."}
 	version := engine.Field{Name: "version", Type: engine.Int, Help: "Version to read. 0 reads the current version."}
-	maxVersions := engine.Field{Name: "max_versions", Type: engine.Int, Help: "Number of versions to keep. With 0, a secret uses the mount's setting, and the mount uses 10."}
+	maxVersions := engine.Field{Name: "max_versions", Type: engine.Int, Help: "Number of versions to keep. On a secret, 0 uses the mount's setting. On the mount, 0 means 10."}
 	casRequired := engine.Field{Name: "cas_required", Type: engine.Bool, Help: "Require options.cas on every write."}
 	versions := []engine.Field{path, {Name: "versions", Type: engine.StringList, Help: "Version numbers."}}
 	nothing, never := engine.Answers{engine.Update: engine.Nothing{}}, engine.Answers{}

@@ -109,7 +109,7 @@ func importRoles(ctx context.Context, from takeover.Source, into takeover.Target
 			return from.MarkUnread("static-role/" + name)
 		}
 		if len(unknown) > 0 || old.Period < rotation.MinPeriod {
-			into.ReportLoss("static-role/"+name, "not imported: this server supports a static role only if the role has a rotation_period and the binddn account changes its password. Read the role's credentials on the old server before you switch to this server")
+			into.ReportLoss("static-role/"+name, "not imported: a static role must have a rotation_period, and the binddn account must be the one that changes the role's password. Read the role's credentials on the old server before you switch to this server")
 			return nil
 		}
 		all = append(all, old)

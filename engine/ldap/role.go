@@ -199,7 +199,7 @@ func newRole(d engine.Data) (*role, error) {
 	r := &role{name: d.String("name"), Username: d.String("username"), DN: d.String("dn")}
 	switch {
 	case !roleName.MatchString(r.name):
-		return nil, engine.Invalidf("a role's name may contain letters, digits, '_', '-', '.' and '/', but a slash must not come first, come last or follow another slash")
+		return nil, engine.Invalidf("a role's name may contain letters, digits, '_', '-', '.' and single slashes. It must start with a letter, a digit or '_', and must not end with a slash")
 	case r.Username == "":
 		return nil, engine.Invalidf("username is required: specify the login name of an existing entry")
 	case r.DN != "" && !isDN(r.DN):

@@ -51,15 +51,15 @@ func TestInvalidRoles(t *testing.T) {
 	f.dir.AddPerson(t, "twin1", "Twin", ldaptest.Attributes{"uid": {"twin1", "twin"}})
 	f.dir.AddPerson(t, "twin2", "Twin", ldaptest.Attributes{"uid": {"twin2", "twin"}})
 	for text, body := range map[string]object{
-		"username is required":            {"dn": ada, "rotation_period": 60},
-		"rotation_period is required":     {"username": "ada"},
-		"5 seconds or more":               {"username": "ada", "rotation_period": 4},
-		"dn must be a DN":                 byDN("ada"),
-		"does not exist in the directory": byDN("uid=nobody," + ldaptest.People),
-		`has the uid "nobody"`:            daily("nobody"),
-		`has the uid "ad*"`:               daily("ad*"),
-		`has the uid "ada)(uid=ada"`:      daily("ada)(uid=ada"),
-		"several entries":                 daily("twin"),
+		"username is required":                        {"dn": ada, "rotation_period": 60},
+		"rotation_period is required":                 {"username": "ada"},
+		"5 seconds or more":                           {"username": "ada", "rotation_period": 4},
+		"dn must be a DN":                             byDN("ada"),
+		"does not exist in the directory":             byDN("uid=nobody," + ldaptest.People),
+		`has its uid attribute set to "nobody"`:       daily("nobody"),
+		`has its uid attribute set to "ad*"`:          daily("ad*"),
+		`has its uid attribute set to "ada)(uid=ada"`: daily("ada)(uid=ada"),
+		"several entries":                             daily("twin"),
 	} {
 		f.fails("static-role/x", body, engine.Invalid, text)
 	}

@@ -33,8 +33,8 @@ func editStored[T any](t *testing.T, m *enginetest.Mounted, key string, edit fun
 	}
 }
 
-// An account can revoke another account's certificate only after validating every identifier in that certificate (RFC 8555,
-// 7.6).
+// An account can revoke another account's certificate only after validating every identifier in that certificate
+// (RFC 8555, 7.6).
 func TestACMERevocationNeedsEveryIdentifier(t *testing.T) {
 	t.Parallel()
 	s, m := newSite(t), withRoot(t)

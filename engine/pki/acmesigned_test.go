@@ -126,7 +126,7 @@ func TestACMESaysWhatItLacks(t *testing.T) {
 		}
 	}
 	must(t, m, "PUT config/acme", with("allowed_roles", "other", "allowed_issuers", "root", "default_directory_policy", "forbid", "max_ttl", "1h"))
-	for path, want := range map[string]string{"acme": "are disabled", "roles/web/acme": "is not in allowed_roles", "issuer/default/acme": "are disabled"} {
+	for path, want := range map[string]string{"acme": "forbids ACME directories", "roles/web/acme": "is not in allowed_roles", "issuer/default/acme": "forbids ACME directories"} {
 		if resp := must1(call(m, "GET "+path+"/directory", "")); !strings.Contains(string(resp.Raw.Body), want) {
 			t.Errorf("%s: %s", path, resp.Raw.Body)
 		}

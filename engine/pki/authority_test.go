@@ -107,7 +107,7 @@ func TestVerbatim(t *testing.T) {
 	}
 	ca := pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 19}, Critical: true, Value: must1(asn1.Marshal(struct{ CA bool }{true}))}
 	csr, _ = request(t, &x509.CertificateRequest{Subject: name, ExtraExtensions: []pkix.Extension{ca}})
-	refused(t, m, "PUT sign-verbatim", with("csr", csr), "use root/sign-intermediate")
+	refused(t, m, "PUT sign-verbatim", with("csr", csr), "send the CSR to the root/sign-intermediate endpoint")
 	must(t, m, "PUT roles/short", with("max_ttl", "1h", "no_store", true))
 	if got := cert(t, must(t, m, "PUT issuer/root/sign-verbatim/short", with("csr", first(request(t, named("x"))), "ttl", "5h"))); got.NotAfter.Sub(got.NotBefore).Minutes() > 61 {
 		t.Errorf("it lives until %s", got.NotAfter)
@@ -185,7 +185,7 @@ func TestIssuers(t *testing.T) {
 	}
 	must(t, m, "PATCH issuer/root", with("usage", "read-only,crl-signing"))
 	must(t, m, "PUT roles/old", with("allow_any_name", true, "key_type", "ec", "issuer_ref", "root"))
-	refused(t, m, "PUT issue/old", with("common_name", "one.test"), "lacks the usage issuing-certificates")
+	refused(t, m, "PUT issue/old", with("common_name", "one.test"), "its usage setting does not include issuing-certificates")
 	must(t, m, "PATCH issuer/root", with("usage", "issuing-certificates", "manual_chain", "root,next", "issuing_certificates", "http://a.test/{{issuer_id}}", "enable_aia_url_templating", true))
 	got := must(t, m, "PUT issue/old", with("common_name", "one.test"))
 	if leaf := cert(t, got); len(certs(t, chainText(got))) != 2 || leaf.IssuingCertificateURL[0] != "http://a.test/"+field(first, "issuer_id") {

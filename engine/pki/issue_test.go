@@ -251,7 +251,7 @@ func TestLifetime(t *testing.T) {
 		}
 		for _, behavior := range []string{"err", "always_enforce_err"} {
 			must(t, m, "PATCH issuer/root", with("leaf_not_after_behavior", behavior))
-			refused(t, m, "PUT issue/long", with("common_name", "localhost"), "the certificate would expire at 2000-02-02T01:00:00Z, after its issuer (2000-02-02T00:00:00Z)")
+			refused(t, m, "PUT issue/long", with("common_name", "localhost"), "the certificate would expire at 2000-02-02T01:00:00Z, but its issuer expires earlier, at 2000-02-02T00:00:00Z:")
 		}
 		must(t, m, "PUT roles/ever", with("key_type", "ec", "not_after", "9999-12-31T23:59:59Z"))
 		must(t, m, "PATCH issuer/root", with("leaf_not_after_behavior", "permit"))

@@ -48,7 +48,7 @@ func (h *keyHandlers) routes() []engine.Route {
 	}
 	return append(generate, []engine.Route{
 		{Path: "keys", Help: "List the keys.", Answers: engine.Answers{engine.List: engine.Named[keyListed]{}}, List: h.listKeys},
-		{Path: "keys/generate/{type}", Help: "Generate a key. To use the key for a root CA or a CSR, pass the type \"existing\" and this key's key_ref to the generate endpoint.", Answers: engine.Answers{engine.Update: keyInfo{}}, Write: h.generateKey,
+		{Path: "keys/generate/{type}", Help: "Generate a key. To use the key later, generate a root CA or a CSR with the type \"existing\", and set key_ref to the key's name or ID.", Answers: engine.Answers{engine.Update: keyInfo{}}, Write: h.generateKey,
 			Fields: append([]engine.Field{typeField("With \"exported\", the response contains the private key. With \"internal\", the private key is never returned.")}, fields...)},
 		{Path: "keys/import", Help: "Import a private key.", Answers: engine.Answers{engine.Update: keyInfo{}}, Write: h.importKey,
 			Fields: []engine.Field{{Name: "pem_bundle", Required: true, Help: "The private key in PEM format."}, keyName}},

@@ -46,7 +46,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		return err
 	}
 	return takeover.EachRecord(ctx, from, "otp/", func(_ string, r takeover.Record) error {
-		into.ReportLoss("creds/"+r.Text("role_name"), "unused one-time passwords are not imported: request a new one")
+		into.ReportLoss("creds/"+r.Text("role_name"), "unused one-time passwords are not imported: request new ones")
 		return nil
 	})
 }

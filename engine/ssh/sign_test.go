@@ -62,7 +62,7 @@ func TestSignRefuses(t *testing.T) {
 		{"web", body{"valid_principals": "ubuntu", "cert_type": "host"}, "allow_host_certificates=true"},
 		{"web", body{"valid_principals": "ubuntu", "cert_type": "ca"}, "unknown cert_type"},
 		{"web", body{"valid_principals": "ubuntu", "key_id": "root"}, "allow_user_key_ids"},
-		{"web", body{"valid_principals": "ubuntu", "ttl": "2h"}, "a ttl of 2h0m0s is longer than 1h0m0s"},
+		{"web", body{"valid_principals": "ubuntu", "ttl": "2h"}, "a ttl of 2h0m0s exceeds the maximum of 1h0m0s"},
 		{"web", body{"valid_principals": "ubuntu", "extensions": body{"permit-pty": "", "permit-X11-forwarding": ""}}, "extensions not on allowed list: permit-X11-forwarding"},
 		{"web", body{"valid_principals": "ubuntu", "critical_options": body{"verify-required": ""}}, "critical options not on allowed list: verify-required"},
 		{"web", body{"valid_principals": "ubuntu", "public_key": "secret"}, "public_key could not be parsed"},
@@ -97,7 +97,7 @@ func TestTemplates(t *testing.T) {
 	m.wantInvalid("sign/own", body{"public_key": edKey, "valid_principals": "a.eve.example.com", "cert_type": "host"}, "a.eve.example.com is not")
 	ca["default_user"] = "{{nobody}}"
 	m.write("roles/own", ca)
-	m.wantInvalid("sign/own", body{"public_key": edKey}, "a template has no value")
+	m.wantInvalid("sign/own", body{"public_key": edKey}, "your identity has no value for the template")
 }
 
 // A template's value is split at commas only if it comes from metadata that administrators write. A value that comes from a login
@@ -243,7 +243,7 @@ func TestAlgorithms(t *testing.T) {
 	m.write("config/ca", body{"key_type": "ecdsa-sha2-nistp384"})
 	role["algorithm_signer"] = "ssh-rsa"
 	m.write("roles/web", role)
-	m.wantInvalid("sign/web", body{"public_key": edKey, "valid_principals": "u"}, "set algorithm_signer to default")
+	m.wantInvalid("sign/web", body{"public_key": edKey, "valid_principals": "u"}, "set algorithm_signer=default")
 }
 
 // The TTL comes from the request, the role or the mount. It must not exceed the maximum TTL of the role or of the mount.

@@ -176,7 +176,7 @@ func TestRefuses(t *testing.T) {
 		in   body
 		want string
 	}{
-		{body{}, "a key is missing"},
+		{body{}, "no key was given"},
 		{body{"key": "8"}, "not valid Base32"},
 		{body{"key": secret, "url": "otpauth://totp/a?secret=" + secret}, "not both"},
 		{body{"key": secret, "digits": 7}, "digits must be 6 or 8"},

@@ -98,7 +98,7 @@ func TestDerivedAndConvergent(t *testing.T) {
 	must(t, m, "PUT keys/d", with("derived", true))
 	must(t, m, "PUT keys/c", with("derived", true, "convergent_encryption", true))
 	for _, k := range []string{"d", "c"} {
-		refused(t, m, "PUT encrypt/"+k, with("plaintext", fox), "missing 'context': this key is derived")
+		refused(t, m, "PUT encrypt/"+k, with("plaintext", fox), "missing 'context': this key uses key derivation")
 		refused(t, m, "PUT encrypt/"+k, with("plaintext", fox, "context", here, "nonce", b64("twelve bytes")), "nonce provided when not allowed")
 		c := must(t, m, "PUT encrypt/"+k, with("plaintext", fox, "context", here))["ciphertext"]
 		if got := must(t, m, "PUT decrypt/"+k, with("ciphertext", c, "context", here)); field(got, "plaintext") != fox {
@@ -122,7 +122,7 @@ func TestDerivedAndConvergent(t *testing.T) {
 	}
 	refused(t, m, "PUT keys/x", with("convergent_encryption", true), "also needs derived=true")
 	refused(t, m, "PUT keys/x", with("derived", true, "convergent_encryption", true, "type", "ed25519"), "omit convergent_encryption")
-	refused(t, m, "PUT keys/x", with("derived", true, "type", "rsa-2048"), "rsa-2048 cannot be derived")
+	refused(t, m, "PUT keys/x", with("derived", true, "type", "rsa-2048"), "rsa-2048 does not support derivation")
 }
 
 func TestAssociatedData(t *testing.T) {

@@ -279,7 +279,7 @@ func (h *importing) complete(ctx context.Context, v storage.View, k *key, into i
 	case err != nil:
 		return err
 	case had.public == nil || had.private != nil || n.private == nil:
-		return engine.Invalidf("key version %d cannot be updated: an update must add a private key, and the version must so far have only a public key", into)
+		return engine.Invalidf("key version %d cannot be updated: you can only add a private key, and only to a version that has just a public key", into)
 	case !samePublic(had.public, n.public):
 		return engine.Invalidf("the private key does not belong to the public key of version %d", into)
 	}

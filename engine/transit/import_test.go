@@ -97,7 +97,7 @@ func TestImportEveryType(t *testing.T) {
 		}
 		must(t, m, "PUT keys/"+string(k)+"/import_version", with("hash_function", "SHA512", "ciphertext", wrapped(t, m, sha512.New, random(size))))
 		must(t, m, "PUT keys/"+string(k)+"/rotate", "") // and then it is a key of this server
-		refused(t, m, "PUT keys/"+string(k)+"/import_version", with("ciphertext", wrapped(t, m, sha256.New, material)), "no more versions can be imported")
+		refused(t, m, "PUT keys/"+string(k)+"/import_version", with("ciphertext", wrapped(t, m, sha256.New, material)), "cannot import another version")
 	}
 }
 
@@ -109,7 +109,7 @@ func TestImportErrors(t *testing.T) {
 	must(t, m, "PUT keys/own", "")
 	for _, c := range []struct{ request, body, want string }{
 		{"PUT keys/own/import", with("ciphertext", good), "this key already exists"},
-		{"PUT keys/own/import_version", with("ciphertext", good), "no more versions can be imported"},
+		{"PUT keys/own/import_version", with("ciphertext", good), "cannot import another version"},
 		{"PUT keys/none/import_version", with("ciphertext", good), "create it with keys/none/import"},
 		{"PUT keys/k/import", with(), "either ciphertext or public_key must be set"},
 		{"PUT keys/k/import", with("ciphertext", good, "public_key", "x"), "not both"},
@@ -121,7 +121,7 @@ func TestImportErrors(t *testing.T) {
 		{"PUT keys/k/import", with("ciphertext", good, "type", "rsa-2048"), "PKCS #8"},
 		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p384"), "does not match the key type ecdsa-p384"},
 		{"PUT keys/k/import", with("ciphertext", p256, "type", "ed25519"), "does not match the key type ed25519"},
-		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p256", "derived", true), "cannot be derived"},
+		{"PUT keys/k/import", with("ciphertext", p256, "type", "ecdsa-p256", "derived", true), "does not support derivation"},
 		{"PUT keys/k/import", with("ciphertext", good, "auto_rotate_period", "1h"), "imported without allow_rotation"},
 		{"PUT keys/k/import", with("public_key", "x", "type", "rsa-2048"), "public_key must be in PEM format"},
 		{"PUT keys/k/import", with("public_key", pemText("PUBLIC KEY", []byte("x")), "type", "rsa-2048"), "public_key must contain a public key"},
@@ -340,7 +340,7 @@ func TestCertificates(t *testing.T) {
 	caPEM := pemText("CERTIFICATE", must1(x509.CreateCertificate(rand.Reader, ca, ca, foreign.Public(), foreign)))
 	leaf := &x509.Certificate{SerialNumber: big.NewInt(2), Subject: csr.Subject, NotAfter: time.Now().Add(time.Hour)}
 	leafPEM := pemText("CERTIFICATE", must1(x509.CreateCertificate(rand.Reader, leaf, ca, csr.PublicKey, foreign)))
-	for chain, want := range map[string]string{"x": "must be certificates in PEM format", caPEM: "does not belong to version 1", leafPEM + leafPEM: "not signed by the next", " ": "no certificates provided"} {
+	for chain, want := range map[string]string{"x": "must be certificates in PEM format", caPEM: "public key does not match version 1", leafPEM + leafPEM: "not signed by the next", " ": "no certificates provided"} {
 		refused(t, m, "PUT keys/k/set-certificate", with("certificate_chain", chain), want)
 	}
 	must(t, m, "PUT keys/k/rotate", "")

@@ -29,7 +29,7 @@ func TestSoftDelete(t *testing.T) {
 			"PUT datakey/plaintext/k": "", "PUT hmac/k": with("input", fox), "PUT keys/k/rotate": "", "GET export/encryption-key/k": "", "GET byok-export/r/k": "",
 			"PUT sign/s": with("input", fox), "PUT verify/s": with("input", fox, "signature", signed),
 		} {
-			refused(t, m, request, body, "is soft deleted: restore it")
+			refused(t, m, request, body, "is soft-deleted: to use it, first write to")
 		}
 		if got := must(t, m, "GET keys/k", ""); got["soft_deleted"] != true || got["latest_version"] != 1.0 {
 			t.Errorf("read: %v", got)
@@ -40,7 +40,7 @@ func TestSoftDelete(t *testing.T) {
 		must(t, m, "PUT keys/k/config", with("min_encryption_version", 1))
 		backup := must(t, m, "GET backup/k", "")["backup"].(string)
 		must(t, m, "PUT restore/copy", with("backup", backup))
-		refused(t, m, "PUT encrypt/copy", with("plaintext", fox), "is soft deleted")
+		refused(t, m, "PUT encrypt/copy", with("plaintext", fox), "is soft-deleted")
 
 		time.Sleep(2 * time.Hour)
 		if got := must(t, m, "PUT keys/k/soft-delete-restore", ""); got["soft_deleted"] != nil || got["latest_version"] != 1.0 || m.Due() != 1 {

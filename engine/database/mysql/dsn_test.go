@@ -19,7 +19,7 @@ func TestRefusedDSNs(t *testing.T) {
 		"u:Zq8w/x@tcp(127.0.0.1:1)":                           "must have the form",
 		"u:Zq8w@tcp(127.0.0.1:0)/":                            "must have the form",
 		"mysql://u:Zq8w@tcp(127.0.0.1:1)/":                    "must have the form",
-		"{{username}}:Zq8w@tcp(127.0.0.1:1)/":                 "username is not set",
+		"{{username}}:Zq8w@tcp(127.0.0.1:1)/":                 "the username parameter is not set",
 		base + "{{password}}":                                 "must have the form",
 		base + "?a={{password}}":                              "no placeholders",
 		base + "?tls":                                         "name=value",
@@ -68,7 +68,7 @@ const greeting = "\x4a\x00\x00\x00\x0a8.0.0\x00\x01\x00\x00\x00abcdefgh\x00\xff\
 
 func TestPeerThatIsNoDatabase(t *testing.T) {
 	for _, c := range []struct{ sends, options, why string }{
-		{"", "?timeout=100ms", "in time"},
+		{"", "?timeout=100ms", "the request timed out"},
 		{"\x02\x00\x00\x00\x0a\x00", "", "not MySQL or MariaDB"},
 		{"\xff\xff\xff\x00" + strings.Repeat("x", maxResponse+1), "", "not MySQL or MariaDB"},
 		{greeting, "?tls=true", "does not support TLS"},

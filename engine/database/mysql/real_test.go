@@ -176,7 +176,7 @@ func (d db) lateCreate(t *testing.T) {
 		t.Errorf("found %t, %v, hosts %q", found, err, d.Hosts(t, "late"))
 	}
 	err = creator.Create(frozen{t.Context()}, []string{create}, dbms.Values{Name: "late", Password: "secret"})
-	if f := failure(t, err, "in time"); !f.NotStarted || len(d.Hosts(t, "late")) > 0 {
+	if f := failure(t, err, "the request timed out"); !f.NotStarted || len(d.Hosts(t, "late")) > 0 {
 		t.Errorf("a creation started after its deadline: %+v", *f)
 	}
 }
@@ -198,7 +198,7 @@ func (d db) lateRotation(t *testing.T) {
 	release()
 	check(t, <-done)
 	check(t, retry.Run(t.Context(), []string{Rotation}, v))
-	failure(t, retry.Run(frozen{t.Context()}, []string{Rotation}, dbms.Values{Name: v.Name, Password: "second"}), "in time")
+	failure(t, retry.Run(frozen{t.Context()}, []string{Rotation}, dbms.Values{Name: v.Name, Password: "second"}), "the request timed out")
 	check(t, d.Login(v.Name, "first"))
 }
 
@@ -280,11 +280,11 @@ func (d db) localFiles(t *testing.T) {
 func (d db) missingPrivilege(t *testing.T) {
 	d.Query(t, "CREATE USER blind IDENTIFIED BY 'secret'; GRANT CREATE USER ON *.* TO blind")
 	srv := open(t, dbms.Settings{URL: d.URL(), Username: "blind", Password: "secret"})
-	if f := failure(t, srv.Create(t.Context(), []string{create}, dbms.Values{Name: "unseen", Password: "secret"}), "GRANT SELECT (User, Host)"); !f.NotStarted {
+	if f := failure(t, srv.Create(t.Context(), []string{create}, dbms.Values{Name: "unseen", Password: "secret"}), "grant that user SELECT (User, Host)"); !f.NotStarted {
 		t.Errorf("%+v", *f)
 	}
 	_, err := srv.Drop(t.Context(), nil, "unseen")
-	failure(t, err, "GRANT SELECT (User, Host)")
+	failure(t, err, "grant that user SELECT (User, Host)")
 }
 
 func (d db) restart(t *testing.T) {

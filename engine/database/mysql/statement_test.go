@@ -37,7 +37,7 @@ func TestStatements(t *testing.T) {
 		"BY {{password}}":                "without quotes",
 		"USER {{name}}":                  "without quotes",
 		"BY '{{password}}":               "unclosed quote",
-		`SET @s = "BY '{{password}}'"`:   "longer string",
+		`SET @s = "BY '{{password}}'"`:   "longer SQL string",
 		"/*!99999 BY '{{password}}' */ ": "move the value out",
 	} {
 		_, err := split(dialect{}, text, v)

@@ -47,7 +47,7 @@ func TestTLS(t *testing.T) {
 		{dbms.Settings{}, "requires TLS"},
 		{dbms.Settings{URL: "?tls=skip-verify"}, ""},
 		{dbms.Settings{URL: "?tls=preferred"}, ""},
-		{dbms.Settings{URL: "?tls=true"}, "its TLS certificate"},
+		{dbms.Settings{URL: "?tls=true"}, "the database's TLS certificate"},
 		{dbms.Settings{URL: "?tls=true", MySQL: skip}, ""},
 		{dbms.Settings{MySQL: named}, "not signed"},
 		{dbms.Settings{CA: ca}, "another host name"},

@@ -125,7 +125,7 @@ func options(s dbms.Settings) (map[string]string, error) {
 	}
 	for name, value := range o {
 		if instead, refused := local[name]; refused {
-			text := "the option either uses this server's local files or privileges, or is not supported"
+			text := "it either uses this server's local files or privileges, or is not supported"
 			if instead != "" {
 				text += ": use " + instead + " instead"
 			}

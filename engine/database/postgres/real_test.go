@@ -115,7 +115,7 @@ func TestUnansweredConnections(t *testing.T) {
 			conn.Close()
 		}
 	}()
-	for addr, why := range map[net.Addr]string{silent.Addr(): "did not respond in time", web.Addr(): "cannot connect"} {
+	for addr, why := range map[net.Addr]string{silent.Addr(): "the request timed out", web.Addr(): "cannot connect"} {
 		srv := open(t, dbms.Settings{URL: "postgresql://u:p@" + addr.String() + "/x?sslmode=disable&connect_timeout=1", MaxOpen: 1})
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 		start := time.Now()
