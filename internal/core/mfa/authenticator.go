@@ -11,7 +11,9 @@ import (
 // A signed-in user sets up or replaces an authenticator app in two requests. The first request stores nothing, so the old app keeps
 // working if the setup is abandoned. The second request verifies a code for the new secret. If the user already has an app, the
 // request also verifies a code from that app. Finally, the request stores the new secret and marks the codes as used, in one
-// transaction. Setup holds the parameters that complete the setup of an authenticator app.
+// transaction.
+
+// Setup holds the parameters that complete the setup of an authenticator app.
 type Setup struct {
 	Secret string // base32, from ProposeSecret
 	Code   string // the code that the new app generates from Secret
@@ -21,7 +23,7 @@ type Setup struct {
 	LoggedIn                   time.Time // when the caller's token was issued
 }
 
-// maxLoginAge is how old the caller's token may be when the user enrols a first factor. The token is then the only proof that the
+// maxLoginAge is how old the caller's token may be when the user first enrols in MFA. The token is then the only proof that the
 // caller knows the password.
 const maxLoginAge = 15 * time.Minute
 

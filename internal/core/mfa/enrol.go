@@ -49,7 +49,7 @@ func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) erro
 }
 
 // enrol stores a factor after a new secret or passkey has been added to it. It calls mayEnrol in the transaction that stores the
-// factor, so the check sees the user's current factors. Enrolling a first factor can therefore still fail here, if the user has added
+// factor, so the check sees the user's current factors. A user's first enrolment can therefore still fail here, if the user has added
 // another factor since this enrolment started.
 func (p Person) enrol(ctx context.Context, f *factor, requester enroller) error {
 	if err := p.mayEnrol(ctx, f.method, requester); err != nil {

@@ -14,8 +14,9 @@ import (
 
 // Signed-in users can add and delete their own passkeys. A token must not be enough to add a passkey: the token might have been
 // stolen, or issued by a login without MFA. To add a passkey, the user must therefore first authenticate with an existing one. A
-// user's last passkey cannot be deleted, because the password alone would then be enough to enrol a new passkey. addChallenge holds
-// the challenge for a user who is adding a passkey, and the time when the challenge expires.
+// user's last passkey cannot be deleted, because the password alone would then be enough to enrol a new passkey.
+
+// addChallenge holds the challenge for a user who is adding a passkey, and the time when the challenge expires.
 type addChallenge struct {
 	passkey.Challenge
 	Expires int64 `json:"expires"` // Unix

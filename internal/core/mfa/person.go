@@ -166,7 +166,7 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 }
 
 // CheckAliasMove checks whether an alias may move from p to another entity. It rejects the move if p has a second factor and the
-// other entity has none. Otherwise, the alias's password alone would be enough to enrol a new factor after the move.
+// other entity has none. That move would make the alias's password alone enough to enrol a new factor.
 func (p Person) CheckAliasMove(ctx context.Context, to *identity.Entity) error {
 	sourceMethods, err := p.EnrolledMethods(ctx)
 	if err != nil || len(sourceMethods) == 0 {

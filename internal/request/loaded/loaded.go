@@ -44,7 +44,7 @@ type Status struct {
 	CreatedAt string `json:"created_at" help:"When the snapshot was loaded."`
 	ExpiresAt string `json:"expires_at" help:"When the snapshot will be unloaded."`
 	TakenAt   string `json:"taken_at,omitempty" help:"When the snapshot was taken."`
-	Schedule  string `json:"auto_config_name,omitempty" help:"Name of the automated snapshot configuration whose storage the snapshot was loaded from."`
+	Schedule  string `json:"auto_config_name,omitempty" help:"Name of the snapshot schedule that this snapshot was loaded from."`
 	URL       string `json:"url,omitempty"`
 	Error     string `json:"error,omitempty"`
 }

@@ -202,6 +202,6 @@ func TestDeletingAPasskeyCancelsAnAddition(t *testing.T) {
 		p.s.Must(token, engine.Update, own, newKey())
 		late := newKey()
 		p.s.Must(token, engine.Delete, own+"/"+activetest.Data(t, p.s.Must(token, engine.List, own, ""))["keys"].([]any)[0].(string), "")
-		p.s.Fails(engine.Invalid, "no challenge is pending", token, engine.Update, own, late)
+		p.s.Fails(engine.Invalid, "has no pending challenge", token, engine.Update, own, late)
 	})
 }

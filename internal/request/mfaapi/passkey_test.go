@@ -57,7 +57,7 @@ func TestPasskey(t *testing.T) {
 		p.wantDenied("mfa_request_id", id, p.method, escapeJSON(registration)) // the login has completed
 
 		id = p.beginLogin()
-		p.s.Fails(engine.Denied, "already has a second factor for this login", "", engine.Update, "identity/mfa/method/webauthn/self-enroll", `{"mfa_request_id":"`+id+`","mfa_method_id":"`+p.method+`"}`)
+		p.s.Fails(engine.Denied, "already has a second factor that this login accepts", "", engine.Update, "identity/mfa/method/webauthn/self-enroll", `{"mfa_request_id":"`+id+`","mfa_method_id":"`+p.method+`"}`)
 		response := device.Use(t, p.requestChallenge("challenge", id))
 		p.finishLogin(id, response)
 		other := p.beginLogin()
@@ -171,7 +171,7 @@ func TestOwnPasskeys(t *testing.T) {
 		ask := func(answer string) map[string]any {
 			return activetest.Data(t, p.s.Must(token, engine.Update, own, add(answer)))["publicKey"].(map[string]any)
 		}
-		p.s.Fails(engine.Invalid, "no challenge is pending", token, engine.Update, own, add("{}"))
+		p.s.Fails(engine.Invalid, "has no pending challenge", token, engine.Update, own, add("{}"))
 		ask("")
 		p.s.Fails(engine.Denied, "not accepted", token, engine.Update, own, add("{}"))
 		proof := first.Use(t, ask(""))
@@ -180,7 +180,7 @@ func TestOwnPasskeys(t *testing.T) {
 		if resp := p.s.Must(token, engine.Update, own, add(registration)); resp != nil && resp.Data != nil {
 			t.Errorf("after the last answer: %+v", resp)
 		}
-		p.s.Fails(engine.Invalid, "no challenge is pending", token, engine.Update, own, add(registration))
+		p.s.Fails(engine.Invalid, "has no pending challenge", token, engine.Update, own, add(registration))
 
 		list := activetest.Data(t, p.s.Must(token, engine.List, own, ""))
 		keys, info := list["keys"].([]any), list["key_info"].(map[string]any)

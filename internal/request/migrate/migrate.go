@@ -39,8 +39,8 @@ type Config struct {
 type Options struct {
 	DryRun     bool // write nothing
 	FailOnLoss bool // write nothing if anything would be lost
-	// Namespace is the path of an existing namespace. The import puts the old root namespace and its descendants there. If it is
-	// empty, the import goes to the root namespace of a new cluster.
+	// Namespace is the path of an existing namespace. The import puts the old root namespace and its descendants there. If
+	// Namespace is empty, the import goes to the root namespace of a new cluster.
 	Namespace string
 	// InPlace means that this cluster replaces the old one on the same machines, so the old cluster's audit devices are imported
 	// too.

@@ -100,7 +100,7 @@ func (r *importRun) isUnusedBuiltin(ns *oldNamespace, m *oldMount) (bool, error)
 	return true, nil
 }
 
-// importMount has the engine that serves m import m's data.
+// importMount passes the data of the mount m to its engine, which imports that data.
 func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMount) error {
 	apiPath, prefix := ns.path+m.apiPath(), m.storagePrefix(ns)
 	if m.lossReason != "" {

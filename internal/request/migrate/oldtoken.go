@@ -121,8 +121,8 @@ func stricterLimit[T ~int | ~int64](a, b T) T {
 	return min(a, b)
 }
 
-// revoked reports whether the old server would reject the token at the time given by now. On rejecting a token, the old server
-// also revokes it, along with its children and leases.
+// revoked reports whether the old server would reject the token at the time given by now. The old server would also revoke
+// that token, along with its children and leases.
 func (t *storedToken) revoked(now time.Time) bool {
 	switch {
 	case t.NumUses < 0:

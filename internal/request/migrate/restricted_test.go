@@ -89,8 +89,8 @@ func TestPolicyHoldersGetNoMore(t *testing.T) {
 		alert   string
 	}{
 		"an unknown key":      {nil, []string{"coded"}, "denied kv/coded until"},
-		"unreadable syntax":   {[]patch{policyRecord("odd", `path "kv/closed" {`)}, []string{"open", "coded", "star/a/x"}, "denied every request"},
-		"an unknown template": {[]patch{policyRecord("odd", `path "kv/{{request.id}}" { capabilities = ["deny"] }`)}, []string{"open", "coded", "star/a/x"}, "denied every request"},
+		"unreadable syntax":   {[]patch{policyRecord("odd", `path "kv/closed" {`)}, []string{"open", "coded", "star/a/x"}, "every request by a token with this policy is denied"},
+		"an unknown template": {[]patch{policyRecord("odd", `path "kv/{{request.id}}" { capabilities = ["deny"] }`)}, []string{"open", "coded", "star/a/x"}, "every request by a token with this policy is denied"},
 		"an expiry":           {[]patch{{"sys/policy/odd", `"Type":0`, `"Expiration":"2999-01-01T00:00:00Z"`}}, []string{"coded"}, "would expire at 2999"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -141,13 +141,13 @@ func TestOwnPoliciesGrantNothing(t *testing.T) {
 // The import fails if an object has a restriction that this server cannot enforce, and the object cannot be skipped.
 func TestUnknownRestrictionsRefuseTheImport(t *testing.T) {
 	for want, patches := range map[string][]patch{
-		"Sentinel policies":        {{"sys/policy-egp/hours", "", "{}"}},
-		"enforcement \"by-mount\"": {{"sys/login-mfa/enforcement/", "\n\bby-mount", "\n\bby-mountz\x01x"}},
-		"already has the alias":    {{"logical/", ":\x03bob", ":\x03OFF"}},
-		"identity.Entitz":          {{"logical/", "identity.Entity", "identity.Entitz"}},
-		"tuned with only_mondays":  {{"core/auth", `"options":null`, `"config":{"only_mondays":true}`}},
-		"the group":                {policyRecord("groups", `path "kv/{{identity.groups.names.x.id}}" { capabilities = ["deny"] }`), {"logical/", "/org/outer", "\norg/outer"}},
-		"provider/default":         {{"logical/", `"allowed_client_ids":["*"],"scopes`, `"only_mondays":true,"allowed_client_ids":["*"],"scopes`}},
+		"Sentinel policies":              {{"sys/policy-egp/hours", "", "{}"}},
+		"enforcement \"by-mount\"":       {{"sys/login-mfa/enforcement/", "\n\bby-mount", "\n\bby-mountz\x01x"}},
+		"already has the alias":          {{"logical/", ":\x03bob", ":\x03OFF"}},
+		"identity.Entitz":                {{"logical/", "identity.Entity", "identity.Entitz"}},
+		"does not support: only_mondays": {{"core/auth", `"options":null`, `"config":{"only_mondays":true}`}},
+		"the group":                      {policyRecord("groups", `path "kv/{{identity.groups.names.x.id}}" { capabilities = ["deny"] }`), {"logical/", "/org/outer", "\norg/outer"}},
+		"provider/default":               {{"logical/", `"allowed_client_ids":["*"],"scopes`, `"only_mondays":true,"allowed_client_ids":["*"],"scopes`}},
 	} {
 		c := loadRestricted(t, patches...)
 		c.Run(t, func(t *testing.T, s *activetest.Server) {
@@ -365,7 +365,7 @@ func TestUnknownRecordsAreFolded(t *testing.T) {
 	c := loadRestricted(t, patches...)
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		lost := c.Import(t, s).FormatLosses(100)
-		if strings.Count(lost, "cannot read") != 1 || !strings.Contains(lost, `"novelty", which this server cannot read (records: 50)`) || regexp.MustCompile(`[0-9a-f]{40}`).MatchString(lost) {
+		if strings.Count(lost, "cannot read") != 1 || !strings.Contains(lost, `this server cannot read the stored data for "novelty" (number of records: 50)`) || regexp.MustCompile(`[0-9a-f]{40}`).MatchString(lost) {
 			t.Errorf("lost:\n%s", lost)
 		}
 	})
@@ -376,7 +376,7 @@ func TestOwnMountDoesNotReplaceALostOne(t *testing.T) {
 	c.Run(t, func(t *testing.T, s *activetest.Server) {
 		s.Must(s.Root, engine.Update, "sys/mounts/lost", `{"type":"kv"}`)
 		s.Must(s.Root, engine.Update, "lost/creds/app", `{"a":"b"}`)
-		if _, err := s.Session.Import(t.Context(), c.Open(t), migrate.Options{}); err == nil || !strings.Contains(err.Error(), "mounted at lost/") {
+		if _, err := s.Session.Import(t.Context(), c.Open(t), migrate.Options{}); err == nil || !strings.Contains(err.Error(), "the mount at lost/ already contains data") {
 			t.Errorf("the import returns %v", err)
 		}
 	})

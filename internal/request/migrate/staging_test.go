@@ -161,7 +161,7 @@ func TestLeftoversOfAnEarlierRelease(t *testing.T) {
 	})
 }
 
-// An import fails if it would have to overwrite settings that an operator changed before the import.
+// An import never overwrites settings that an operator has changed. It either keeps those settings and continues, or fails.
 func TestOwnSettingsAreNotOverwritten(t *testing.T) {
 	old := vaultdata.Load(t, "names")
 	for _, c := range []struct{ path, body, refusal string }{

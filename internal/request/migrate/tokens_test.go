@@ -154,7 +154,7 @@ func TestImportedLoginsAreCheckedAtRenewal(t *testing.T) {
 
 		time.Sleep(30 * time.Minute)
 		v.s.Must(v.s.Root, engine.Update, "auth/approle/role/app", `{"token_ttl":"1m","token_max_ttl":"1m"}`)
-		refused("approle", "", "past its maximum TTL")
+		refused("approle", "", "older than the maximum TTL")
 		v.s.Must(v.Tokens["approle"].Token, engine.Read, "auth/token/lookup-self", "")
 	})
 }

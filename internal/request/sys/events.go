@@ -23,7 +23,7 @@ func eventRoutes() []engine.Route {
 		},
 		{
 			Path: "events/follow/{type...}", Fields: fields, Answers: engine.Answers{engine.Read: engine.Never{}}, Read: notWebSocket, Self: true,
-			Help: "Subscribe to changes in the data that the calling token can read. Unlike events/subscribe, this endpoint does not need a policy that grants the subscribe capability.",
+			Help: "Subscribe to changes in the data that the calling token can read. Unlike events/subscribe, this endpoint requires no additional policy.",
 		},
 	}
 }

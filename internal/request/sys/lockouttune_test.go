@@ -46,7 +46,7 @@ func TestLockoutIsTuned(t *testing.T) {
 		}
 		s.Must("", engine.Update, "auth/userpass/login/ada", `{"password":"right"}`)
 		s.Fails(engine.Invalid, "lockout_threshold", s.Root, engine.Update, "sys/auth/userpass/tune", `{"user_lockout_config":{"lockout_threshold":-1}}`)
-		s.Fails(engine.Invalid, "leave user_lockout_config out", s.Root, engine.Update, "sys/auth/token/tune", `{"user_lockout_config":{"lockout_threshold":1}}`)
+		s.Fails(engine.Invalid, "user_lockout_config cannot be set", s.Root, engine.Update, "sys/auth/token/tune", `{"user_lockout_config":{"lockout_threshold":1}}`)
 	})
 }
 

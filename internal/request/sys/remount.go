@@ -21,7 +21,7 @@ func remountRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "remount", Help: "Move a mount to another path.", Answers: engine.Answers{engine.Update: engine.TopLevel{Data: moveBegun{}}}, Sudo: true, Write: call.Handle(remount), Fields: []engine.Field{
 			{Name: "from", Required: true, Help: "Current path of the mount. For an auth method, it begins with auth/."}, {Name: "to", Required: true, Help: "New path of the mount."}}},
-		{Path: "remount/status/{migration_id}", Help: "Read the status of a remount. The status is 'in-progress' while the mount's leases and service tokens are being revoked, and 'success' afterwards.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: moveState{}}}, Fields: []engine.Field{{Name: "migration_id", Help: "ID that sys/remount returned."}}, Read: call.Handle(remountStatus)},
+		{Path: "remount/status/{migration_id}", Help: "Read the status of a remount. The status is 'in-progress' until the mount's leases and service tokens are no longer valid. The status then changes to 'success'.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: moveState{}}}, Fields: []engine.Field{{Name: "migration_id", Help: "ID that sys/remount returned."}}, Read: call.Handle(remountStatus)},
 	}
 }
 

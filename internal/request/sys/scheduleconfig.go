@@ -20,7 +20,7 @@ type snapshotPlan struct {
 	OnChange      time.Duration `param:"on_change" help:"Take an extra snapshot this long after a change to secrets, keys, policies, roles or mounts. 0 disables these extra snapshots."`
 	PathPrefix    string        `param:"path_prefix" help:"If storage_type is local, the absolute path of a directory on each node. If storage_type is aws-s3, the prefix of the object names in the bucket."`
 	FilePrefix    string        `param:"file_prefix" help:"Prefix of the file names. The default is vault-snapshot."`
-	Retain        int64         `param:"retain" help:"Number of recent snapshots to keep. The default is 1. If on_change or any retain_* parameter is set, this is also a number of recent intervals. The schedule keeps the last snapshot from each of those intervals."`
+	Retain        int64         `param:"retain" help:"Number of recent snapshots to keep. The default is 1. If on_change or any retain_* parameter is set, the schedule also keeps the last snapshot of each recent interval. In that case, retain also sets the number of intervals."`
 	Thinning      schedule.Thinning
 	LocalMaxSpace int64 `param:"local_max_space" help:"Maximum total size of a local schedule's snapshots on each node, in bytes. 0 is unlimited."`
 	S3            schedule.S3
