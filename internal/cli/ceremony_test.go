@@ -15,7 +15,7 @@ func TestCeremonyCommands(t *testing.T) {
 		{args: []string{"operator", "generate-root", "-cancel"}, answers: map[string]answer{"DELETE sys/generate-root/attempt": noContent},
 			stdout: "Success! No root token is being generated now.\n"},
 		{name: "no generation", args: []string{"operator", "generate-root", "k"}, answers: map[string]answer{"GET sys/generate-root/attempt": idle}, code: 1,
-			stderr: "No root token generation is in progress: start one with -init. A failover or a restart cancels an attempt.\n"},
+			stderr: "No root token generation is in progress: start one with -init. If one was started earlier, a failover or a restart may have canceled it.\n"},
 		{name: "a share from stdin", args: []string{"operator", "generate-root", "-nonce=n-1", "-"}, stdin: "share\n",
 			answers: map[string]answer{"GET sys/generate-root/attempt": running, "PUT sys/generate-root/update": running},
 			stdout:  "Nonce         n-1\nStarted       true\nProgress      1/3\nComplete      false\nOTP Length    28\n",

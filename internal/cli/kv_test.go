@@ -256,7 +256,7 @@ func TestKVVersions(t *testing.T) {
 		args:    []string{"kv", "destroy", "secret/app"},
 		answers: kvAnswers(nil),
 		code:    1,
-		stderr:  "Name the versions to destroy, such as -versions=1,2. \"vault kv metadata get\" lists them.\n",
+		stderr:  "Name the versions to destroy, such as -versions=1,2. To list the versions, run \"vault kv metadata get\".\n",
 	}, {
 		args:    []string{"kv", "undelete", "-versions=latest", "secret/app"},
 		answers: kvAnswers(nil),

@@ -19,8 +19,8 @@ func kvPutCommand() *command {
 		help: `
 Replaces a secret with the given values. KV version 2 keeps the previous values as an older version. Pass data as
 key=value. "key=@file" reads the value from a file, and "key=-" reads it from stdin. "@file.json" and "-" read a
-whole JSON object. A value from a file is stored byte for byte. The command rejects a file that is not UTF-8. To
-store binary data, encode it as base64 first.
+whole JSON object. A value from a file is stored byte for byte. The command rejects a file that is not UTF-8.
+In that case, encode the file as base64 first.
 
     $ {cmd} -mount=secret app username=ada password=s3cret
     $ {cmd} -mount=secret app @app.json`,

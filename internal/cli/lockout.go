@@ -17,7 +17,7 @@ type lockoutFlags struct {
 func (l *lockoutFlags) declare(f *flag.FlagSet) {
 	f.UintVar(&l.threshold, "user-lockout-threshold", 0, "Number of failed logins that lock a user out. 0 uses the default of 5. Lockout applies to the approle, ldap and userpass auth methods.")
 	f.Var(&l.duration, "user-lockout-duration", "How long a user stays locked out. 0 uses the default of 15m.")
-	f.Var(&l.reset, "user-lockout-counter-reset-duration", "How long after a user's last failed login the failure count is reset. 0 uses the default of 15m.")
+	f.Var(&l.reset, "user-lockout-counter-reset-duration", "Reset a user's count of failed logins when this much time has passed since the last failure. 0 uses the default of 15m.")
 	f.BoolVar(&l.disable, "user-lockout-disable", false, "Disable user lockout.")
 }
 

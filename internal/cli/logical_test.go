@@ -120,7 +120,7 @@ func TestWrite(t *testing.T) {
 	}, {
 		args:   []string{"write", "x", "novalue"},
 		code:   1,
-		stderr: "Cannot read the data: data argument 1 is not key=value: quote a value that has spaces\n",
+		stderr: "Cannot read the data: data argument 1 is not key=value: if a value contains spaces, put it in quotes\n",
 	}, {
 		args:    []string{"write", "-field=a", "x", "b=c"},
 		answers: map[string]answer{"PUT x": noContent},

@@ -132,7 +132,7 @@ func TestLoginJSON(t *testing.T) {
 	if !strings.HasPrefix(got.stdout, "{\n  \"request_id\": \"r1\",") || !strings.Contains(got.stdout, "\"client_token\": \"hvs.t\"") {
 		t.Errorf("%+v", got)
 	}
-	if !strings.HasPrefix(got.stderr, "WARNING! Commands will keep using VAULT_TOKEN, not this login.") {
+	if !strings.HasPrefix(got.stderr, "WARNING! Commands will keep using VAULT_TOKEN, not the token from this login.") {
 		t.Errorf("no warning that VAULT_TOKEN wins: %q", got.stderr)
 	}
 }

@@ -78,7 +78,7 @@ func TestDirectoriesThatMayBeStaleWarn(t *testing.T) {
 		{foreign.Info{Kind: foreign.File}, ""},
 		{foreign.Info{Kind: foreign.Raft, HasLog: true, Servers: one}, ""},
 		{foreign.Info{Kind: foreign.Raft, Servers: one}, "last writes may be missing"},
-		{foreign.Info{Kind: foreign.Raft, HasLog: true, Servers: three, Last: foreign.Position{Index: 9, Term: 2}}, "one of 3 nodes, up to term 2, index 9"},
+		{foreign.Info{Kind: foreign.Raft, HasLog: true, Servers: three, Last: foreign.Position{Index: 9, Term: 2}}, "one of 3 nodes, and its data ends at Raft term 2, index 9"},
 	} {
 		if got := strings.Join(dirWarnings(c.info), "\n"); !strings.Contains(got, c.want) || (got == "") != (c.want == "") {
 			t.Errorf("%+v: %q", c.info, got)

@@ -10,10 +10,10 @@ Success! Vault is initialized
 
 Save these now: they are shown only once. Give each share to a different person.
 
-The server unseals itself. If its auto seals fail, 2 of the 2 shares unseal it
-with "vault operator unseal". The shares also decrypt the server's disks and
-snapshots, so protect the shares as you protect the data. You also need them to
-approve "vault operator generate-root", a rekey or a change of seals.
+The server unseals itself. If its auto seals fail, run "vault operator unseal"
+with 2 of the 2 shares. The shares also decrypt the server's disks and
+snapshots, so protect the shares as you protect the data. You also need the
+shares to run "vault operator generate-root", to rekey, or to change the seals.
 
 Next, run "vault login".
 `

@@ -36,8 +36,8 @@ With -verify, the new keys take effect only after their holders have entered eno
 
     $ {cmd} -verify -nonce=VERIFICATION_NONCE
 
-A cluster that initialized itself has no recovery keys. To create them, use -first and a token with sudo.
-Keys created with -first always need verification:
+A cluster that initialized itself has no recovery keys. You can create them with a token that has sudo, and must
+then verify them. To start, pass -first:
 
     $ {cmd} -init -first -target=recovery`,
 		setup: func(f *flag.FlagSet) action {

@@ -77,7 +77,7 @@ func TestSnapshotFlagsThatDoNotApply(t *testing.T) {
 		"restore -output-curl-string -at=2h backup.snap": "Leave out -at",
 		"inspect -cluster-id=x backup.snap":              "Leave out -cluster-id",
 		"verify -at=2h backup.snap":                      "Leave out -at",
-		"restore -output-curl-string s3://b/p":           "needs a file",
+		"restore -output-curl-string s3://b/p":           "needs a local snapshot file",
 		"restore r2://b/p":                               "pass a file, or s3://BUCKET/PREFIX",
 		"restore .":                                      "is a directory",
 		"save s3://b/p.snap":                             "This command saves only to a file",

@@ -11,7 +11,7 @@ func TestReissueNamesWhatItCannotCopy(t *testing.T) {
 	for _, tc := range []struct{ subject, extension, want string }{
 		{"/C=DE/O=Corp/OU=IT/CN=CA", "nameConstraints=permitted;DNS:a.test,permitted;email:a.test,excluded;URI:b.test,excluded;IP:10.0.0.0/255.0.0.0", ""},
 		{"/DC=corp/CN=CA", "extendedKeyUsage=serverAuth", `extended key usages, "corp" in the subject`},
-		{"/CN=CA", "nameConstraints=permitted;DNS:a.test,excluded;dirName:name", "constraints on directory names or other names"},
+		{"/CN=CA", "nameConstraints=permitted;DNS:a.test,excluded;dirName:name", "name constraints of types other than DNS, IP, email and URI"},
 	} {
 		create := exec.Command("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key", "-outform", "der",
 			"-subj", tc.subject, "-config", "/dev/stdin", "-extensions", "ca")

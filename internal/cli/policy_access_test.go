@@ -10,7 +10,7 @@ func TestAccessReports(t *testing.T) {
 				{"kind":"token","name":"a\u001b[2J\nb","tokens":2,"accessor":"x","restrictions":["wrapping"],"rules":[{"path":"secret/*","capabilities":["list"],"policy":"p","line":3}]}]}}`)},
 			stdout: `Who can list secret/metadata/team/:
 
-token a\x1b[2J\nb (2 tokens, one with accessor x)
+token a\x1b[2J\nb (2 tokens, such as the one with accessor x)
   rule    "secret/*" [list] in p, line 3
   only    with response wrapping
 `,
@@ -23,7 +23,7 @@ token a\x1b[2J\nb (2 tokens, one with accessor x)
 		{
 			name: "a dry run writes nothing to an older server", args: []string{"policy", "write", "-dry-run", "p", "-"}, stdin: "rules", code: exitAPI,
 			answers: map[string]answer{"PUT sys/access/dry-run/p": {404, `{"errors":["unsupported path"]}`}},
-			stderr:  "The server has no sys/access/dry-run/p. Check the namespace. Vault and earlier releases of Strongroom do not have this report\n",
+			stderr:  "The server has no endpoint sys/access/dry-run/p. Check the namespace. Vault and earlier releases of Strongroom do not have this report\n",
 			sent:    []string{`PUT sys/access/dry-run/p {"policy":"rules"}`},
 		},
 		{

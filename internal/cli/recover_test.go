@@ -27,7 +27,7 @@ func TestRecoverWritesNothingToAnOlderServer(t *testing.T) {
 	o := recoverOptions{snapshotID: "id", dryRun: true}
 	c := &call{screen: screen{options: &options{format: "table"}}, args: []string{"kv/a"}, flags: new(flag.FlagSet)}
 	c.Stdout = io.Discard
-	if err := o.run(t.Context(), c, client); err == nil || !strings.Contains(err.Error(), "Upgrade all its nodes") {
+	if err := o.run(t.Context(), c, client); err == nil || !strings.Contains(err.Error(), "Upgrade every node of the cluster") {
 		t.Errorf("got %v", err)
 	}
 }

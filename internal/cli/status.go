@@ -18,9 +18,9 @@ func statusCommand() *command {
 Prints whether the server is sealed, and its role in the cluster. The command needs no token. The exit code is 0 if
 the server is unsealed, 2 if it is sealed, and 1 on an error.
 
-If there are several seals, or the only seal fails, the command also prints each seal's health on this server. A
-seal is marked as pending until you approve its change with "vault operator seals apply". An unhealthy seal does not
-change the exit code.`,
+If there are several seals, or the only seal fails, the command also prints each seal's health on this server. If
+you add, remove or change a seal, that seal is marked as pending until "vault operator seals apply" completes. An
+unhealthy seal does not change the exit code.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			status, err := fetchStatus(ctx, client)
 			if err != nil {

@@ -197,9 +197,9 @@ Success! Vault is initialized
 
 Save these now: they are shown only once. Give each share to a different person.
 
-The server unseals itself with its auto seal. The shares cannot decrypt the
-data, so never delete the seal's key. It takes 3 of the 5 shares to approve
-"vault operator generate-root", a rekey or a change of seal.
+The server unseals itself with its auto seal. Never delete the seal's key: without
+it, even the shares cannot decrypt the data. You need 3 of the 5 shares to
+run "vault operator generate-root", to rekey, or to change the seal.
 
 Next, run "vault login".
 `,
@@ -253,7 +253,7 @@ func TestOperatorUnseal(t *testing.T) {
 		{"pipe", nil, "share-1\n", nil, 0, "", want},
 		{"prompt", nil, "", &typed, 0, "Unseal Key (will be hidden): \n", want},
 		{"reset", []string{"-reset"}, "", nil, 0, "", `PUT sys/unseal {"key":"","reset":true,"migrate":false}`},
-		{"empty pipe", nil, "", nil, 1, "Unseal Key is missing: stdin is empty and not a terminal. Pass it as an argument, or pipe it in\n", ""},
+		{"empty pipe", nil, "", nil, 1, "Unseal Key is missing: stdin is empty and not a terminal. Pass the value as an argument, or pipe it in\n", ""},
 		{"interrupted", nil, "", &interrupted, 1, "Unseal Key (will be hidden): \nError reading the unseal key: interrupted\n", ""},
 		{"non-interactive", []string{"-non-interactive"}, "", &typed, 1,
 			"Unseal Key is missing, and -non-interactive disables the prompt: pass it as an argument, or pipe it in\n", ""},

@@ -58,7 +58,7 @@ func TestTokenHelperConfiguration(t *testing.T) {
 	term.env["VAULT_CONFIG_PATH"] = filepath.Join(term.env["HOME"], "other")
 	for text, want := range map[string]string{
 		`token_helper = "helper"`: "must be an absolute path",
-		`tokenhelper = "/x"`:      "only token_helper is supported",
+		`tokenhelper = "/x"`:      "token_helper is the only supported setting",
 		`token_helper = {`:        "Error reading",
 	} {
 		if err := os.WriteFile(term.env["VAULT_CONFIG_PATH"], []byte(text), 0o600); err != nil {

@@ -43,7 +43,7 @@ func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 }
 
 // buildCRL returns a PEM CRL with these decimal serial numbers. The CRL must be rebuilt because the old server stores only the
-// serial numbers. A throwaway key signs it, because the new server does not check the signature.
+// serial numbers. A throwaway key signs the CRL, because the new server does not check the signature.
 func buildCRL(serials map[string]any) (string, error) {
 	now := time.Now()
 	list := &x509.RevocationList{Number: big.NewInt(1), ThisUpdate: now, NextUpdate: now}

@@ -11,8 +11,8 @@ type mfaCopy struct {
 	mounts []*mount
 }
 
-// checkEnforcements reports each login MFA enforcement that the new server lacks. It marks the auth methods, entities and groups
-// of that enforcement as withheld, to prevent logins that skip MFA. Enforcements cannot be copied, because the API does not
+// checkEnforcements reports each login MFA enforcement that the new server lacks. It records the enforcement's auth methods,
+// entities and groups in r.mfa, so that later steps block their logins. Enforcements cannot be copied, because the API does not
 // return the users' second factors. If an enforcement were copied without the second factors, a user's password would be enough
 // to enrol a new factor.
 func (r mfaCopy) checkEnforcements(ctx context.Context) error {
@@ -49,8 +49,8 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 	return nil
 }
 
-// restrictUncovered compares an MFA enforcement on both servers. It marks an auth method, entity or group as withheld if only the
-// old server's enforcement covers it. The result is true if anything was marked.
+// restrictUncovered compares an MFA enforcement on both servers. If only the old server's enforcement covers an auth method,
+// entity or group, that object is recorded in r.mfa. The result is true if anything was recorded.
 func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]any, cause string) (found bool) {
 	has := func(field, value string) bool {
 		return value != "" && slices.Contains(asStrings(dstData[field]), value)
@@ -78,7 +78,7 @@ func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]
 }
 
 // newID returns the ID that an entity or a group has on the new server. If the entity or group cannot be read, newID returns "".
-// The caller then treats it as not covered by the new server's enforcement.
+// The caller then treats the entity or group as not covered by the new server's enforcement.
 func (r mfaCopy) newID(ctx context.Context, kind, id string) string {
 	old, _ := read(ctx, r.from, "identity/"+kind+"/id/"+id)
 	if old == nil {
