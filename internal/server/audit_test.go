@@ -62,7 +62,7 @@ func TestAuditStanzas(t *testing.T) {
 	if err != nil || !c.Audit.AllowAPI || !c.Audit.AllowPrefix {
 		t.Fatalf("%+v, %v", c, err)
 	}
-	for path, want := range map[string]string{"plugins/x.log": "directory for binaries", "a.hcl": "directory for binaries", "missing/x": "directory of file_path"} {
+	for path, want := range map[string]string{"plugins/x.log": "directory that holds binaries", "a.hcl": "directory that holds binaries", "missing/x": "directory of file_path"} {
 		c.Audit.Devices[0].Options["file_path"] = path
 		if _, err := openAudit(c, Options{ConfigPaths: []string{"a.hcl"}}, "n", hclog.NewNullLogger()); err == nil || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "audit device x/") {
 			t.Errorf("a device at %s: %v", path, err)

@@ -99,7 +99,7 @@ func TestMultisealErrors(t *testing.T) {
 	for text, want := range map[string]string{
 		"seal \"static\" {}\nseal \"static\" {}":                                  `two seals are named "static"`,
 		"seal \"static\" { name = \"a-b\" }\nseal \"transit\" { name = \"A_B\" }": "give each a unique name",
-		"seal \"static\" { name = \"../x\" }":                                     "a name must have at most 64 letters",
+		"seal \"static\" { name = \"../x\" }":                                     "a seal name must start with a letter or digit, and can have up to 64 letters",
 		"seal \"static\" { priority = \"first\" }":                                "priority",
 		"seal \"shamir\" {}\nseal \"shamir\" { name = \"more\" }":                 "one set of key shares",
 		"seal \"static\" {}\nseal \"shamir\" {}\n" + declare:                      "returns no key shares",

@@ -251,7 +251,7 @@ func TestRecoverOfALargeHistoryIsOneCommit(t *testing.T) {
 	}
 	r.load(r.save())
 	r.delete("secret/metadata/big")
-	r.has(fmt.Sprint(r.must(r.recover("secret/data/big")).Warnings), "Versions up to 4 were left out")
+	r.has(fmt.Sprint(r.must(r.recover("secret/data/big")).Warnings), "Versions up to 4 were not recovered")
 	r.has(r.version("secret/data/big", 4)+r.version("secret/data/big", 5)+r.live("secret/data/big"), "absent", `"n":5`, `"n":10`)
 }
 
@@ -417,7 +417,7 @@ func TestRecoverAfterAMountChanged(t *testing.T) {
 	r.put("sys/mounts/moved/tune", `{"options":{"version":"2"}}`)
 	r.delete("moved/metadata/a")
 	r.has(dataOf(r.must(user.recover("moved/data/a")))+r.live("moved/data/a"), "created", `"v":"old"`)
-	r.refused("has since been moved")(admin.recover("kv/a"))
+	r.refused("when the snapshot was taken has been moved")(admin.recover("kv/a"))
 
 	r.delete("sys/mounts/secret")
 	r.refused("enable a new mount of the same type")(admin.recover("secret/data/a"))
@@ -431,7 +431,7 @@ func TestRecoverAfterAMountChanged(t *testing.T) {
 	r.delete("sys/namespaces/team")
 	r.await(func() bool { _, err := r.client.Logical().Write("sys/namespaces/team", nil); return err == nil })
 	team.put("sys/mounts/kv", `{"type":"kv"}`)
-	r.refused("a namespace that existed at that time")(team.as(fmt.Sprintf(everything, `, "sudo"`)).recover("kv/a"))
+	r.refused("a namespace that exists in the snapshot")(team.as(fmt.Sprintf(everything, `, "sudo"`)).recover("kv/a"))
 	r.must(admin.recover("team/kv/a"))
 	r.must(admin.recover("team/sys/policies/acl/a"))
 	r.has(team.live("kv/a")+team.live("sys/policies/acl/a")+team.oldKeys("sys/policies/acl"), `"v":"team"`, "# team", `["a","default","root"]`)

@@ -44,7 +44,7 @@ func TestRestoreBlockErrors(t *testing.T) {
 		`restore "aws-s3" { url = "https://u:hunter2@host/b" }`:                     "s3://BUCKET/PREFIX",
 		`restore "aws-s3" { url = "s3://backups/p" at = "yesterday" }`:              "RFC 3339",
 		`restore "aws-s3" { url = "s3://backups/p" time = "2026-03-01T12:00:00Z" }`: "supports only url",
-		`restore "aws-s3" { url = "s3://backups/p" secret_key = "hunter2" }`:        "AWS_* variables",
+		`restore "aws-s3" { url = "s3://backups/p" secret_key = "hunter2" }`:        "AWS_* environment variables",
 		good + good: "duplicate restore block",
 	} {
 		if _, err := loadText(t, "c.hcl", declareListener+text); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {

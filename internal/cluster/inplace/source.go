@@ -101,7 +101,7 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys
 
 // FindNewest polls the other members of Vault's cluster to find the newest data. The lost argument lists the IDs of nodes that are
 // permanently lost. Until the returned Source is closed, this node tells its peers that an import is running. The node starts doing
-// so before it polls the peers. If two imports start at the same time, at most one proceeds.
+// so before it polls the peers. This ensures that at most one of two concurrent imports proceeds.
 func (v *Volume) FindNewest(ctx context.Context, self Self, lost []string) (*Source, error) {
 	v.importing.Store(true)
 	s := &Source{volume: v, survey: v.pollMembers(ctx, self)}

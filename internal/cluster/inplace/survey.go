@@ -28,8 +28,8 @@ type peer struct {
 	self   bool
 }
 
-// pollMembers requests the Raft position of every member of Vault's cluster. This node's member list may be out of date. If a peer
-// has newer data, pollMembers therefore also polls the members on that peer's list.
+// pollMembers requests the Raft position of every member of Vault's cluster. This node's member list may be out of date. So if a
+// peer has newer data, pollMembers also polls the members on that peer's list.
 func (v *Volume) pollMembers(ctx context.Context, self Self) *survey {
 	local := v.status(self)
 	s := &survey{newest: peer{raftMember: raftMember{ID: local.NodeID}, status: local, self: true}}
@@ -87,7 +87,7 @@ func (s *survey) check(lost []string) error {
 	}
 	if len(missing) > 0 {
 		risk, _ := s.assessDataLoss()
-		advice := "Start Strongroom on those nodes with their existing cluster addresses, and run the command again.\nIf those nodes are permanently lost and you have not run the import on any of them"
+		advice := "Start Strongroom on those nodes with their existing cluster addresses, and run the command again.\nIf those nodes are permanently lost and nobody has run the import on any of them"
 		if dataDiffers {
 			advice = "First run the command with Vault's latest keys on a node that responds. If that node accepts the keys, continue the import there.\n" +
 				"If only this node accepts the keys, and the nodes that do not respond are permanently lost"

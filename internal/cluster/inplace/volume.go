@@ -103,8 +103,8 @@ func (v *Volume) Dir() string {
 // InRoot reports whether this server keeps its data in the storage directory itself.
 func (v *Volume) InRoot() bool { return v == nil || v.inRoot.Load() }
 
-// UseSubdirectory makes this node store its data in the subdirectory. The node must not be a cluster member yet. Prepare makes that
-// choice durable.
+// UseSubdirectory makes this node store its data in the subdirectory. Prepare makes that choice durable. The node must not be
+// a cluster member yet.
 func (v *Volume) UseSubdirectory() {
 	if v != nil {
 		v.inRoot.Store(false)

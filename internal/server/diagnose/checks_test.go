@@ -45,7 +45,7 @@ func TestCertificateProblems(t *testing.T) {
 		{"localhost", 1, 365, "", "", "not valid before", exitFailure},
 		{"elsewhere", -1, 365, "", "", "Add localhost to the certificate's subject alternative names", exitWarning},
 		{"localhost", -1, 365, stranger, "", "did not sign the previous certificate", exitWarning},
-		{"localhost", -1, 365, "", strangerKey, "belongs to the first certificate", exitFailure},
+		{"localhost", -1, 365, "", strangerKey, "must match the first certificate", exitFailure},
 	} {
 		cert, key := selfSigned(t, test.name, test.from, test.to)
 		if test.key != "" {

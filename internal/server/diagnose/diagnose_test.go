@@ -189,7 +189,7 @@ func TestTransitSealIsTriedWithoutCreatingItsKey(t *testing.T) {
 			fmt.Sprintf(`seal "transit" { address = "http://%s" mount_path = "transit" key_name = "k" token = %q }`, address, token)
 	}
 	_, out := diagnose(t, config("root"))
-	wantLines(t, out, `[ failure ] seal "transit": `, "the transit engine has no key of that name")
+	wantLines(t, out, `[ failure ] seal "transit": `, "the transit engine has no key with the configured name")
 	if key, err := kms.Logical().Read("transit/keys/k"); key != nil || err != nil {
 		t.Fatalf("the key was created: %v", err)
 	}
@@ -199,7 +199,7 @@ func TestTransitSealIsTriedWithoutCreatingItsKey(t *testing.T) {
 	_, out = diagnose(t, config("root"))
 	wantLines(t, out, `[ success ] seal "transit": it encrypts and decrypts`)
 	_, out = diagnose(t, config("wrong"))
-	wantLines(t, out, "the server rejected the token")
+	wantLines(t, out, "the transit server rejected the token")
 }
 
 func TestDiagnosePrintsNoSecret(t *testing.T) {

@@ -77,7 +77,7 @@ func checkPort(ctx context.Context, l server.Listener) result {
 	// This only asks who has the port: it sends no secret, and checkTLS verifies the certificate.
 	state, err := readState(ctx, scheme+address, &tls.Config{InsecureSkipVerify: true})
 	if err != nil {
-		return warning(name, "the port is in use, and the process on it did not return a seal status: %v", err).advise("Unless this server is the process on the port, stop that process or choose another address.")
+		return warning(name, "the port is in use, and the process on it did not return a seal status: %v", err).advise("If that process is not this server, stop the process or choose another address.")
 	}
 	return success(name, "a server is running on the port, and is %s", state)
 }

@@ -47,7 +47,7 @@ func TestExport(t *testing.T) {
 		t.Fatal(err)
 	}
 	old.want(403, "permission denied", "POST", "sys/storage/export", withoutSudo, `{"unencrypted":true}`)
-	old.want(400, "specify who can decrypt it", "POST", "sys/storage/export", oldRoot, `{}`)
+	old.want(400, "set age_recipients or pgp_keys to encrypt the export", "POST", "sys/storage/export", oldRoot, `{}`)
 	old.want(400, `unknown parameter \"key\"`, "POST", "sys/storage/export", oldRoot, `{"key":"x"}`)
 	code, _, encrypted := old.send("POST", "sys/storage/export", oldRoot, strings.NewReader(`{"age_recipients":["`+identity.Recipient().String()+`"]}`))
 	if code != 200 || bytes.Contains(encrypted, []byte("<two>")) {

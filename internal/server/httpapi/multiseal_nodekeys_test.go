@@ -68,7 +68,7 @@ func TestNodeKeysFileIsRepaired(t *testing.T) {
 		}
 		n.reboot(config)
 		n.awaitHealth("tpm (" + c.problem + "), shamir")
-		if status := n.want(200, "", "GET", "sys/seal-status", "", ""); !strings.Contains(status, "Unseal the node with key shares or another seal, and it will store a") {
+		if status := n.want(200, "", "GET", "sys/seal-status", "", ""); !strings.Contains(status, "Unseal the node with key shares or another seal. The node then stores a") {
 			t.Errorf("%s: no advice to unseal once: %s", c.problem, status)
 		}
 		n.unseal(n.keys)

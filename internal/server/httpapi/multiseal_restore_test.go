@@ -61,9 +61,9 @@ func TestEmptyServerRefusesASnapshotThatNoSealOpens(t *testing.T) {
 	kms := newKeyService("kms").as("a", "1")
 	b := lostWithSeals(t, newKeyService("tpm").as("tpm", "device"), kms)
 	n := emptyNode(t, severalSeals(newKeyService("tpm").as("tpm", "device"), newKeyService("kms").as("a", "1")))
-	n.restore(400, "none of this server's seals opens the snapshot", "snapshot-force", "", b.data)
+	n.restore(400, "none of this server's seals can decrypt the snapshot", "snapshot-force", "", b.data)
 	n.wantEmpty()
-	n.awaitLog("a seal does not open the snapshot: seal=a")
+	n.awaitLog("one of the seals cannot decrypt the snapshot's key: seal=a")
 	if strings.Contains(n.log.String(), "unhealthy") {
 		t.Error("a foreign snapshot made a seal look unhealthy")
 	}
@@ -92,7 +92,7 @@ func TestRestoreBlockWithSeveralSeals(t *testing.T) {
 
 	// A server with only auto seals must refuse a planted snapshot that has its own key shares.
 	n = emptyNode(t, severalSeals(newTPM, newKeyService("kms").as("a", "1")), restoreBlock(s3))
-	n.awaitLog("To open the snapshot with key shares, add seal")
+	n.awaitLog("To decrypt the snapshot with key shares, add seal")
 	n.want(200, `"initialized":false`, "GET", "sys/seal-status", "", "")
 }
 
@@ -112,7 +112,7 @@ func TestRestoreOfOlderSeals(t *testing.T) {
 	n.reboot(all)
 	n.opensBy("tpm")
 
-	n.restore(400, "none of this node's auto seals opens the snapshot, so nothing was changed", "snapshot", n.root, onlyShares)
+	n.restore(400, "none of this node's auto seals can decrypt the snapshot, so nothing was changed", "snapshot", n.root, onlyShares)
 	n.restore(200, "the cluster needs 3 of the 5 key shares", "snapshot-force", n.root, onlyShares)
 	n.serves()
 	eventually(t, "the TPM's key to be deleted", n.lacksNodeKeys)

@@ -14,7 +14,7 @@ func TestRotatedKeyIsRewrappedOnlyIfItReadsBack(t *testing.T) {
 	a := newKeyService("kms")
 	n := foundedNode(t, severalSeals(a.as("a", "1"), sharesSeal))
 	before := n.storedSeal()
-	for text, fault := range map[string]serviceFaults{"cannot decrypt what it has just encrypted": {garbageWrap: true}, "still encrypting with an old version of its key": {laggingWrap: true}} {
+	for text, fault := range map[string]serviceFaults{"cannot decrypt data that it has just encrypted": {garbageWrap: true}, "still encrypting with an old version of its key": {laggingWrap: true}} {
 		a.set(fault)
 		a.rotate()
 		n.node.Unsealer.Reconfigure(n.config.Unseal)

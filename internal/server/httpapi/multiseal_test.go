@@ -103,7 +103,7 @@ func TestConfigurationsOverSeveralStoredSeals(t *testing.T) {
 			t.Errorf("%s: a seal that only awaits consent is logged as unhealthy", c.health)
 		}
 		n.want(204, "", "PUT", "sys/seal", n.root, "")
-		n.want(400, "-migrate does not apply", "PUT", "sys/unseal", "", `{"key":"`+n.keys[0]+`"`+migrating+`}`)
+		n.want(400, "-migrate cannot be used", "PUT", "sys/unseal", "", `{"key":"`+n.keys[0]+`"`+migrating+`}`)
 		n.want(200, `"migration":false`, "GET", "sys/seal-status", "", "")
 		if !reflect.DeepEqual(n.storedSeal(), stored) {
 			t.Fatalf("%s: the stored seals have changed without consent", c.health)
@@ -124,7 +124,7 @@ func TestSeveralConfiguredSealsOverOneStored(t *testing.T) {
 	n := foundedNode(t, unseal.Options{})
 	n.reboot(severalSeals(a.as("a", "1"), sharesSeal))
 	n.awaitLog(`run "vault operator unseal"`)
-	n.want(400, "-migrate does not apply", "PUT", "sys/unseal", "", `{"key":"`+n.keys[0]+`"`+migrating+`}`)
+	n.want(400, "-migrate cannot be used", "PUT", "sys/unseal", "", `{"key":"`+n.keys[0]+`"`+migrating+`}`)
 	n.opensByShares()
 	n.awaitHealth("a pending, shamir")
 	n.wantOneSealForm("shares threshold type wrapped")
@@ -195,7 +195,7 @@ func TestInitWithSharesBesideAnotherSeal(t *testing.T) {
 		`{"secret_shares":5,"secret_threshold":2,"recovery_shares":7,"recovery_threshold":3}`,
 		`{"secret_shares":1,"secret_threshold":1,"pgp_keys":["x"],"recovery_pgp_keys":["x"]}`,
 	} {
-		n.want(400, "set either secret_shares", "PUT", "sys/init", "", body)
+		n.want(400, "use only one group of parameters, either (secret_shares", "PUT", "sys/init", "", body)
 	}
 	n.want(400, "PGP key 1", "PUT", "sys/init", "", `{"secret_shares":1,"secret_threshold":1,"pgp_keys":["x"]}`)
 	n.want(400, "shares must be at least one", "PUT", "sys/init", "", `{}`)

@@ -169,7 +169,7 @@ func TestRefusedSnapshotLeavesTheServerEmpty(t *testing.T) {
 		{nil, rewritten(t, shamir.data, func(m *snapshot.Meta) { m.ServerVersion = "" })[:len(shamir.data)/2], "vault operator import"},
 		{nil, auto.data, `seal is \"static\", but this server's seal is \"shamir\"`},
 		{key, shamir.data, `seal is \"shamir\", but this server's seal is \"static\"`},
-		{otherKey, auto.data, "static seal does not open the snapshot"},
+		{otherKey, auto.data, "static seal cannot decrypt the snapshot"},
 		{key, rewritten(t, auto.data, func(m *snapshot.Meta) { m.Index++ }), "altered after it was taken"},
 	} {
 		p := cluster(t, 1, use(c.seal, nil), quickElection)[0]
@@ -195,7 +195,7 @@ func TestUploadGivesNoMoreThanInit(t *testing.T) {
 		t.Fatal(err)
 	}
 	p := cluster(t, 1, use(key, nil), func(c *node.Config) { c.Founding.Declared = plan })[0]
-	p.restore(400, "initializes itself", "snapshot", "", b.data)
+	p.restore(400, "is set up by the initialize blocks", "snapshot", "", b.data)
 	p.wantEmpty()
 
 	p = cluster(t, 1, use(key, nil))[0]
@@ -227,7 +227,7 @@ func TestUploadNeverReplacesData(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.start()
-	p.restore(400, "Raft data but no node identity", "snapshot-force", "", b.data)
+	p.restore(400, "Raft data but no identity file", "snapshot-force", "", b.data)
 	p.stop()
 	if err := os.Rename(identity+".moved", identity); err != nil {
 		t.Fatal(err)

@@ -156,9 +156,9 @@ func TestChangeOfSealsNeverLocksANodeOut(t *testing.T) {
 
 	h.reload(a)
 	other.reloadSeals(keyShares)
-	leader.want(400, "it is not configured on that node", "PUT", applyPath, "", "")
+	leader.want(400, "the seal is not configured on that node", "PUT", applyPath, "", "")
 	other.reloadSeals(newStaticSeal(t, "a"))
-	leader.want(400, "it has a different key on that node", "PUT", applyPath, "", "")
+	leader.want(400, "the seal has a different key on that node", "PUT", applyPath, "", "")
 	h.reload(board, a)
 	other.reloadSeals(board) // it has no copy before the commit
 	leader.want(400, "would be unable to unseal after the change", "PUT", applyPath, "", "")
@@ -173,7 +173,7 @@ func TestChangeOfSealsNeverLocksANodeOut(t *testing.T) {
 	// The nodes are asked again at the last share. The earlier holders need not come back.
 	nonce := h.plan("add a, remove shamir").Nonce
 	other.reloadSeals(keyShares)
-	h.approve(nonce, 400, "key shares entered so far are kept")
+	h.approve(nonce, 400, "key shares entered before this one still count")
 	if !reflect.DeepEqual(h.stored(), before) {
 		t.Fatal("a refused change was stored")
 	}
@@ -203,7 +203,7 @@ func TestSealWhoseKeyFileIsGoneIsNotEnrolled(t *testing.T) {
 	h.reload(a)
 	nonce := h.plan("add a, remove shamir").Nonce
 	deleted.Store(true)
-	h.approve(nonce, 400, "put the key back")
+	h.approve(nonce, 400, "restore the static key")
 	h.peers[0].want(204, "", "DELETE", applyPath, h.root, "")
 	leader.want(400, "fails on the active node", "PUT", applyPath, "", "")
 
@@ -274,7 +274,7 @@ func TestChangeOfSealsNeedsSudoAndIsAudited(t *testing.T) {
 	p.want(403, "", "DELETE", applyPath, token, "")
 	p.want(403, "", "PUT", "sys/rekey-recovery-key/first", token, `{"secret_shares":1,"secret_threshold":1}`)
 	h.change("add a, keep shamir", newStaticSeal(t, "a"), keyShares)
-	p.want(400, "not marked as lacking", "PUT", "sys/rekey-recovery-key/first", h.root, `{"secret_shares":1,"secret_threshold":1}`)
+	p.want(400, "marked as having no recovery keys, and this cluster is not", "PUT", "sys/rekey-recovery-key/first", h.root, `{"secret_shares":1,"secret_threshold":1}`)
 	text, err := os.ReadFile(file)
 	if err != nil || strings.Count(string(text), `"path":"`+approvePath+`"`) != 6 {
 		t.Fatalf("not a request and a response for each share: %v\n%s", err, text)
@@ -321,7 +321,7 @@ func TestSelfInitializedClusterGetsItsFirstRecoveryKeys(t *testing.T) {
 	}
 	h.shares = keys.Keys
 	give(h.peers, "sys/rekey-recovery-key/verify", keys.VerificationNonce, h.shares[:3])
-	p.want(400, "not marked as lacking", "PUT", first, h.root, body)
+	p.want(400, "marked as having no recovery keys, and this cluster is not", "PUT", first, h.root, body)
 	h.change("keep a, add shamir", a, keyShares)
 	h.opensWith(keyShares)
 }

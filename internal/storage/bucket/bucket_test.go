@@ -67,8 +67,8 @@ func TestProbeNamesTheCause(t *testing.T) {
 		"space in key":      {change: func(c *config) { c.AccessKeyID = "a b" }, cause: bucket.ErrCredentials, text: "contains a space"},
 		"token":             {change: func(c *config) { c.SessionToken = "expired-token" }, cause: bucket.ErrCredentials, text: "token [redacted]"},
 		"region":            {options: options{Region: "eu-west-1"}, change: func(c *config) { c.Region = "" }, cause: bucket.ErrRegion, text: `set it to "eu-west-1"`},
-		"clock":             {options: options{ClockOffset: 90*time.Minute + 30*time.Second}, cause: bucket.ErrClock, text: "clock differs from the bucket's by 1h30m"},
-		"unknown CA":        {options: options{TLS: true}, change: func(c *config) { c.CACert = "" }, cause: bucket.ErrCertificate, text: "configure the CA certificate"},
+		"clock":             {options: options{ClockOffset: 90*time.Minute + 30*time.Second}, cause: bucket.ErrClock, text: "clock differs from the object store's clock by 1h30m"},
+		"unknown CA":        {options: options{TLS: true}, change: func(c *config) { c.CACert = "" }, cause: bucket.ErrCertificate, text: "configure the certificate of the CA"},
 		"host name":         {options: options{TLS: true}, change: replace("127.0.0.1", "localhost"), cause: bucket.ErrCertificate, text: "use a host name"},
 		"TLS missing":       {change: replace("http:", "https:"), cause: bucket.ErrEndpoint, text: "does not use TLS"},
 		"no write":          {fault: fault{Action: s3test.Refuse, Op: s3test.Put}, cause: bucket.ErrPermission, text: "permission to write"},
@@ -105,7 +105,7 @@ func TestProbeNamesTheCause(t *testing.T) {
 func TestProbeWarnsIfItCannotDelete(t *testing.T) {
 	server := s3test.New(t)
 	server.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Delete, Code: "ObjectLockedByBucketPolicy"})
-	if warnings, err := open(t, server.Config("")).Probe(t.Context()); err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], "a lock on the bucket") {
+	if warnings, err := open(t, server.Config("")).Probe(t.Context()); err != nil || len(warnings) != 1 || !strings.Contains(warnings[0], "Object Lock or a bucket lock rule") {
 		t.Errorf("got %q, %v", warnings, err)
 	}
 }

@@ -207,7 +207,7 @@ func (s *Snapshot) RecoveryKey(ctx context.Context, unwrap Unwrapper) (secret.By
 }
 
 // VerifyRecovery reconstructs the recovery key from shares, and returns it. If the shares are wrong,
-// the error matches ErrKeys. The caller zeroes the key.
+// the error matches ErrKeys. The caller must zero the key.
 func (s *Snapshot) VerifyRecovery(ctx context.Context, unwrap Unwrapper, shares [][]byte) (secret.Bytes, error) {
 	c, err := s.Recovery()
 	if err != nil {

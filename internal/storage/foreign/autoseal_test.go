@@ -50,7 +50,7 @@ func TestTransitSealAndRecoveryKeys(t *testing.T) {
 		"1.1.3-transit": {openDir(t, recordedDir(t, "1.1.3-transit")), "first", 3},
 	} {
 		unwrap, shares := transitKey(t, c.key), loadRecording(t, name).Keys
-		if err := c.s.Unseal(shares); !errors.Is(err, ErrSeal) || !strings.Contains(err.Error(), "recovery keys cannot open") {
+		if err := c.s.Unseal(shares); !errors.Is(err, ErrSeal) || !strings.Contains(err.Error(), "recovery keys cannot decrypt") {
 			t.Errorf("%s with recovery keys: %v", name, err)
 		}
 		check(t, c.s.UnsealAuto(t.Context(), unwrap))

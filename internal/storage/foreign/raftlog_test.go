@@ -76,14 +76,14 @@ func TestUnusualLogs(t *testing.T) {
 		"chunks":               {log: []raft.Log{entry(11, 3, put[:5], chunk(0, 2)), entry(12, 3, put[5:], chunk(1, 2))}, want: "value"},
 		"an applied chunk":     {log: []raft.Log{entry(10, 3, put[:5], chunk(0, 2)), entry(11, 3, put[5:], chunk(1, 2))}, want: "value"},
 		"unfinished chunks":    {log: []raft.Log{entry(11, 3, put[:5], chunk(0, 2))}},
-		"chunks of two terms":  {log: []raft.Log{entry(11, 3, put[:5], chunk(0, 2)), entry(12, 4, put[5:], chunk(1, 2))}, err: "cannot be replayed"},
-		"a missing chunk":      {log: []raft.Log{entry(11, 3, put[5:], chunk(1, 2))}, err: "cannot be replayed"},
+		"chunks of two terms":  {log: []raft.Log{entry(11, 3, put[:5], chunk(0, 2)), entry(12, 4, put[5:], chunk(1, 2))}, err: "cannot replay that entry"},
+		"a missing chunk":      {log: []raft.Log{entry(11, 3, put[5:], chunk(1, 2))}, err: "cannot replay that entry"},
 		"an earlier term":      {log: []raft.Log{entry(11, 2, put, nil)}},
 		"a conflict":           {log: []raft.Log{entry(10, 2, nil, nil), entry(11, 2, put, nil)}},
 		"stale, then current":  {log: []raft.Log{entry(10, 2, nil, nil), entry(11, 3, put, nil)}, want: "value"},
-		"a gap":                {log: []raft.Log{entry(12, 3, put, nil)}, err: "continues at entry 12"},
-		"an unknown operation": {log: []raft.Log{entry(11, 3, operation(64, "k", ""), nil)}, err: "cannot be replayed"},
-		"a malformed command":  {log: []raft.Log{entry(11, 3, put[:5], nil)}, err: "cannot be replayed"},
+		"a gap":                {log: []raft.Log{entry(12, 3, put, nil)}, err: "is 12, but vault.db ends at entry"},
+		"an unknown operation": {log: []raft.Log{entry(11, 3, operation(64, "k", ""), nil)}, err: "cannot replay that entry"},
+		"a malformed command":  {log: []raft.Log{entry(11, 3, put[:5], nil)}, err: "cannot replay that entry"},
 	} {
 		dir, entries := t.TempDir(), map[string][]byte{}
 		for _, e := range c.log {

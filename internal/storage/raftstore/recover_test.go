@@ -71,7 +71,7 @@ func TestRecoverRefuses(t *testing.T) {
 	for text, want := range map[string]string{
 		``:                                      "not a list",
 		`{}`:                                    "not a list",
-		`[]`:                                    "it lists no voters",
+		`[]`:                                    "the file lists no voters",
 		`[{"id":"n1"}]`:                         `"n1" has no address`,
 		`[{"id":"n1","address":"https://a:1"}]`: "without https://",
 		`[{"id":"n1","address":"10.0.0.1"}]`:    "host and port",
@@ -80,7 +80,7 @@ func TestRecoverRefuses(t *testing.T) {
 		`[{"id":"n1","address":"a:1","voter":true}]`:                      "voter",
 		`[{"id":"n1","address":"a:1"},{"id":"n1","address":"b:1"}]`:       `"n1" appears twice`,
 		`[{"id":"n1","address":"a:1"},{"id":"n2","address":"a:1"}]`:       `address "a:1" appears twice`,
-		`[{"id":"n1","address":"a:1","non_voter":true}]`:                  "it lists no voters",
+		`[{"id":"n1","address":"a:1","non_voter":true}]`:                  "the file lists no voters",
 		`[{"id":"n2","address":"a:1"}]`:                                   `does not list this node, "n1"`,
 		`[{"id":"n1","address":"a:1"},{"id":"n2","address":"b:1"}` + "\n": "not a list",
 	} {

@@ -47,11 +47,11 @@ func TestTransitNamesEachFault(t *testing.T) {
 		{"key replaced", 400, `{"errors":["cipher: message authentication failed"]}`, "wrong key", "restore the key", true},
 		{"version retired", 400, `{"errors":["ciphertext version is disallowed by policy (too old)"]}`, "wrong key", "min_decryption_version", true},
 		{"HTTP to a TLS port", 400, "Client sent an HTTP request to an HTTPS server.", "bad response", "scheme", false},
-		{"another web server", 404, "<html>", "bad response", "check that the address setting", false},
-		{"a login page", 200, "<html>", "bad response", "check that the address setting", false},
+		{"another web server", 404, "<html>", "bad response", "check the address setting, including", false},
+		{"a login page", 200, "<html>", "bad response", "check the address setting, including", false},
 		{"no plaintext", 200, `{"data":{}}`, "bad response", "mount_path", false},
-		{"not base64", 200, `{"data":{"plaintext":"!"}}`, "bad response", "check that the address setting", false},
-		{"too large", 200, `{"data":{"plaintext":"` + strings.Repeat("A", 2<<20) + `"}}`, "bad response", "check that the address setting", false},
+		{"not base64", 200, `{"data":{"plaintext":"!"}}`, "bad response", "check the address setting, including", false},
+		{"too large", 200, `{"data":{"plaintext":"` + strings.Repeat("A", 2<<20) + `"}}`, "bad response", "check the address setting, including", false},
 	} {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 			w.WriteHeader(c.status)
@@ -72,7 +72,7 @@ func TestTransitNamesNetworkFaults(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	_, err := transitAt(t, slow.URL).Wrap(ctx, []byte("key"))
-	wantFault(t, "slow", err, "timeout", "the server's load")
+	wantFault(t, "slow", err, "timeout", "the transit server's load")
 	close(release)
 	slow.Close()
 

@@ -144,9 +144,9 @@ func (s *Store) Check(ctx context.Context) error {
 	return nil
 }
 
-// Commit applies all staged changes to the base, which must be a storage.Merger. If the base has changed in a conflicting
-// way, Commit changes nothing and returns storage.ErrConflict. Changing a key that the Store read is a conflict, and so is
-// creating a key that the Store has staged.
+// Commit applies all staged changes to the base, which must be a storage.Merger. On a conflict, Commit changes nothing and
+// returns storage.ErrConflict. A conflict occurs if another writer has changed a key that the Store read, or has created a key that
+// the Store staged.
 func (s *Store) Commit(ctx context.Context) error {
 	m := storage.Merge{Deletes: slices.Sorted(maps.Keys(s.deleted)), Empty: s.emptyPrefixes}
 	for _, key := range slices.Sorted(maps.Keys(s.readVersions)) {

@@ -246,7 +246,7 @@ func TestSettings(t *testing.T) {
 		"kms_key_id (or VAULT_AWSKMS_SEAL_KEY_ID) is required": {},
 		"must be set together":                                 {KeyID: arn, AccessKey: "A"},
 		`"auto" is not an AWS region`:                          {KeyID: "alias/a", Region: "auto"},
-		"name the replica in us-east-2":                        {KeyID: arn, Region: "us-east-2"},
+		"set kms_key_id to the replica in us-east-2":           {KeyID: arn, Region: "us-east-2"},
 		"without credentials":                                  {KeyID: arn, Endpoint: "https://user:" + secretKey + "@kms.example.com"},
 		"a URL":                                                {KeyID: arn, Endpoint: "ftp://kms.example.com"},
 	} {

@@ -88,7 +88,7 @@ func TestIdentities(t *testing.T) {
 		{env: app + token + "=" + cloud.File("expired"), failure: "federated credential"},
 		{env: app + token + "=" + cloud.TokenFile + "-missing", failure: "no such file"},
 		{env: app + password + "=wrong", failure: "has not expired"},
-		{env: app + "AZURE_CLIENT_CERTIFICATE_PATH=" + cloud.TokenFile, failure: "must have a certificate"},
+		{env: app + "AZURE_CLIENT_CERTIFICATE_PATH=" + cloud.TokenFile, failure: "must contain a certificate"},
 		{env: password + "=" + cloudtest.ClientSecret, failure: "needs tenant_id and client_id"},
 		{env: app + "AZURE_TOKEN_CREDENTIALS=WorkloadIdentityCredential", failure: "needs " + token},
 		{env: app + "AZURE_TOKEN_CREDENTIALS=AzureCLICredential", failure: "does not run commands"},

@@ -255,7 +255,7 @@ func TestRejectedPINIsNotSentAgain(t *testing.T) {
 	}
 	f.setFault("")
 	for range 3 {
-		if _, err := f.Unwrap(t.Context(), wrapped); !errors.Is(err, seal.ErrRefused) || !strings.Contains(err.Error(), "not tried again") {
+		if _, err := f.Unwrap(t.Context(), wrapped); !errors.Is(err, seal.ErrRefused) || !strings.Contains(err.Error(), "does not try this PIN again") {
 			t.Errorf("with a rejected PIN: %v", err)
 		}
 	}

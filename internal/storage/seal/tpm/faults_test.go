@@ -195,7 +195,7 @@ func TestPublicKeyTooLongForItsCurve(t *testing.T) {
 		binary.BigEndian.PutUint32(response[publicAt-4:], binary.BigEndian.Uint32(response[publicAt-4:])+16)
 		return response
 	}))
-	wantWrapError(t, newSeal(t, b.socket, ""), seal.ErrBadResponse, "its response is invalid")
+	wantWrapError(t, newSeal(t, b.socket, ""), seal.ErrBadResponse, "the TPM's response is invalid")
 	wantNoHandles(t, m)
 }
 

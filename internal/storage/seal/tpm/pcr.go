@@ -140,7 +140,7 @@ func (c *conn) changedPCRsError(sealed []pcr) error {
 		}
 	}
 	if len(changed) == 0 {
-		return fmt.Errorf("the TPM refuses to unseal the key, although the values of PCR %s have not changed since the key was sealed", formatPCRs(indexes(sealed)))
+		return fmt.Errorf("the TPM refuses to unseal the key, although it reports that PCR %s has not changed since the key was sealed", formatPCRs(indexes(sealed)))
 	}
 	return failure(seal.ErrRefused, "PCR %s changed since the key was sealed: if you updated the firmware or changed how this machine boots, %s", formatPCRs(changed), resealRemedy)
 }

@@ -275,7 +275,7 @@ func TestOwnerPassword(t *testing.T) {
 		wantWrapError(t, s, seal.ErrRefused, "owner password")
 		wantUnwrapError(t, s, before, seal.ErrRefused, "owner password")
 		persistSRK(m, "ecc", "")
-		wantWrapError(t, s, seal.ErrRefused, "no storage root key with noDA at 0x81000001")
+		wantWrapError(t, s, seal.ErrRefused, "needs a storage root key at handle 0x81000001 with the noDA attribute")
 		m.Tool("evictcontrol", "-C", "o", "-P", "owner", "-c", "0x81000001")
 		persistSRK(m, algorithm, "|noda")
 		wrapped := mustWrap(t, s)
