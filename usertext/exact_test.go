@@ -20,7 +20,7 @@ func TestCheckUnicode(t *testing.T) {
 		`"\ude00\ud83d"`:     "half of a surrogate pair",
 		"\"caf\xe9\"":        "line 1 is not UTF-8",
 		"\"\xed\xa0\x80\"":   "line 1 is not UTF-8",
-		"\xff\xfe{\x00}\x00": "it is UTF-16",
+		"\xff\xfe{\x00}\x00": "the input is UTF-16",
 	} {
 		err := CheckUnicode([]byte(text))
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {

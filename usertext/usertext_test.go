@@ -46,7 +46,7 @@ func TestDecode(t *testing.T) {
 	}{
 		"Windows-1252":       {"a\nb\np\xf6", "line 3 is not UTF-8: save the file as UTF-8"},
 		"Windows-1252 by CR": {"a\rb\rp\xf6", "line 3 is not UTF-8"},
-		"DER":                {"0\x82\x00\x10\xff", "it is binary"},
+		"DER":                {"0\x82\x00\x10\xff", "the input is binary"},
 		"half a character":   {"\xff\xfea\x00b", "ends in the middle"},
 		"half a pair":        {"\xff\xfe\x3d\xd8a\x00", "line 1 is not valid UTF-16"},
 	} {
@@ -92,7 +92,7 @@ func TestPEM(t *testing.T) {
 
 func TestExplain(t *testing.T) {
 	text := "a\rpath\u00a0\"x\" {\r\n“b”\n\x1b[1mc\n"
-	for line, want := range []string{"illegal", "illegal", "illegal: the line has a special space character: use an ordinary space", "illegal: the line has a typographic quote: write \"", "illegal: the line has a control character: type the line again", "illegal", "illegal"} {
+	for line, want := range []string{"illegal", "illegal", "illegal: the line has a special space character: use an ordinary space", "illegal: the line has a typographic quote: replace it with a straight double quote (\")", "illegal: the line has a control character: type the line again", "illegal", "illegal"} {
 		if err := Explain(errors.New("illegal"), text, line); err.Error() != want {
 			t.Errorf("line %d: %v", line, err)
 		}
@@ -104,11 +104,11 @@ func TestObject(t *testing.T) {
 		t.Fatal(got, err)
 	}
 	for text, want := range map[string]string{
-		"":                               "it is empty",
-		"\n \n":                          "it is empty",
-		"null":                           "it is null",
-		"[1]":                            "it is a JSON array",
-		"{\"a\": 1":                      "it ends before its closing bracket",
+		"":                               "the input is empty",
+		"\n \n":                          "the input is empty",
+		"null":                           "the input is null",
+		"[1]":                            "the input is a JSON array",
+		"{\"a\": 1":                      "the input ends before its closing bracket",
 		"{\n// about a\n\"a\": 1}":       "line 2: not JSON: JSON does not allow comments",
 		"{\"a\": 1, # why\n}":            "line 1: not JSON: JSON does not allow comments",
 		"{\"a\": 1,\n}":                  "line 2: not JSON: remove the comma",

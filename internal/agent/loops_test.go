@@ -88,8 +88,8 @@ func TestAgentNeverLoops(t *testing.T) {
 	}
 }
 
-// The secret's value changes on every read. Rate limits hold the agent to one read a second, and to two runs of the template's
-// command a minute.
+// The secret's value changes on every read. The agent reads the secret only once a second, and runs the template's command only
+// twice a minute.
 func TestAgentUnderAFloodOfChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := &agenttest.Server{Fault: agenttest.Fault{MaxSecrets: 630, Secret: func() (int, any) {

@@ -159,7 +159,7 @@ func (i *Injector) refreshLoop(ctx context.Context) {
 	for ctx.Err() == nil {
 		wait := refreshInterval
 		if err := i.refresh(ctx); err != nil && ctx.Err() == nil {
-			i.logger.Error("failed to refresh the certificate or the settings that apply to all pods: retrying", "error", err)
+			i.logger.Error("failed to refresh the webhook's certificate, the agents' CA file or the Kubernetes version: retrying", "error", err)
 			wait = retryInterval
 		}
 		select { // pause between refreshes, because any client can trigger one by rejecting the certificate

@@ -108,7 +108,7 @@ func TestErrorsSayWhatToMend(t *testing.T) {
 		body   string
 		want   string
 	}{
-		{403, "", "list pods in the namespace vault: in that namespace, bind a Role with the verb list on pods"},
+		{403, "", "list pods in the namespace vault: in that namespace, give this server's service account a Role with the verb list on pods"},
 		{401, "", "rejected the credentials"},
 		{302, "", "is not followed"},
 		{500, "secret", "returned status 500"},
@@ -192,7 +192,7 @@ users: [{name: u, user: ` + user + `}]
 	}
 	for text, want := range map[string]string{
 		"token: [hidden":                     "is invalid",
-		"current-context: nowhere":           "does not refer to a context",
+		"current-context: nowhere":           "does not name any context in this file",
 		"contexts: [{name: \"\"}]":           "does not refer to a cluster with a server",
 		config("{exec: {command: aws}}"):     "(exec) are not supported",
 		config("{client-certificate: gone}"): "no such file",

@@ -59,7 +59,7 @@ func TestSecrets(t *testing.T) {
 		t.Errorf("not there: %v", err)
 	}
 	status = http.StatusForbidden
-	if _, err := c.Secret(t.Context(), "ns", "s"); err == nil || !strings.Contains(err.Error(), "denied permission to read the Secret ns/s: in the Secret's namespace, bind a Role with the verbs get, create and update on secrets") {
+	if _, err := c.Secret(t.Context(), "ns", "s"); err == nil || !strings.Contains(err.Error(), "denied permission to read the Secret ns/s: this process's service account needs a Role in the Secret's namespace, with the verbs get, create and update on secrets") {
 		t.Errorf("forbidden: %v", err)
 	}
 }

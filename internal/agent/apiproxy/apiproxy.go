@@ -196,7 +196,7 @@ func (s *Server) forward(w http.ResponseWriter, r *http.Request) {
 	s.reverseProxy.ServeHTTP(w, r)
 }
 
-// namespace returns the effective namespace of a request. The argument is the namespace in the request's header, which may be empty.
+// namespace returns the effective namespace of a request. The argument comes from the request's header, and may be empty.
 func (s *Server) namespace(requested string) string {
 	configured := strings.Trim(s.config.Server.Namespace, "/")
 	if s.config.PrependNamespace && configured != "" && strings.Trim(requested, "/") != configured {

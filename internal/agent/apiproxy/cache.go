@@ -166,8 +166,8 @@ func (r *recorder) Write(part []byte) (int, error) {
 func (r *recorder) Unwrap() http.ResponseWriter { return r.ResponseWriter }
 
 // trackLease returns an entry for a response that contains a token or lease, and starts renewing that token or lease. It
-// returns nil for other responses. The response is cached only if the agent manages the request's token. The cache would not
-// notice when any other token expires.
+// returns nil for other responses. It also returns nil if the request has a token that the agent does not manage, because the
+// cache would not notice when that token expires.
 func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 	secret, err := api.ParseSecret(bytes.NewReader(recorded.body.Bytes()))
 	if err != nil || secret == nil || secret.LeaseID == "" && (secret.Auth == nil || secret.Auth.ClientToken == "") || secret.WrapInfo != nil {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The proxy retries a request only if it is certain that the node did not serve it.
+// The proxy retries a request only if the node certainly did not serve that request.
 func TestPatient(t *testing.T) {
 	for _, test := range []struct {
 		name   string

@@ -20,12 +20,12 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// errUnusable is a permanent error, as reported by IsPermanent. Each retry may issue another certificate, so the store must not
+// errUnusable counts as permanent for IsPermanent. Each retry may issue another certificate, so the store must not
 // retry quickly.
 var errUnusable = errors.New("the response is not a usable certificate")
 
 // refreshCertificate supplies a certificate to the templates, and blocks until the certificate is due for replacement. The first
-// call reuses the certificate at the destination if it is still valid. Logging in again does not cause a new certificate to be issued.
+// call reuses the certificate at the destination if it is still valid. The certificate stays in use after a new login.
 func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 	pems, due := s.existingCertificate(src)
 	reused := time.Until(due) > 0

@@ -28,7 +28,7 @@ const (
 	file                    // a local file
 )
 
-// query describes a value that a template requests. If several templates make the same query, the value is read only once.
+// query describes a value that a template requests. Templates that make the same query share each read.
 type query struct {
 	kind        kind
 	path        string         // may include a URL query string

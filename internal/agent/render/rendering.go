@@ -23,8 +23,8 @@ type output struct {
 	files.Options
 }
 
-// write writes all files, and reports whether any file has changed. If it returns an error, the changed result covers the files
-// that were written before the error.
+// write writes all files, and reports whether any file has changed. Even if write fails, changed is true if a file was replaced
+// before the error.
 func (r *rendering) write(t *config.Template) (changed bool, err error) {
 	outputs := r.extra
 	if t.Destination != "" {

@@ -273,8 +273,8 @@ func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer 
 }
 
 // Wake rereads the secrets at eventPath, except for leased secrets. It also lists the parent paths of eventPath again. An empty
-// eventPath matches every path. A missing or denied secret is reread on every call, because the store may not know yet which path
-// that secret's events use.
+// eventPath matches every path. Every call also rereads secrets that have been missing or denied from the start. The store may
+// not know yet which path their events use.
 func (s *Store) Wake(eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -142,7 +142,7 @@ func (p *templateState) execute() (*rendering, error) {
 	case p.last.err != nil:
 		return nil, fmt.Errorf("%s: %w", p.At, p.last.err)
 	case p.last.missing:
-		return nil, nil // ignore err: it may only be caused by a value that has not been read yet
+		return nil, nil // ignore err: the cause may just be a value that has not been read yet
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", p.At, redactError(err))
 	}

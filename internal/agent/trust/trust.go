@@ -98,7 +98,7 @@ func convertedCAs(t api.TLSConfig) []byte {
 		usable, converted = usable && len(certs) > 0, converted || !plain.Equal(ours)
 	}
 	addFile := func(path string) {
-		content, _ := os.ReadFile(path) // a read error leaves no certificates, so add sets usable to false
+		content, _ := os.ReadFile(path) // after a read error there are no certificates, so add() sets usable to false
 		text, _ := usertext.ReadPEM(path)
 		add(content, text)
 	}

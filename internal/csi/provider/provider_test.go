@@ -232,7 +232,7 @@ func testRefuses(t *testing.T, w *testEnv) {
 		{map[string]string{"objects": "- {objectName: a, secretPath: secret/data/app, secretKey: k}"}, `the secret has no key "k": its keys are password`},
 		{map[string]string{"objects": "- {objectName: a, secretPath: secret/data/app}", "roleName": "none"}, `role none: login failed: role "none" could not be found`},
 		{map[string]string{"objects": "- {objectName: a, secretPath: secret/data/app}", "audience": "x"}, `the driver sends no token for the audience "x"`},
-		{map[string]string{"objects": "- {objectName: a, secretPath: pki/issue/web, secretArgs: {common_name: a}}"}, "add method: PUT"},
+		{map[string]string{"objects": "- {objectName: a, secretPath: pki/issue/web, secretArgs: {common_name: a}}"}, `add "method: PUT"`},
 		{map[string]string{"objects": "- {objectName: ../a, secretPath: secret/data/app}"}, "SecretProviderClass app: objects, item 1: objectName: "},
 	} {
 		files, _, err := w.mount(t, t.TempDir(), test.parameters)

@@ -16,9 +16,8 @@ func objectFields() []string {
 	return []string{"objectName", "secretPath", "secretKey", "method", "secretArgs", "encoding", "filePermission"}
 }
 
-// parseObjects parses the objects parameter. It returns warnings for unknown fields. They are not errors, because Vault's
-// provider ignores them. Existing manifests still contain fields that were meant for other providers, or for early releases of
-// Vault's.
+// parseObjects parses the objects parameter. An unknown field causes only a warning, because Vault's provider ignores unknown
+// fields. Existing manifests still contain fields that were meant for other providers, or for early releases of Vault's provider.
 func parseObjects(text string) (list []Object, warnings []string, err error) {
 	var fields []map[string]any
 	// Decode objectName and secretKey again as literal strings. yaml.Unmarshal would turn `on` into "true", and `1.10` into "1.1".

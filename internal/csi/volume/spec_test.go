@@ -99,8 +99,8 @@ func TestIgnoredFields(t *testing.T) {
 		`objectVersion: latest`: "",
 		`objectVersion: `:       "",
 		`filePermission: `:      "",
-		`objectVersion: 3`:      "objects, item 1: objectVersion does not pin a version: to pin one, add ?version=3 to secretPath",
-		`objectVersion: "3"`:    "objects, item 1: objectVersion does not pin a version: to pin one, add ?version=3 to secretPath",
+		`objectVersion: 3`:      "objects, item 1: objectVersion is ignored: to read a specific version of the secret, add ?version=3 to secretPath",
+		`objectVersion: "3"`:    "objects, item 1: objectVersion is ignored: to read a specific version of the secret, add ?version=3 to secretPath",
 		`objectType: secret`:    `objects, item 1: unknown field "objectType"`,
 		`objectAlias: b`:        `objects, item 1: unknown field "objectAlias"`,
 		`objectPath: /b`:        `objects, item 1: unknown field "objectPath"`,
@@ -166,7 +166,7 @@ func TestFiles(t *testing.T) {
 		{Object{Path: "s", Name: "k", Key: "user", Encoding: "hex"}, versioned, `error: s: the value of "user" is not valid hex: check the encoding field`},
 		{Object{Path: "s", Name: "k", Key: "pass"}, versioned, `error: s: the secret has no key "pass": its keys are key, port, user`},
 		{Object{Path: "s"}, &api.Secret{Data: map[string]any{"../x": "y"}}, `error: s: cannot use a key of the secret as a file name: "../x" is not a valid file name: ` +
-			`it must be a relative path without . or .. elements; add the key to objects, and give it an objectName`},
+			`it must be a relative path without . or .. elements; list the key in the objects parameter, with a valid file name as its objectName`},
 		{Object{Path: "s", Name: "all"}, &api.Secret{RequestID: "r", Data: map[string]any{"a": "b"}},
 			`all="{\"request_id\":\"\",\"lease_id\":\"\",\"lease_duration\":0,\"renewable\":false,\"data\":{\"a\":\"b\"},\"warnings\":null}"`},
 	} {

@@ -147,7 +147,7 @@ func (v *Volume) Files(ctx context.Context) ([]File, error) {
 	}
 }
 
-// isPermanent reports whether err is an error that a retry will not fix.
+// isPermanent reports whether a retry is unlikely to fix err.
 func isPermanent(err error) bool {
 	return err != nil && (render.IsPermanent(err) || remote.IsRejected(err) || errors.As(err, new(noTokenError)) || errors.As(err, new(*tls.CertificateVerificationError)))
 }

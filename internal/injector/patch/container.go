@@ -155,7 +155,7 @@ func (d *builder) securityContext() object {
 	number := func(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
 	user, group := parseAnnotation(n, "agent-run-as-user", number, "a numeric user ID"), parseAnnotation(n, "agent-run-as-group", number, "a numeric group ID")
 	same := n.getBool("agent-run-as-same-user")
-	// A pod that sets the agent's user or group needs a security context, so that setting overrides the injector's default. Only the
+	// If the pod sets the agent's user or group, the agent needs a security context, whatever the injector's default is. Only the
 	// pod's own agent-set-security-context annotation can then disable the security context.
 	users := []string{"agent-run-as-user", "agent-run-as-group", "agent-run-as-same-user"}
 	named := n.explicit[users[0]]+n.explicit[users[1]] != "" || same && n.explicit[users[2]] != ""

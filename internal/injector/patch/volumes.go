@@ -6,7 +6,7 @@ import (
 )
 
 // Mount paths of service account tokens. serviceAccountDir is Kubernetes' default. vaultTokenDir is for the volume that
-// agent-service-account-token-volume-name names. It is used only if no container of the pod mounts that volume.
+// agent-service-account-token-volume-name names. That path is used only if no container of the pod mounts that volume.
 const (
 	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 	vaultTokenDir     = "/var/run/secrets/vault.hashicorp.com/serviceaccount"

@@ -30,7 +30,7 @@ const usage = `Usage: strongroom tls ensure -secret=NAME [options]
   passed. This gives you time to update copies of ca.crt.
 
   Run this command during installation, and once a day from a cron job. Concurrent runs are safe. The pod's service account needs the
-  verbs get, create and update on secrets in the namespace. Outside Kubernetes, set -kubeconfig. If the Secret NAME exists but this
+  verbs get, create and update on secrets in the namespace. Outside Kubernetes, set -kubeconfig. If either Secret exists but this
   command did not create it, the command reports an error and changes nothing. If the CA's key was stolen, delete both Secrets and run the
   command again.
 

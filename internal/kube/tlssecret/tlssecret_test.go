@@ -141,7 +141,7 @@ func TestEnsure(t *testing.T) {
 	}
 	now = first.Cert.NotAfter
 	r.Names.DNS = append(r.Names.DNS, "vault.example.com")
-	if wider, _ := at(t, client, r, now, bundle); wider.Reason != "the names have changed" || len(wider.Cert.DNSNames) != 3 {
+	if wider, _ := at(t, client, r, now, bundle); wider.Reason != "the DNS names or IP addresses have changed" || len(wider.Cert.DNSNames) != 3 {
 		t.Errorf("%+v", wider)
 	}
 	r.Names.DNS[0], r.Names.DNS[2] = r.Names.DNS[2], r.Names.DNS[0]
