@@ -86,7 +86,7 @@ func (w configWorld) testBlockedDeletion(t *testing.T) {
 		w.status(t, &v1beta1.VaultPolicy{}, platform, name, "Valid")
 	}
 	w.leave(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained")
-	w.status(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained", "PermissionDenied", "deletion is waiting until sys/policies/acl/blocked-retained is deleted", `"delete"`, "it lacks delete.")
+	w.status(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained", "PermissionDenied", "deletion of this resource is waiting until sys/policies/acl/blocked-retained is deleted", `"delete"`, "it lacks the delete capability.")
 	w.patch(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained", map[string]any{"deletionPolicy": "Retain"})
 	eventually(t, limit, func() string { return w.left(&v1beta1.VaultPolicy{}, platform, "blocked-retained") })
 	w.wantField(t, "sys/policies/acl/blocked-retained", "policy", rule("a"))

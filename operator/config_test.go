@@ -164,7 +164,7 @@ func (w configWorld) testDrift(t *testing.T) {
 	w.server.write(t, policy, map[string]any{"policy": rule("*")})
 	w.server.write(t, role, map[string]any{"policies": "drift,admin", "audience": "", "token_period": "1000h"})
 	w.server.write(t, "sys/mounts/drift/tune", map[string]any{"description": "theirs", "audit_non_hmac_request_keys": "data"})
-	w.awaitEvent(t, "drift", "Repaired", policy+" was changed on the server; restored policy")
+	w.awaitEvent(t, "drift", "Repaired", policy+" was changed on the server, so the operator restored policy")
 	w.awaitEvent(t, "drift", "Repaired", "restored audience, token_period, token_policies")
 	w.awaitEvent(t, "drift-mount", "Repaired", "restored config.audit_non_hmac_request_keys, description")
 	w.wantField(t, policy, "policy", rule("a"))
@@ -242,12 +242,12 @@ func (w configWorld) testRefusals(t *testing.T) {
 	w.server.write(t, "refused/keys/k", nil)
 	for i, c := range [][3]string{
 		{"path: auth/kubernetes/role/typo, data: {bound_service_account_names: a, bound_service_account_namespaces: a, token_bound_cidr: 10.0.0.0/8}", "InvalidSpec", "no parameter token_bound_cidr"},
-		{"path: refused/keys/k/rotate", "InvalidSpec", "cannot be both written and read back"},
+		{"path: refused/keys/k/rotate", "InvalidSpec", "does not support both writes and reads"},
 		{"path: secret/data/a, data: {data: {a: b}}", "InvalidSpec", "VaultPushSecret"},
-		{"path: refused/../sys/seal", "InvalidSpec", "has a segment"},
-		{"path: sys/mounts/refused/tune", "InvalidSpec", "use the path of the mount"},
+		{"path: refused/../sys/seal", "InvalidSpec", "has an invalid segment"},
+		{"path: sys/mounts/refused/tune", "InvalidSpec", "use the mount's own path"},
 		{"path: sys/policies/password/bad, data: {policy: 'length = '}", "WriteRefused", "HTTP 400"},
-		{"path: refused/keys/k, adopt: true, data: {type: ed25519}", "Drift", "did not restore type"},
+		{"path: refused/keys/k, adopt: true, data: {type: ed25519}", "Drift", "did not restore the value of type"},
 	} {
 		name := fmt.Sprint("refused-", i)
 		w.manage(t, "VaultConfig", name, c[0])

@@ -206,7 +206,7 @@ func (l *exportLab) testServerNamespace(t *testing.T) {
   list_scan_response_keys_filter_path = "{{ .path }}{{ .key }}"
 }`})
 	l.full.write(t, "team/auth/token/roles/plain", map[string]any{"allowed_policies": "no"})
-	if out := exportOf(t, l.full, l.full.root.Token(), 0); !strings.Contains(out.stderr.String(), `Namespace "team" needs its own export`) {
+	if out := exportOf(t, l.full, l.full.root.Token(), 0); !strings.Contains(out.stderr.String(), `To export the Vault namespace "team", run export again`) {
 		t.Errorf("the namespace is not named: %s", &out.stderr)
 	}
 	exportOf(t, l.full, l.full.root.Token(), 1, "--server-namespace", "absent")

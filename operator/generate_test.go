@@ -140,7 +140,7 @@ func (l *generateLab) testOnce(t *testing.T) {
 	l.apply(t, generating("once", "secret/least/once", ""))
 	password := l.password(t, "once", "least/once", 1)
 	l.holds(t, generateNamespace, "once", map[string]string{"password": password})
-	l.wantPlugin(t, 0, "password of secret/least/once is generated once", "explain", "once", "--login")
+	l.wantPlugin(t, 0, "password of secret/least/once is generated only once", "explain", "once", "--login")
 	l.wantPlugin(t, 0, "same", "diff", "once")
 	eventually(t, limit, func() string {
 		if out := l.kubectl(t, "", "get", "events", "-n", generateNamespace); !strings.Contains(out, "generated password in secret/least/once") {
@@ -238,8 +238,8 @@ func (l *generateLab) testRefusedSpecs(t *testing.T) {
 	l.secretStatus(t, generateNamespace, "pinned", "InvalidSpec", "only on the latest version")
 	const entry = "{key: a, passwordPolicy: letters}"
 	for source, want := range map[string]string{
-		"{path: secret/data/a, generate: [" + entry + "]}":                         "generate works only with kv",
-		"{find: {path: secret/a}, generate: [" + entry + "]}":                      "generate works only with kv",
+		"{path: secret/data/a, generate: [" + entry + "]}":                         "generate works only with a kv source",
+		"{find: {path: secret/a}, generate: [" + entry + "]}":                      "generate works only with a kv source",
 		"{kv: {path: secret/a}, generate: [" + entry + ", " + entry + "]}":         "Duplicate value",
 		"{kv: {path: secret/a}, generate: [{key: a, passwordPolicy: ../../seal}]}": "passwordPolicy",
 	} {
@@ -281,7 +281,7 @@ func (l *generateLab) testAnyOrder(t *testing.T) {
 	allow(mayGenerate + `path "late/data/app" { capabilities = ["read"] }`)
 	expect("NotFound", `no password policy "late"`)
 	l.wantPlugin(t, 1, `STOP policy to generate key password, role late needs a policy with path "late/data/app" { capabilities = ["create"] }`, "explain", "late", "--login")
-	const lacksCreate = `The rule "late/data/app" applies, and it lacks create.`
+	const lacksCreate = `The rule "late/data/app" applies, but it lacks the create capability.`
 	explains := l.server.Cluster != nil // a real Vault does not
 	if explains {
 		l.wantPlugin(t, 1, "why "+lacksCreate, "explain", "late", "--login")
@@ -307,9 +307,9 @@ func (l *generateLab) testHistory(t *testing.T) {
 	}{
 		{"deleted", []map[string]any{with}, "delete", 0, "vault kv undelete -versions=1 secret/gen/deleted"},
 		{"destroyed", []map[string]any{with}, "destroy", 0, "`vault kv put secret/gen/destroyed password=-`"},
-		{"put", []map[string]any{with, without, without}, "", 0, "`vault kv get -version=1 -field=password secret/gen/put`, and write it with `vault kv patch secret/gen/put password=-`"},
-		{"hidden", []map[string]any{with, without}, "delete", 0, "version 1 cannot be checked"},
-		{"pruned", []map[string]any{with, without}, "", 1, "version 1 cannot be checked"},
+		{"put", []map[string]any{with, without, without}, "", 0, "`vault kv get -version=1 -field=password secret/gen/put`, and write it back with `vault kv patch secret/gen/put password=-`"},
+		{"hidden", []map[string]any{with, without}, "delete", 0, "cannot check whether the key had a value in version 1"},
+		{"pruned", []map[string]any{with, without}, "", 1, "cannot check whether the key had a value in version 1"},
 	} {
 		key := "gen/" + test.name
 		l.server.write(t, "secret/metadata/"+key, map[string]any{"max_versions": test.keep})
@@ -337,11 +337,11 @@ func (l *generateLab) testEmptied(t *testing.T) {
 	l.deletePath(t, "secret/metadata/gen/emptied")
 	l.secretStatus(t, generateNamespace, "emptied", "GenerateRefused", "the key had a value in version 1")
 	l.wantPlugin(t, 1, "STOP path GenerateRefused", "explain", "emptied")
-	l.wantPlugin(t, 1, "Key password, listed in generate, is missing from secret/gen/emptied", "diff", "emptied")
+	l.wantPlugin(t, 1, "Key password is in the generate list, but is missing from secret/gen/emptied", "diff", "emptied")
 
 	l.remove(t, &v1beta1.VaultSecret{}, generateNamespace, "emptied")
 	l.apply(t, manifest)
-	l.secretStatus(t, generateNamespace, "emptied", "GenerateRefused", "Secret emptied may hold the password that is in use (in url)")
+	l.secretStatus(t, generateNamespace, "emptied", "GenerateRefused", "Secret emptied may hold a password that is still in use (keys: url)")
 	l.holds(t, generateNamespace, "emptied", want)
 	l.stored(t, "gen/emptied", 0)
 	l.put(t, "gen/emptied", map[string]any{"password": password})

@@ -97,13 +97,13 @@ spec: {templates: {hers: {text: her-text}}}
 		{"connection", "vaultConnectionRef: victim/conn, kubernetes: {role: victim}", "NamespaceNotAllowed", "VaultConnection victim/conn does not allow namespace mallory"},
 		{"no-connection", "vaultConnectionRef: victim/none, kubernetes: {role: victim}", "NamespaceNotAllowed", "VaultConnection victim/none does not allow namespace mallory"},
 		{"global", "vaultAuthGlobalRef: {name: global, namespace: victim}", "NamespaceNotAllowed", "VaultAuthGlobal victim/global does not allow namespace mallory"},
-		{"default-global", "vaultAuthGlobalRef: {allowDefault: true, namespace: victim}", "InvalidSpec", "which this operator does not allow"},
+		{"default-global", "vaultAuthGlobalRef: {allowDefault: true, namespace: victim}", "InvalidSpec", "default VaultAuthGlobals are disabled in this operator"},
 		{"role", "vaultConnectionRef: conn, kubernetes: {role: victim}", "LoginFailed", "service account default in namespace mallory cannot log in with role \"victim\""},
 		{"account", "vaultConnectionRef: conn, kubernetes: {role: victim, serviceAccount: victim/default}", "InvalidSpec", "in other namespaces cannot be used"},
-		{"jwt", "vaultConnectionRef: conn, method: jwt, jwt: {role: victim, secretRef: victim/credentials}", "InvalidSpec", "must be the name of a Secret in the namespace"},
-		{"approle", "vaultConnectionRef: conn, method: appRole, appRole: {roleId: victim, secretRef: ../victim/credentials}", "InvalidSpec", "must be the name of a Secret in the namespace"},
+		{"jwt", "vaultConnectionRef: conn, method: jwt, jwt: {role: victim, secretRef: victim/credentials}", "InvalidSpec", "give only the name of a Secret, without a namespace"},
+		{"approle", "vaultConnectionRef: conn, method: appRole, appRole: {roleId: victim, secretRef: ../victim/credentials}", "InvalidSpec", "give only the name of a Secret, without a namespace"},
 		{"jwt-account", "vaultConnectionRef: conn, method: jwt, jwt: {role: victim, serviceAccount: victim/default}", "InvalidSpec", "in other namespaces cannot be used"},
-		{"parent", "vaultConnectionRef: conn, method: jwt, jwt: {role: victim, secretRef: ..}", "InvalidSpec", "must be the name of a Secret in the namespace"},
+		{"parent", "vaultConnectionRef: conn, method: jwt, jwt: {role: victim, secretRef: ..}", "InvalidSpec", "give only the name of a Secret, without a namespace"},
 		{"absent", "vaultConnectionRef: conn, method: appRole, appRole: {roleId: victim, secretRef: credentials}", "CredentialNotFound", "key id of Secret credentials, but the Secret or the key is missing in namespace mallory"},
 	} {
 		auth(attempt.name, attempt.auth)
@@ -141,8 +141,8 @@ func testIsolationOfGlobals(t *testing.T, w *world, tenant func(string)) {
 	for _, attempt := range []struct{ name, spec, reason, says string }{
 		{"connection", "vaultConnectionRef: victim/conn, kubernetes: {role: mallory}", "NamespaceNotAllowed", "VaultConnection victim/conn does not allow namespace mallory"},
 		{"account", "vaultConnectionRef: conn, kubernetes: {role: victim, serviceAccount: victim/default}", "InvalidSpec", "in other namespaces cannot be used"},
-		{"jwt", "vaultConnectionRef: conn, defaultAuthMethod: jwt, jwt: {role: victim, secretRef: victim/credentials}", "InvalidSpec", "must be the name of a Secret in the namespace"},
-		{"approle", "vaultConnectionRef: conn, defaultAuthMethod: appRole, appRole: {roleId: victim, secretRef: victim/credentials}", "InvalidSpec", "must be the name of a Secret in the namespace"},
+		{"jwt", "vaultConnectionRef: conn, defaultAuthMethod: jwt, jwt: {role: victim, secretRef: victim/credentials}", "InvalidSpec", "give only the name of a Secret, without a namespace"},
+		{"approle", "vaultConnectionRef: conn, defaultAuthMethod: appRole, appRole: {roleId: victim, secretRef: victim/credentials}", "InvalidSpec", "give only the name of a Secret, without a namespace"},
 	} {
 		name := "global-" + attempt.name
 		tenant(resource("VaultAuthGlobal", "mallory", name, "{defaultAuthMethod: kubernetes, "+attempt.spec+"}"))

@@ -79,7 +79,7 @@ func testStatic(t *testing.T, w *world) {
 	// Nor one that an older resource fills, of whatever kind, though nothing on the Secret says so.
 	time.Sleep(time.Second) // Kubernetes tells the ages of objects in whole seconds
 	w.apply(t, resource("VaultDynamicSecret", "static", "twin", "{vaultAuthRef: auth, mount: db, path: creds/app, destination: {name: theirs}}"))
-	w.status(t, &v1beta1.VaultDynamicSecret{}, "static", "twin", "TargetConflict", "Secret theirs is managed by VaultStaticSecret fill, which is older: choose another destination.name")
+	w.status(t, &v1beta1.VaultDynamicSecret{}, "static", "twin", "TargetConflict", "Secret theirs is already managed by an older resource, VaultStaticSecret fill: choose another destination.name")
 	w.remove(t, &v1beta1.VaultDynamicSecret{}, "static", "twin")
 	w.remove(t, &v1beta1.VaultStaticSecret{}, "static", "two", "fill", "rival")
 	w.gone(t, "static", "two")
@@ -169,7 +169,7 @@ func testDynamic(t *testing.T, w *world) {
 	// A deletion waits for a server that is away, and revokes.
 	w.setDown(true)
 	w.kubectl(t, "", "delete", "vaultdynamicsecret", "target", "-n", "dynamic", "--wait=false")
-	w.status(t, vds, "dynamic", "target", "ServerUnreachable", "deletion is waiting until the credentials are revoked")
+	w.status(t, vds, "dynamic", "target", "ServerUnreachable", "deletion of this resource is waiting until its credentials are revoked")
 	w.setDown(false)
 	eventually(t, limit, func() string {
 		if leases := w.vault.Engines.Leases(); len(leases) != 0 {

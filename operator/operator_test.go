@@ -161,8 +161,8 @@ func testGuideRotation(t *testing.T, w *world, before map[string]string) {
 	const namespace, name = "longhorn-system", "longhorn-r2-secret-from-vault"
 	w.vault.KV.Put("secret/longhorn-r2", map[string]any{"AWS_ACCESS_KEY_ID": canary + "new id", "AWS_SECRET_ACCESS_KEY": canary + "new key"})
 	w.edit(t, &v1beta1.VaultSecret{}, namespace, name, `{"metadata":{"annotations":{"look":"now"}}}`)
-	w.secretStatus(t, namespace, name, "TemplateError", `template of key "AWS_ENDPOINTS", line 1: the source has no key "AWS_ENDPOINTS"; it has AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY`,
-		"`vault kv patch secret/longhorn-r2 AWS_ENDPOINTS=VALUE` adds one", "; AWS_ENDPOINTS in Secret r2-longhorn-secret keeps its last value, and the other keys come from version 2")
+	w.secretStatus(t, namespace, name, "TemplateError", `template of key "AWS_ENDPOINTS", line 1: the source has no key "AWS_ENDPOINTS"; available keys: AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY`,
+		"`vault kv patch secret/longhorn-r2 AWS_ENDPOINTS=VALUE` adds a single key", "; the last value of AWS_ENDPOINTS stays in Secret r2-longhorn-secret, and the other keys are synced from version 2")
 	w.holds(t, namespace, "r2-longhorn-secret", map[string]string{
 		"AWS_ACCESS_KEY_ID": canary + "new id", "AWS_SECRET_ACCESS_KEY": canary + "new key", "AWS_ENDPOINTS": before["AWS_ENDPOINTS"],
 	})
@@ -373,10 +373,10 @@ func testShape(t *testing.T, w *world) {
 	}
 
 	w.apply(t, shape(`{type: kubernetes.io/basic-auth, stringData: {username: "line\n{{ .NOBODY }}"}}`))
-	w.secretStatus(t, "shape", "target", "TemplateError", `template of key "username", line 2: the source has no key "NOBODY"; it has PASS, USER`,
-		"`vault kv patch secret/shape NOBODY=VALUE` adds one", "; Secret target keeps version 1")
+	w.secretStatus(t, "shape", "target", "TemplateError", `template of key "username", line 2: the source has no key "NOBODY"; available keys: PASS, USER`,
+		"`vault kv patch secret/shape NOBODY=VALUE` adds a single key", "; Secret target keeps version 1")
 	w.apply(t, shape(`{type: kubernetes.io/tls, stringData: {x: '{{ .USER }}'}}`))
-	w.secretStatus(t, "shape", "target", "TargetRefused", "the API server rejected Secret target: see data[tls.crt] (FieldValueRequired), data[tls.key] (FieldValueRequired)")
+	w.secretStatus(t, "shape", "target", "TargetRefused", "the API server rejected Secret target because of data[tls.crt] (FieldValueRequired), data[tls.key] (FieldValueRequired)")
 	same, err := w.secret("shape", "target")
 	if err != nil || same.UID != secret.UID || same.ResourceVersion != secret.ResourceVersion {
 		t.Errorf("the good Secret changed (%v)", err)

@@ -71,7 +71,7 @@ func testOldFinalizers(t *testing.T, w *world) {
 	// An old operator that still runs adds its finalizer again. That is reported, and does not block a deletion.
 	w.setOldFinalizer(t, "VaultAuth", "kept", "")
 	eventually(t, limit, func() string {
-		if out := w.kubectl(t, "", "get", "events", "-n", broughtNamespace, "--field-selector=reason=OldOperatorRunning"); !strings.Contains(out, "stop that operator") {
+		if out := w.kubectl(t, "", "get", "events", "-n", broughtNamespace, "--field-selector=reason=OldOperatorRunning"); !strings.Contains(out, "stop the Vault Secrets Operator") {
 			return "no event: " + out
 		}
 		return ""
@@ -112,7 +112,7 @@ func testOldFinalizersRevoke(t *testing.T, w *world, r *realServer) {
 	w.net.serve(t, w.host, httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: r.address}))
 	w.setDown(true)
 	w.start(t)
-	w.status(t, pki, broughtNamespace, name, v1beta1.ReasonServerUnreachable, "deletion is waiting")
+	w.status(t, pki, broughtNamespace, name, v1beta1.ReasonServerUnreachable, "deletion of this resource is waiting")
 	w.apply(t, resource("VaultAuth", broughtNamespace, "unrelated", "{vaultConnectionRef: none}"))
 	w.setOldFinalizer(t, "VaultAuth", "unrelated", "")
 	w.remove(t, ofKind("VaultAuth"), broughtNamespace, "unrelated")

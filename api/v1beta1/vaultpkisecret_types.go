@@ -24,8 +24,8 @@ type VaultPKISecretSpec struct {
 	// with the resource.
 	// +optional
 	Clear bool `json:"clear,omitempty"`
-	// ExpiryOffset specifies how long before the certificate expires the operator replaces it. Default: a tenth of the
-	// certificate's lifetime.
+	// ExpiryOffset is the remaining lifetime at which the operator replaces the certificate. Default: a tenth of the
+	// certificate's total lifetime.
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))$`
 	ExpiryOffset string `json:"expiryOffset,omitempty"`

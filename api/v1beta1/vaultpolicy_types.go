@@ -53,7 +53,7 @@ type PolicyParameter struct {
 	// Name of the parameter.
 	// +kubebuilder:validation:MinLength=1
 	Name string `json:"name"`
-	// Values limits the rule to these values of the parameter. Default: all values.
+	// Values lists which values of the parameter are allowed or denied. Default: all values.
 	// +optional
 	Values []string `json:"values,omitempty"`
 }

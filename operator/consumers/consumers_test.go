@@ -229,13 +229,13 @@ func TestDeaf(t *testing.T) {
 				if n := w.pool.Logins(); n > 2 {
 					t.Errorf("%d logins for two", n)
 				}
-				if n := strings.Count(w.logs.String(), "does not accept reports"); n != 1 {
+				if n := strings.Count(w.logs.String(), "does not accept the operator's reports"); n != 1 {
 					t.Errorf("said %d times: %s", n, w.logs)
 				}
 				w.vault.Fail(report, 0, "")
 				time.Sleep(3 * time.Hour)
 				w.want(t, "once it is upgraded", "VaultSecret/shop/a Valid 9 secret/data/shop/a", "VaultSecret/web/a Valid 9 secret/data/web/a")
-				if n := strings.Count(w.logs.String(), "does not accept reports"); n != 1 {
+				if n := strings.Count(w.logs.String(), "does not accept the operator's reports"); n != 1 {
 					t.Errorf("said %d times: %s", n, w.logs)
 				}
 			})

@@ -53,9 +53,9 @@ NOT EXPORTED: sys/policies/acl/a�kind: Pod: the operator cannot manage this na
 NOT EXPORTED: sys/policies/acl/gone: the path was not found
 NOT EXPORTED: auth/approle/role/new: export cannot determine whether role_id is secret; write the manifest for this role by hand
 NOT EXPORTED: auth/aws/: export cannot determine which fields of the auth method "aws" are secret; write the manifests for its roles by hand
-NOT EXPORTED: auth/cert/certs/bundle: its field certificate contains a private key; remove the key on the server
+NOT EXPORTED: auth/cert/certs/bundle: the role's field certificate contains a private key; remove the key from the role on the server
 `
-	want := "# ACL policies and roles of auth methods. Mounts, their configuration, passwords and role IDs are not included.\n" +
+	want := "# ACL policies and roles of auth methods. This export omits mounts, mount configuration, passwords and role IDs.\n" +
 		strings.ReplaceAll(omitted, "NOT ", "# NOT ") + `---
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultPolicy

@@ -58,8 +58,8 @@ func TestLocate(t *testing.T) {
 		{mount{"team/kv/", 2}, "team/kv/a/b", 2, "team/kv/data/a/b", "team/kv/a/b", ""},
 		{mount{"old/", 1}, "old/a/b", 1, "old/a/b", "old/a/b", ""},
 		{mount{"old/", 1}, "old/data/b", 0, "old/data/b", "old/data/b", ""},
-		{mount{"old/", 1}, "old/a", 2, "", "", "old/ on the server is a KV engine of version 1: set the field to 1"},
-		{mount{"secret/", 2}, "secret/a", 1, "", "", "version 2: set the field to 2, or omit it"},
+		{mount{"old/", 1}, "old/a", 2, "", "", "old/ on the server is a KV engine of version 1: set source.kv.version to 1"},
+		{mount{"secret/", 2}, "secret/a", 1, "", "", "version 2: set source.kv.version to 2, or omit it"},
 	} {
 		kv, err := ParseKV(v1beta1.KVSource{Path: test.path})
 		if err != nil {

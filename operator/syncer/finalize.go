@@ -77,7 +77,7 @@ func (e *Engine) finalize(ctx context.Context, request reconcile.Request, resour
 		return reconcile.Result{}, err
 	case known && condition.Is(err, v1beta1.ReasonServerSealed, v1beta1.ReasonServerUnreachable) &&
 		time.Since(resource.GetDeletionTimestamp().Time) < releaseFor:
-		problem = &condition.Problem{Reason: problem.Reason, Message: "this resource cannot be deleted until its credentials are revoked: " + problem.Message, Cause: problem.Cause}
+		problem = &condition.Problem{Reason: problem.Reason, Message: "deletion of this resource is waiting until its credentials are revoked: " + problem.Message, Cause: problem.Cause}
 		if err := e.Reporter.Report(ctx, before, resource, "Release", problem, ""); err != nil {
 			return reconcile.Result{}, err
 		}

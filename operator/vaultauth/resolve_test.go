@@ -184,7 +184,7 @@ func TestLoginRefusals(t *testing.T) {
 			has.auths[0].Spec.VaultAuthGlobalRef = &v1beta1.VaultAuthGlobalRef{Name: "g"}
 		}},
 		{"own", v1beta1.ReasonConnectionNotFound, "no VaultConnection default in namespace a", func(_ *vaultauth.Resolver, has *objects) { has.connections = nil }},
-		{"full", v1beta1.ReasonInvalidSpec, "key ca.crt of Secret ca, which does not exist", func(_ *vaultauth.Resolver, has *objects) { has.secrets = nil }},
+		{"full", v1beta1.ReasonInvalidSpec, "key ca.crt of Secret ca, but the Secret or the key does not exist", func(_ *vaultauth.Resolver, has *objects) { has.secrets = nil }},
 		{"full", v1beta1.ReasonInvalidSpec, `timeout "20ms" of VaultConnection tls`, func(_ *vaultauth.Resolver, has *objects) { has.connections[2].Spec.Timeout = "20ms" }},
 	} {
 		r, has := resolver()
@@ -216,7 +216,7 @@ func TestDefaults(t *testing.T) {
 			t.Errorf("%s in %s: %s, %v; want %s", test.ref, test.namespace, got, err, test.want)
 		}
 	}
-	if _, err := r.Login(t.Context(), "b", "", ""); !condition.Is(err, v1beta1.ReasonNamespaceNotAllowed) || !strings.Contains(err.Error(), "name a VaultAuth of this namespace") {
+	if _, err := r.Login(t.Context(), "b", "", ""); !condition.Is(err, v1beta1.ReasonNamespaceNotAllowed) || !strings.Contains(err.Error(), "set spec.vaultAuthRef to a VaultAuth in this resource's namespace") {
 		t.Error(err)
 	}
 	has.connections[3].Spec.AllowedNamespaces = []string{"b"}

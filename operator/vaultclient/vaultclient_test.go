@@ -293,7 +293,7 @@ func TestProblems(t *testing.T) {
 		{"no leader", "auth/kubernetes/login", 500, `{"errors":["local node not active but active cluster node not found"]}`, v1beta1.ReasonServerUnreachable, "HTTP 500: local node not active"},
 		{"unavailable", "auth/kubernetes/login", 503, `{"errors":["overloaded"]}`, v1beta1.ReasonServerUnreachable, "HTTP 503: overloaded"},
 		{"limited", "auth/kubernetes/login", 429, `{"errors":["too many"]}`, v1beta1.ReasonServerUnreachable, "HTTP 429"},
-		{"a proxy", "auth/kubernetes/login", 502, `<html>internal data</html>`, v1beta1.ReasonServerUnreachable, "HTTP 502, which is not a Vault error"},
+		{"a proxy", "auth/kubernetes/login", 502, `<html>internal data</html>`, v1beta1.ReasonServerUnreachable, "HTTP 502, and its body is not in Vault's error format"},
 		{"a web server", "auth/kubernetes/login", 404, `<html>internal data</html>`, v1beta1.ReasonServerUnreachable, "does not look like a Vault response"},
 		{"another service", "auth/kubernetes/login", 200, `internal data`, v1beta1.ReasonServerUnreachable, "does not look like a Vault response"},
 		{"no token", "auth/kubernetes/login", 200, `{"auth":null}`, v1beta1.ReasonServerUnreachable, "contains no token"},
@@ -322,7 +322,7 @@ func TestAWebServersNotFoundIsNoMissingSecret(t *testing.T) {
 	vault := server(time.Hour)
 	vault.Fail("secret/data/app", http.StatusNotFound, `<html>internal data</html>`)
 	err := read(vaultclient.NewPool(token, vault.Dial(t)), login("default"), "secret/data/app")
-	if !condition.Is(err, v1beta1.ReasonServerUnreachable) || !strings.Contains(err.Error(), "HTTP 404, which is not a Vault error") {
+	if !condition.Is(err, v1beta1.ReasonServerUnreachable) || !strings.Contains(err.Error(), "HTTP 404, and its body is not in Vault's error format") {
 		t.Error(err)
 	}
 }
@@ -388,7 +388,7 @@ func TestTLS(t *testing.T) {
 		server       vaultclient.Server
 		reason, says string
 	}{
-		{"unknown CA", vaultclient.Server{Address: address, TLSServerName: "example.com"}, v1beta1.ReasonServerUnreachable, "signed by an unknown authority: set caCert"},
+		{"unknown CA", vaultclient.Server{Address: address, TLSServerName: "example.com"}, v1beta1.ReasonServerUnreachable, "signed by an unknown authority: set caCertSecretRef in the VaultConnection, or caCert"},
 		{"skipped", vaultclient.Server{Address: address, SkipTLSVerify: true}, "", ""},
 		{"wrong name", vaultclient.Server{Address: address, CACert: ca}, v1beta1.ReasonServerUnreachable, "certificate is valid for"},
 		{"CA and name", vaultclient.Server{Address: address, CACert: ca, TLSServerName: "example.com"}, "", ""},

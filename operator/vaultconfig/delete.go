@@ -39,7 +39,7 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 	if known {
 		if run.canRetry(ctx, problem) {
 			waiting := &condition.Problem{Reason: problem.Reason, Cause: problem.Cause,
-				Message: "this resource cannot be deleted until " + run.status.Claim.Path + " is deleted on the server (to keep that path instead, set spec.deletionPolicy: Retain): " + problem.Message}
+				Message: "deletion of this resource is waiting until " + run.status.Claim.Path + " is deleted on the server (to keep that path instead, set spec.deletionPolicy: Retain): " + problem.Message}
 			if err := c.Reporter.Report(ctx, run.stored, object, action, waiting, ""); err != nil {
 				return reconcile.Result{}, err
 			}

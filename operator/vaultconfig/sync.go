@@ -141,7 +141,7 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 		return "", conflict
 	}
 	if len(rivals) > 0 {
-		return fmt.Sprintf("%s matches the spec; %s also manages this path, but uses a different server address", s.want.Path, rivals[0]), nil
+		return fmt.Sprintf("%s matches the spec; %s also claims this path, but uses a different server address", s.want.Path, rivals[0]), nil
 	}
 	return s.want.Path + " matches the spec", nil
 }

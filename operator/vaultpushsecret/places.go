@@ -143,7 +143,7 @@ func (r *Reconciler) finalize(ctx context.Context, request reconcile.Request, pu
 			return reconcile.Result{}, err
 		case known && push.Spec.DeletionPolicy == v1beta1.DeletionDelete && time.Since(push.DeletionTimestamp.Time) < releaseFor &&
 			condition.Is(err, v1beta1.ReasonServerSealed, v1beta1.ReasonServerUnreachable):
-			problem = &condition.Problem{Reason: problem.Reason, Message: "this resource cannot be deleted until the pushed secret is deleted on the server: " + problem.Message, Cause: problem.Cause}
+			problem = &condition.Problem{Reason: problem.Reason, Message: "deletion of this resource is waiting until the pushed secret is deleted on the server: " + problem.Message, Cause: problem.Cause}
 			if err := r.Reporter.Report(ctx, before, push, "Release", problem, ""); err != nil {
 				return reconcile.Result{}, err
 			}

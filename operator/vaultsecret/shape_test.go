@@ -70,7 +70,7 @@ func TestShape(t *testing.T) {
 		t.Errorf("a template that lacks a key gives %v, lacking %q (%v)", slices.Sorted(maps.Keys(lacking.data)), lacking.lacks, err)
 	}
 	err = lacking.lacking
-	if !condition.Is(err, v1beta1.ReasonTemplateError) || !strings.Contains(err.Error(), `template of key "K", line 2: the source has no key "NO"; it has A, M, N, Z`) {
+	if !condition.Is(err, v1beta1.ReasonTemplateError) || !strings.Contains(err.Error(), `template of key "K", line 2: the source has no key "NO"; available keys: A, M, N, Z`) {
 		t.Error(err)
 	}
 	odd := read()
@@ -143,7 +143,7 @@ func TestRename(t *testing.T) {
 		{v1beta1.VaultSecretPart{}, "map[DB_PASS:p DB_USER:u OTHER:o]", ""},
 		{v1beta1.VaultSecretPart{Includes: []string{"^DB_"}, Rewrite: []v1beta1.KeyRewrite{{Pattern: "^DB_(.*)$", Replacement: "pg.$1"}}}, "map[pg.PASS:p pg.USER:u]", ""},
 		{v1beta1.VaultSecretPart{Excludes: []string{"DB"}}, "map[OTHER:o]", ""},
-		{v1beta1.VaultSecretPart{Rewrite: []v1beta1.KeyRewrite{{Pattern: ".*", Replacement: "x"}}}, "", `keys "DB_PASS" and "DB_USER" of secret/app both become "x"`},
+		{v1beta1.VaultSecretPart{Rewrite: []v1beta1.KeyRewrite{{Pattern: ".*", Replacement: "x"}}}, "", `keys "DB_PASS" and "DB_USER" of secret/app are both renamed to "x"`},
 		{v1beta1.VaultSecretPart{Includes: []string{"("}}, "", "is not a valid regular expression"},
 		{v1beta1.VaultSecretPart{Rewrite: []v1beta1.KeyRewrite{{Pattern: "(", Replacement: "x"}}}, "", "is not a valid regular expression"},
 	} {

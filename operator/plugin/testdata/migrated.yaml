@@ -33,8 +33,8 @@ spec:
   namespace: team
   vaultConnectionRef: vault
 ---
-# ClusterSecretStore shared. CHECK allowedNamespaces of the VaultAuth: list the namespaces that are allowed to use it
-# NOT CARRIED OVER: caProvider: put key root.pem of ConfigMap ca into a Secret as key ca.crt, and name that Secret in caCertSecretRef
+# ClusterSecretStore shared. CHECK allowedNamespaces of the VaultAuth: list the namespaces that may use this VaultAuth
+# NOT CARRIED OVER: caProvider: the CA certificate is in key root.pem of ConfigMap ca; copy it to the key ca.crt of a Secret, and set caCertSecretRef to that Secret's name
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultConnection
 metadata:
@@ -61,13 +61,13 @@ spec:
 ---
 # SecretStore cloud was skipped: its provider is not vault
 ---
-# ExternalSecret app. Before you apply this, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret app -n shop --cascade=orphan
+# ExternalSecret app. Before you apply this manifest, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret app -n shop --cascade=orphan
 # CHECK property pass.word of secret/data/shop/db: a VaultSecret treats a dot as part of the key's name; to read a value within JSON, use a template: '{{ dig … (fromJson .KEY) }}'
-# NOT CARRIED OVER: decodingStrategy Base64 of secret/data/shop/db: use a template: '{{ .KEY | b64dec }}'
-# NOT CARRIED OVER: key all, which held all of secret/shop/whole as JSON: add it as a template: '{{ toJson .Secrets }}'
+# NOT CARRIED OVER: decodingStrategy Base64 of secret/data/shop/db; to decode the value, use the template '{{ .KEY | b64dec }}'
+# NOT CARRIED OVER: key all held the whole secret secret/shop/whole as JSON; to keep this key, define it with the template '{{ toJson .Secrets }}'
 # NOT CARRIED OVER: version 3 of shop/more: a VaultSecret reads the latest version; use a VaultStaticSecret to pin a version
 # NOT CARRIED OVER: dataFrom.rewrite.merge
-# CHECK find in secret/shop/keys: each key of each secret becomes a key named PATH_KEY, instead of one JSON value per secret
+# CHECK find in secret/shop/keys: a VaultSecret writes each key of each matching secret separately, as PATH_KEY; it does not write one JSON value per secret
 # NOT CARRIED OVER: find.tags
 # CHECK the functions in spec.target.template: docs/guides/operator-templates.md lists the supported functions
 apiVersion: secrets.hashicorp.com/v1beta1
@@ -117,9 +117,9 @@ spec:
       type: kubernetes.io/basic-auth
   vaultAuthRef: vault
 ---
-# ExternalSecret once. Before you apply this, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret once -n shop --cascade=orphan
-# NOT CARRIED OVER: refreshInterval 0s: the Secret is always kept in sync
-# NOT CARRIED OVER: creationPolicy Merge: a VaultSecret owns its whole Secret
+# ExternalSecret once. Before you apply this manifest, delete the ExternalSecret but keep its Secret: kubectl delete externalsecret once -n shop --cascade=orphan
+# NOT CARRIED OVER: refreshInterval 0s: a VaultSecret always keeps its Secret in sync
+# NOT CARRIED OVER: creationPolicy Merge: a VaultSecret always manages every key of its target Secret
 # NOT CARRIED OVER: deletionPolicy Delete: if the source is deleted, the Secret keeps its last values and the status reports the problem
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultSecret
@@ -170,7 +170,7 @@ spec:
   type: kv-v2
   vaultAuthRef: vault
 ---
-# SealedSecret sealed. Only the cluster can decrypt its values, so copy them to the server first:
+# SealedSecret sealed. Only the Kubernetes cluster can decrypt a SealedSecret, so first copy the decrypted values to the server:
 #   kubectl get secret sealed -n shop -o json | jq '.data | map_values(@base64d)' | vault kv put secret/shop/sealed -
 # (write binary values one by one as base64, and decode them with a template: {{ .KEY | b64dec }})
 # Then delete the SealedSecret but keep its Secret: kubectl delete sealedsecret sealed -n shop --cascade=orphan
@@ -193,4 +193,4 @@ spec:
       type: kubernetes.io/dockerconfigjson
   vaultAuthRef: default
 ---
-# ConfigMap other was skipped: only ExternalSecret, SecretStore, ClusterSecretStore, PushSecret and SealedSecret are carried over
+# ConfigMap other was skipped: migrate converts only ExternalSecret, SecretStore, ClusterSecretStore, PushSecret and SealedSecret

@@ -286,10 +286,10 @@ export async function transit() {
   await verify.form.getByLabel('Text').fill(plain)
   await verify.form.getByLabel('HMAC').fill(mac)
   await verify.run()
-  await verify.panel.getByText('Valid for this text').waitFor()
+  await verify.panel.getByText('The signature or HMAC is valid for this input').waitFor()
   await verify.form.getByLabel('Text').fill(plain + '!')
   await verify.run()
-  await verify.panel.getByText('Not valid for this text and key').waitFor()
+  await verify.panel.getByText('The signature or HMAC is not valid for this input and key').waitFor()
   equal(await (await tool('Encrypt')).form.getByLabel('Text').inputValue(), plain, 'what was typed into another tool')
 
   // A key that signs: its signatures, and its HMACs, are verified by the same tool.
@@ -308,10 +308,10 @@ export async function transit() {
     await t.form.getByLabel('Text').fill(plain)
     await t.form.getByLabel('Signature or HMAC').fill(proof)
     await t.run()
-    await t.panel.getByText('Valid for this text').waitFor()
+    await t.panel.getByText('The signature or HMAC is valid for this input').waitFor()
     await t.form.getByLabel('Text').fill('another')
     await t.run()
-    await t.panel.getByText('Not valid for this text and key').waitFor()
+    await t.panel.getByText('The signature or HMAC is not valid for this input and key').waitFor()
   }
   await both(page, 'transit-verify')
 }

@@ -86,7 +86,7 @@ export async function setUp() {
   await page.getByRole('link', { name: 'Edit offsite' }).click()
   await page.getByLabel('Source').selectOption('environment')
   await save(page)
-  await page.getByText('The bucket passed the test').waitFor()
+  await page.getByText('The server tested its access to the bucket').waitFor()
   check((await api('GET', `${auto}/config/offsite`)).data.credentials_source !== stored.credentials_source, 'the schedule still has its own keys')
 
   await until('the backup is healthy', async () => (await api('GET', `${auto}/summary`)).data.healthy)
@@ -148,7 +148,7 @@ export async function restoredNode() {
   const snapshot = await (await fetch(`${nodes[0]}/v1/sys/storage/raft/snapshot`, { headers: { 'X-Vault-Token': keys.root } })).blob()
   const response = await fetch(`${process.env.EMPTY_NODE}/v1/sys/storage/raft/snapshot`, { method: 'POST', body: snapshot })
   check(response.ok, `the restore: ${await response.text()}`)
-  await page.getByText('This node has a restored snapshot.').waitFor()
+  await page.getByText('A snapshot was restored to this node.').waitFor()
   await page.getByText((await api('GET', 'sys/seal-status')).cluster_name, { exact: true }).first().waitFor()
   await wideAndNarrow(page, 'restore-unseal')
   for (const [i, share] of keys.shares.slice(0, 3).entries()) {

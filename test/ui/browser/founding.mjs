@@ -136,7 +136,7 @@ export async function inPlace() {
   const page = await open(url + '/')
   await page.getByRole('heading', { name: 'This node has Vault’s data' }).waitFor()
   equal(await page.getByRole('group', { name: 'Run on one node' }).innerText(), 'vault operator import -in-place', 'the command')
-  await page.getByText('This asks for 3 of the 5 unseal keys').waitFor()
+  await page.getByText('The command asks for 3 of the 5 unseal keys').waitFor()
   equal(await page.locator('form').count(), 0, 'forms on the page')
   await both(page, 'vault-data')
   await api('POST', 'sys/storage/import-in-place', { keys: shares }, '', url)

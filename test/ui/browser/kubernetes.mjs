@@ -48,7 +48,7 @@ export async function consumers(note) {
   await page.getByRole('searchbox').fill('app/web')
   await until('two are left', async () => await rows.count() === 2)
   await page.getByText('2 resources.').waitFor()
-  await page.getByText('A resource is not listed until it has signed in successfully').waitFor()
+  await page.getByText('A resource is therefore listed only after the operator has signed in for it').waitFor()
   await both(page, 'kubernetes')
 
   await rows.filter({ hasText: 'late' }).getByRole('link', { name: 'secret/data/app/web' }).click()
@@ -56,7 +56,7 @@ export async function consumers(note) {
   await page.getByRole('tab', { name: 'Kubernetes' }).click()
   const readers = page.getByRole('region', { name: 'Used in Kubernetes by' }).locator('tbody tr')
   await until('who reads it', async () => await readers.count() === 3) // one of them as all below the folder
-  await page.getByText('1 has an older version than the current one (2).').waitFor()
+  await page.getByText('1 resource has an older version than the current one (2).').waitFor()
   await both(page, 'secret-kubernetes')
   await narrow()
   {

@@ -59,7 +59,7 @@ function uses(ns, root) {
     },
     'few-transit/verify/signer': async (page) => {
       await run(page, { Text: text, 'Signature or HMAC': (await transit('sign/signer', { input: base64 })).signature }, 'Verify')
-      await page.getByText('Valid for this text and key.', { exact: true }).waitFor()
+      await page.getByText('The signature or HMAC is valid for this input and key.', { exact: true }).waitFor()
     },
     'few-transit/hmac/k1': async (page) => {
       await run(page, { Text: text }, 'HMAC')

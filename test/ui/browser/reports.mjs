@@ -114,7 +114,7 @@ export const preview = withFixture(async () => {
 
   await page.route('**/dry-run/*', (route) => route.fulfill({ status: 400, json: { errors: ['the report timed out'] } }))
   await button(page, 'Save').click()
-  await page.getByText('The effect could not be checked').waitFor()
+  await page.getByText('The effect of this change could not be previewed').waitFor()
   await button(page, 'Save policy').click()
   await until('the policy is saved without a preview', async () => await storedPolicy() === rule('reports/*'))
 
@@ -245,7 +245,7 @@ export async function inNamespace() {
   await link(row(page, 'Findings', 'wildcard role'), 'shop').waitFor()
   await link(row(page, 'Stale secrets'), 'reports/team/db').click()
   await page.getByRole('tab', { name: 'Access' }).click()
-  await page.getByText('Access from the namespace root is not included').waitFor()
+  await page.getByText('Access granted in the namespace root is not included').waitFor()
   await link(row(page, 'Who has access', 'shop'), 'db-reader').click()
   await button(page, 'Save').waitFor()
   await retype(editor(page), rule('v1/*'))

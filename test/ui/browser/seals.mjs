@@ -41,7 +41,7 @@ const row = (page, name, text) => page.getByRole('row').filter({ has: page.getBy
 
 export async function withShares() {
   const node = setting.multiseal.withShares
-  const kept = await initialize(node, 'seals-shares', 'The shares can also unseal a server whose seals fail', 'unseal the cluster and decrypt every snapshot')
+  const kept = await initialize(node, 'seals-shares', 'The shares can also decrypt every snapshot, and can unseal a server if its seals fail', 'unseal the cluster and decrypt every snapshot')
   await appendFile(node.config, `seal "static" {\n  name = "spare"\n  current_key_id = "spare"\n  current_key = "${'ab'.repeat(32)}"\n}\n`)
   await loseKeys(node)
 
@@ -78,7 +78,7 @@ export async function withoutShares() {
 
   const page = await open(node.url + '/')
   await page.getByRole('heading', { name: 'This node is waiting for its seal' }).waitFor()
-  await page.getByText('The recovery keys cannot unseal it').waitFor()
+  await page.getByText('The recovery keys cannot unseal the node by themselves').waitFor()
   equal(await page.locator('form').count(), 0, 'forms that ask for shares in vain')
   await both(page, 'seals-waiting')
 

@@ -109,7 +109,7 @@ export const importedCa = () => withMount('ssh-import', 'ssh', async () => {
   const sent = watchWrites(page)
   await click(page, 'button', 'Delete CA')
   const dialog = page.getByRole('alertdialog')
-  await dialog.getByText('only a snapshot can restore it').waitFor()
+  await dialog.getByText('a snapshot is the only way to get it back').waitFor()
   equal([await dialog.getByRole('button', { name: 'Delete' }).isDisabled(), sent], [true, []], 'the button and the requests before the name is typed')
   await confirm(page, 'Delete', 'ssh-import')
   await page.getByRole('button', { name: 'Generate CA' }).waitFor()

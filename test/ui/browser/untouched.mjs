@@ -187,7 +187,7 @@ export async function folder() {
   await dialog.getByLabel('New folder').fill('other')
   await dialog.getByRole('button', { name: 'Move', exact: true }).click()
   await confirm(page, 'Move')
-  await dialog.getByText('There is already another secret at secret/other/a').waitFor()
+  await dialog.getByText('A different secret already exists at secret/other/a').waitFor()
   await both(page, 'move-folder')
   await dialog.getByLabel('New folder').fill('new')
   // It is stopped while it copies: all is still there, and it goes on from where it was.

@@ -111,7 +111,7 @@ function RecoverItem({ snapshot, source, path, data, version }: Place & { data: 
     })
     await assertUnchanged(target, live)
     const response = await recover(target, conditions, confirmed).catch((e) => {
-      throw e instanceof ApiError && e.conflict ? new Error('Someone changed the live secret after this page loaded it, so nothing was recovered. Try again.') : e
+      throw e instanceof ApiError && e.conflict ? new Error('Someone changed the live secret before you confirmed, so nothing was recovered. Try again.') : e
     })
     warn(response.warnings)
     setDone(response.data)

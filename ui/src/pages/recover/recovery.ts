@@ -50,7 +50,7 @@ export async function assertUnchanged(target: Target, seen?: Secret) {
   if (target.source.v2 || !seen) return
   const live = await readLive(target)
   if (stringify(live?.data ?? null) !== stringify(seen.data ?? null)) {
-    throw new Error(`Someone changed the live ${target.source.kind} after this page loaded it, so nothing was recovered. Try again.`)
+    throw new Error(`Someone changed the live ${target.source.kind} before you confirmed, so nothing was recovered. Try again.`)
   }
 }
 

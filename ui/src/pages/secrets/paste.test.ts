@@ -8,7 +8,7 @@ test('.env files as people write them', () => {
   const want = { DB_USER: 'ada', DB_PASS: 'p@ss "w" #1\nx', EMPTY: '', URL: 'https://a.example/?b=c#d', ONE: '$x y', KEY: '-----BEGIN\nabc\n-----END' }
   expect(read(text).data).toEqual(want)
   expect(read(' {"a": 1, "b": "x"}').data).toEqual({ a: 1, b: 'x' })
-  expect(() => read('A=1\nwhat is this\n')).toThrow('Line 2 is not NAME=value.')
+  expect(() => read('A=1\nwhat is this\n')).toThrow('Line 2 is not in the form NAME=value.')
   expect(() => read(' \n')).toThrow('The file is empty')
   expect(() => read('[1]')).toThrow('JSON object')
 })
@@ -24,14 +24,14 @@ F= # note`
   expect(read('A="CORP\\nancy"\nB=a#b\nB=`c`').warnings).toEqual([
     'Line 1, A: a backslash was read as an escape, such as \\n for a line break. To keep the backslash, use single quotes.',
     'Line 2, B: “#” was kept as part of the value. To start a comment, put a space before the “#”.',
-    'Line 3, B: the quotes were kept as part of the value. To quote a value, use plain single quotes.',
-    'Line 3, B: it is set twice. The last value is used.',
+    'Line 3, B: the quotes were kept as part of the value. To quote a value, use straight single quotes.',
+    'Line 3, B: this key is set more than once. The last value is used.',
   ])
   for (const wrong of ['"open', "'it's'", '"a" b', '"a\\"'])
     expect(() => read(`A='1\n2'\nB=${wrong}\n`)).toThrow('Line 3: the quotes around the value of B do not match.')
   expect(read('A=“x”\nB=x\u00a0').warnings).toHaveLength(2)
   expect(() => read('{"a": 1,}')).toThrow(/^Invalid JSON: /)
-  expect(() => read('password: hunter2=x')).toThrow('Line 1 is not NAME=value.')
+  expect(() => read('password: hunter2=x')).toThrow('Line 1 is not in the form NAME=value.')
 })
 
 test('files that released versions downloaded are read as before', () => {

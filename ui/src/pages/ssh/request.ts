@@ -16,7 +16,7 @@ function principalsHint(forHost: boolean, stored?: Fields) {
   if (forHost) return `Host names, separated by commas.${stored?.allowed_domains ? ` Allowed domains: ${stored.allowed_domains}.` : ''}`
   const allowed = stored?.allowed_users && stored.allowed_users !== '*' ? ` Allowed: ${stored.allowed_users}.` : ''
   const fallback = !stored ? ' Defaults to the role’s default user.' : stored.default_user ? ` Defaults to ${stored.default_user}.` : ''
-  return `The user names that the certificate can log in as. Separate them with commas.${allowed}${fallback}`
+  return `The user names that the certificate is valid for. Separate them with commas.${allowed}${fallback}`
 }
 
 /** The fields that signing and issuing share, plus `more`. They are not from the OpenAPI document, which a policy may deny. */
