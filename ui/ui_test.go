@@ -65,7 +65,7 @@ func TestServes(t *testing.T) {
 		{"/ui/assets/a-1.js", "gzip, deflate, br;q=1.0", 200, "br:script", "br", "text/javascript", "public, max-age=31536000, immutable"},
 		{"/ui/assets/a-1.js", "gzip, br;q=0", 200, string(pack(t, "script")), "gzip", "text/javascript", "public, max-age=31536000, immutable"},
 		{"/ui/assets/a-1.js", "gzip;q=0.0, zstd", 200, "script", "", "text/javascript", "public, max-age=31536000, immutable"},
-		{"/ui/assets/a-0.js", "br", 404, "not found: reload the page, the server has another version of the UI now\n", "", "text/plain", ""},
+		{"/ui/assets/a-0.js", "br", 404, "not found: reload the page, because the server has a different version of the UI\n", "", "text/plain", ""},
 		{"/ui/mark.svg", "", 200, "<svg/>", "", "image/svg+xml", "no-cache"},
 	} {
 		w := get(h, test.path, "Accept-Encoding", test.accept)

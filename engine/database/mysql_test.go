@@ -204,13 +204,13 @@ func TestMaskNeverReplacesAPassword(t *testing.T) {
 	} {
 		m.must(engine.Update, "config/db", object{"plugin_name": c.plugin, "connection_url": c.url, "verify_connection": false})
 		shown := fmt.Sprint(m.must(engine.Read, "config/db", nil)["connection_details"].(object)["connection_url"])
-		m.fails(engine.Update, "config/db", object{"connection_url": shown + c.edit}, engine.Invalid, "which is how a read masks the password")
+		m.fails(engine.Update, "config/db", object{"connection_url": shown + c.edit}, engine.Invalid, "the mask that responses show instead of the password")
 		if got := m.connection("db").URL; got != c.url {
 			t.Errorf("stored %s, want %s", got, c.url)
 		}
 		m.must(engine.Update, "config/db", object{"connection_url": c.url + c.edit})
 		m.must(engine.Update, "config/db", object{"connection_url": strings.Replace(c.url, "secret", "{{password}}", 1), "password": "secret"})
-		m.fails(engine.Update, "config/db", object{"connection_url": shown}, engine.Invalid, "which is how a read masks the password")
+		m.fails(engine.Update, "config/db", object{"connection_url": shown}, engine.Invalid, "the mask that responses show instead of the password")
 		m.must(engine.Delete, "config/db", nil)
 	}
 }

@@ -66,7 +66,7 @@ func (c *connection) takeURL(d engine.Data, masked func(string) string) error {
 	switch {
 	case !d.Has("connection_url") || url == masked(c.URL):
 	case strings.Contains(url, stars) && c.URL != "" && !strings.Contains(c.URL, stars): // a copy from another server starts with the mask
-		return engine.Invalidf("connection_url contains *****, which is how a read masks the password: replace the asterisks with the password, or use {{password}} and set password")
+		return engine.Invalidf("connection_url contains *****, the mask that responses show instead of the password: replace the asterisks with the real password. Or replace them with {{password}}, and set the password parameter")
 	default:
 		c.URL = url
 	}

@@ -59,7 +59,7 @@ func (h *issuerHandlers) importBundle(field string, keys bool) engine.Handler {
 					c.DefaultIssuer = got.withKey[0].ID
 				}
 				if c.FollowLatest {
-					warnings = append(warnings, "The default issuer was not changed, because the import added more than one issuer that has a private key.")
+					warnings = append(warnings, "default_follows_latest_issuer had no effect, because the import added more than one issuer that has a private key.")
 				}
 			}
 			return h.lists.listAll(ctx, req, c)

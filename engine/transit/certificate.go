@@ -45,7 +45,7 @@ func (h *certifying) certified(ctx context.Context, req *engine.Request, k *key)
 	if s := req.Data.String("version"); s != "" && s != "latest" {
 		var err error
 		if n, err = strconv.ParseInt(s, 10, 64); err != nil || n < 1 {
-			return nil, 0, engine.Invalidf("invalid key version: it must be a number or \"latest\"")
+			return nil, 0, engine.Invalidf("invalid key version: it must be a positive integer or \"latest\"")
 		}
 	}
 	if n > int64(k.Latest) || (n != 0 && n < int64(k.oldest())) {

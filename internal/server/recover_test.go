@@ -417,7 +417,7 @@ func TestRecoverAfterAMountChanged(t *testing.T) {
 	r.put("sys/mounts/moved/tune", `{"options":{"version":"2"}}`)
 	r.delete("moved/metadata/a")
 	r.has(dataOf(r.must(user.recover("moved/data/a")))+r.live("moved/data/a"), "created", `"v":"old"`)
-	r.refused("when the snapshot was taken has been moved")(admin.recover("kv/a"))
+	r.refused("has been moved since the snapshot was taken")(admin.recover("kv/a"))
 
 	r.delete("sys/mounts/secret")
 	r.refused("enable a new mount of the same type")(admin.recover("secret/data/a"))

@@ -127,10 +127,10 @@ func createBackend(ctx context.Context, a *pluginhost.Attachment, e mount.Entry,
 	config["plugin_name"], config["plugin_type"], config["plugin_version"] = e.Type, catalog.MountType(e.Auth()), a.Command.Version
 	var failure pluginwire.Text
 	if err := a.Call(ctx, backendService+"Setup", &pluginwire.SetupArgs{BrokerID: broker, Config: config, BackendUUID: e.Plugin.Backend}, &failure); err != nil {
-		return fmt.Errorf("set up the plugin: %w", err)
+		return fmt.Errorf("the plugin's setup failed: %w", err)
 	}
 	if failure.Value != "" {
-		return fmt.Errorf("set up the plugin: %s", failure.Value)
+		return fmt.Errorf("the plugin's setup failed: %s", failure.Value)
 	}
 	return nil
 }

@@ -99,7 +99,7 @@ func (d *builder) warnOfConfigMapConflicts() {
 		case strings.HasPrefix(name, "agent-inject-secret-") || strings.HasPrefix(name, "agent-inject-template-"):
 			n.fail(name, "conflicts with %sagent-configmap, because the templates must then come from the ConfigMap: remove one of the two annotations", Prefix)
 		default:
-			n.warn(name, "has no effect: the ConfigMap that %sagent-configmap names takes precedence", Prefix)
+			n.warn(name, "has no effect: the ConfigMap in %sagent-configmap takes precedence", Prefix)
 		}
 	}
 }

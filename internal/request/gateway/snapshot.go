@@ -125,7 +125,7 @@ func (v snapshotVisit) checkPredecessor(ctx context.Context, old *mount.Entry) e
 	case err != nil:
 		return err
 	case v.Routing.Has(old.UUID) || stored && !disabled:
-		return engine.Invalidf("the mount that was at %s when the snapshot was taken has been moved: use the mount's current path", old.Path)
+		return engine.Invalidf("the mount %s has been moved since the snapshot was taken: use the mount's current path", old.Path)
 	case old.Type != now.Type:
 		return engine.Invalidf("in the snapshot, the mount at %s has the type %s: enable a mount of that type at that path", old.Path, old.Type)
 	case old.Options["version"] == "2" && now.Options["version"] != "2":

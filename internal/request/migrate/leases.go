@@ -53,7 +53,7 @@ func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error
 func (r tokenImporter) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lease, error) {
 	e := ns.findMount(old.Path)
 	if e == nil {
-		return nil, errors.New("its mount is not imported")
+		return nil, errors.New("the lease's mount is not imported")
 	}
 	m, err := r.prepareEngine(ns, e)
 	if err != nil {

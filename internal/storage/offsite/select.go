@@ -54,10 +54,10 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	}
 	s.Previous = previous(s, filter(l.Snapshots, q.matches))
 	if slices.ContainsFunc(l.Lost, func(lost Snapshot) bool { return lost.Key == s.Key }) {
-		return Snapshot{}, damaged(s, "its receipt is in the bucket, but the snapshot itself is missing")
+		return Snapshot{}, damaged(s, "its upload receipt is in the bucket, but the snapshot itself is missing")
 	}
 	if s.Receipt, err = c.Receipt(ctx, s); errors.Is(err, bucket.ErrNotFound) {
-		err = damaged(s, "its receipt has just been deleted")
+		err = damaged(s, "its upload receipt (a .json file) has just been deleted")
 	}
 	if err != nil {
 		return Snapshot{}, err

@@ -104,7 +104,7 @@ func (c *Catalog) writeReceipt(ctx context.Context, s Snapshot) error {
 		var stored []byte
 		stored, err = c.bucket.ReadAll(ctx, s.Key+receiptSuffix, maxReceiptSize)
 		if errors.Is(err, bucket.ErrNotFound) || err == nil && string(stored) != string(content) {
-			err = damaged(s, "its receipt was missing or different when it was read back from the bucket")
+			err = damaged(s, "its upload receipt (a .json file) was missing or different when it was read back from the bucket")
 		}
 	}
 	if err != nil && ctx.Err() == nil && !errors.Is(err, bucket.ErrUnavailable) {
