@@ -48,7 +48,7 @@ func TestExportNamesWhatItOmits(t *testing.T) {
 		"auth/cert/certs":          `{"keys":["bundle"]}`,
 		"auth/cert/certs/bundle":   `{"certificate":"-----BEGIN EC PRIVATE KEY-----\n` + secret + `"}`,
 	}, "-n", "platform", "--auth-ref", "vault/admin")
-	const omitted = `NOT EXPORTED: sys/policies/acl/../../raw/x: the operator cannot manage this name: "sys/policies/acl/../../raw/x" has a segment that is empty, . or .., or has a space at its start or end
+	const omitted = `NOT EXPORTED: sys/policies/acl/../../raw/x: the operator cannot manage this name: "sys/policies/acl/../../raw/x" has an invalid segment: a segment must not be empty, be "." or "..", or start or end with a space
 NOT EXPORTED: sys/policies/acl/a�kind: Pod: the operator cannot manage this name: "sys/policies/acl/a\nkind: Pod" must not contain ?, #, %, \ or a control character
 NOT EXPORTED: sys/policies/acl/gone: the path was not found
 NOT EXPORTED: auth/approle/role/new: export cannot determine whether role_id is secret; write the manifest for this role by hand

@@ -183,7 +183,8 @@ func TestImportOfVaultUnderACloudSeal(t *testing.T) {
 		snapshot, err := filepath.Abs("testdata/" + kind + ".snap")
 		s.must(err)
 		config := func(key string) string { return "-seal-config=" + cloud.File(stanza(kind, cloud, key)) }
-		if out, err := s.try("operator", "import", config("other"), snapshot); err == nil || !strings.Contains(out, "The data n") {
+		want := map[string]string{"gcpckms": "the data was encrypted with the key", "azurekeyvault": "The data needs version"}[kind]
+		if out, err := s.try("operator", "import", config("other"), snapshot); err == nil || !strings.Contains(out, want) {
 			t.Errorf("with another key: %v\n%s", err, out)
 		}
 		t.Log(s.vault("operator", "import", config("unseal"), snapshot))

@@ -30,7 +30,7 @@ func TestSecretsKeepTheBytesOfFiles(t *testing.T) {
 			step{run: write + " v=@crlf" + read, stdout: files["crlf"]},
 			step{run: write + " v=- <nul" + read, stdout: files["nul"]},
 			step{run: write + " v=@bom" + read + " | cmp - bom", stderr: "WARNING! v=@bom: it starts with a byte-order mark, which is now part of the secret.{any}\n"},
-			step{run: write + " v=- <utf16", code: 1, stderr: "Cannot read the data: v=-: it is UTF-16: save the file as UTF-8. To keep the exact bytes, encode them: {any}\n"},
+			step{run: write + " v=- <utf16", code: 1, stderr: "Cannot read the data: v=-: the input is UTF-16: save the file as UTF-8. To keep the exact bytes, encode them: {any}\n"},
 			step{run: write + " v=@latin1", code: 1, stderr: "Cannot read the data: v=@latin1: line 1 is not UTF-8{any}\n"},
 			step{run: write + " @half.json", code: 1, stderr: "Cannot read the data: half.json cannot be used: {any}half of a surrogate pair{any}\n"},
 		)

@@ -156,7 +156,7 @@ func TestImportUnderTransitSeal(t *testing.T) {
 		return "-seal-config=" + writeTemp(t, filepath.Join(t.TempDir(), "vault.hcl"), "storage \"consul\" {}\n"+text)
 	}
 	s, old, snapshot := startImportTarget(t, ""), readRecording(t, "transit"), recordings+"transit.snap"
-	s.run(t, 1, "Recovery keys and unseal keys cannot open an auto seal", strings.Join(old.Keys, "\n"), snapshot)
+	s.run(t, 1, "Recovery keys and unseal keys cannot decrypt data that an auto seal protects", strings.Join(old.Keys, "\n"), snapshot)
 	s.run(t, 1, `has no seal "transit" stanza`, "", config(`seal "shamir" {}`), snapshot)
 	s.run(t, 1, "does not have the key", "", config(stanza("second", `token = "root"`)), snapshot)
 	s.run(t, 1, "set VAULT_FROM_SEAL_TOKEN", "", config(stanza("first", "")), snapshot) // VAULT_TOKEN is for the new cluster, so the import does not send it to the transit server

@@ -10,7 +10,7 @@ func TestRun(t *testing.T) {
 		{run: in + "vault kv put secret/app user=ada password='s3 $(cret)' >/dev/null && vault kv put secret/one key=1 >/dev/null"},
 		{run: in + `vault run -env=PW=secret/app#password -env=ONE=secret/one -- sh -c 'echo "$PW $ONE $user"; exit 5' sh -format=x`, code: 5, stdout: "s3 $(cret) 1 \n"},
 		{run: in + `user=x vault run -env=secret/app sh -c 'echo "$user"'`, stdout: "ada\n"},
-		{run: in + "vault run -env=PW=secret/app#pasword -- true", code: 2, stderr: "secret/app has no field \"pasword\": it has password, user\n"},
+		{run: in + "vault run -env=PW=secret/app#pasword -- true", code: 2, stderr: "secret/app has no field \"pasword\": its fields are password, user\n"},
 		{run: in + "vault run -env=PW=secret/app -- true", code: 1, stderr: "secret/app has the fields password, user: choose one with -env=PW=secret/app#FIELD\n"},
 		{run: in + "vault run -env=PW=secret/none#x -- true", code: 2, stderr: "No value found at secret/data/none\n"},
 		{run: in + "vault run -env=PW=secret/app#user -- ./absent", code: 127, stderr: "the command cannot be run: {rest}"},

@@ -142,12 +142,12 @@ func testOperatorErrors(t *testing.T, w *world) {
 		{
 			"other-namespace", "errors-other", "app", "app", "{{ .user }}", "LoginFailed",
 			"service account default in namespace errors-other cannot log in with role \"app\" at auth/errors: HTTP 403: namespace not authorized; " +
-				"check that `vault read auth/errors/role/app` shows bound_service_account_names with default and bound_service_account_namespaces with errors-other",
+				"check that `vault read auth/errors/role/app` lists the name default in bound_service_account_names and the namespace errors-other in bound_service_account_namespaces",
 		},
 		{
 			"no-role", "errors", "nobody", "app", "{{ .user }}", "LoginFailed",
 			"service account default in namespace errors cannot log in with role \"nobody\" at auth/errors: HTTP 400: invalid role name \"nobody\"; " +
-				"check that `vault read auth/errors/role/nobody` shows bound_service_account_names with default and bound_service_account_namespaces with errors",
+				"check that `vault read auth/errors/role/nobody` lists the name default in bound_service_account_names and the namespace errors in bound_service_account_namespaces",
 		},
 		{
 			"denied", "errors", "app", "other", "{{ .user }}", "PermissionDenied",
@@ -162,8 +162,8 @@ func testOperatorErrors(t *testing.T, w *world) {
 		},
 		{
 			"missing-key", "errors", "app", "app", "{{ .usr }}", "TemplateError",
-			"template of key \"value\", line 1: the source has no key \"usr\"; it has password, user " +
-				"(`vault kv put` replaces all keys; `vault kv patch errors/app usr=VALUE` adds one)",
+			"template of key \"value\", line 1: the source has no key \"usr\"; available keys: password, user " +
+				"(`vault kv put` replaces all keys; `vault kv patch errors/app usr=VALUE` adds a single key)",
 		},
 	} {
 		t.Run(test.name, func(t *testing.T) {

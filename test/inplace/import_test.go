@@ -184,7 +184,7 @@ func TestBadRequestsChangeNothing(t *testing.T) {
 	} {
 		post(body, http.StatusBadRequest)
 	}
-	s.fails(n, importInPlace+"old.snap", "leave out the file")
+	s.fails(n, importInPlace+"old.snap", "leave out PATH")
 	s.fails(n, importInPlace+"-namespace=team", "whole cluster")
 	s.fails(n, "operator import -lost-node=a", "needs -in-place")
 	s.configure(`tls_disable +=`, "disable_unseal_endpoints = true\ntls_disable =")

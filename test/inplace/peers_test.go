@@ -78,7 +78,7 @@ func TestRefusesPeersWithOtherData(t *testing.T) {
 	s.start(odd)
 	s.fails(s.Nodes[0], importInPlace, "one of the two nodes missed a rekey", "First run the command with Vault's latest keys on a node that responds")
 	s.succeeds(s.Nodes[0], importInPlace+lost)
-	s.fails(odd, "operator unseal "+s.vault.UnsealKeys[0], "was not imported from Vault's data")
+	s.fails(odd, "operator unseal "+s.vault.UnsealKeys[0], "was not created by importing the Vault data")
 }
 
 func TestClusterPortServesOnlyNodesWithTheSameData(t *testing.T) {
@@ -132,5 +132,5 @@ func TestEmptyNodeIsNotInitializedBesideVaultData(t *testing.T) {
 	_, err := s.Init(t.Context(), 1, 1)
 	s.must(err)
 	s.unseal(s.Nodes[0])
-	s.fails(s.Nodes[1], "operator unseal "+s.Keys.Shares[0], "was not imported from Vault's data")
+	s.fails(s.Nodes[1], "operator unseal "+s.Keys.Shares[0], "was not created by importing the Vault data")
 }

@@ -36,7 +36,7 @@ func TestOutdatedFilesOfATakeoverAreNotImported(t *testing.T) {
 	s.start(n)
 	s.succeeds(n, importInPlace)
 	s.succeeds(n, "login "+s.vault.RootToken)
-	s.fails(n, "operator import "+n.Data, "Strongroom has taken over", "snapshot save", "pass the path of vault.db (Raft) or core")
+	s.fails(n, "operator import "+n.Data, "Strongroom has taken over", "snapshot save", `pass the path of that directory's vault.db file (Raft) or its "core" subdirectory`)
 	s.fails(n, "operator import "+filepath.Join(n.Data, "vault.db"), "Code: 400") // it reaches the server, with the stored token
 	s.fails(n, "operator raft snapshot restore -force "+s.abs(vaultSnapshot), "a snapshot of Vault or OpenBao", "vault operator import")
 }

@@ -35,7 +35,7 @@ func TestAfterRollbackKeepVaultsData(t *testing.T) {
 	for i, n := range s.Nodes {
 		s.must(os.Rename(ours(n), ours(n)+".old"))
 		if s.start(n); i == 0 {
-			s.fails(n, importInPlace, "it has data from an earlier import")
+			s.fails(n, importInPlace, "it has out-of-date data from an earlier import")
 		}
 	}
 	s.succeeds(s.Nodes[1], importInPlace)

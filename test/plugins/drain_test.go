@@ -133,7 +133,7 @@ func TestNamespaceIsDeletedWithoutThePluginsFile(t *testing.T) {
 	refused(t, team.tryRead(m+"/creds"), 502, "exited")
 	s.root.delete(t, "sys/namespaces/"+team.Namespace())
 	eventually(t, "the name is free", func() bool { return s.root.tryWrite("sys/namespaces/"+team.Namespace(), nil) == nil })
-	eventually(t, "the log reports the missing rollback", func() bool { return strings.Contains(s.log(t), p.name+": the last rollback") })
+	eventually(t, "the log reports the missing rollback", func() bool { return strings.Contains(s.log(t), p.name+": the final rollback") })
 }
 
 func TestStandbyOutwaitsDrain(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-const otherTPM = "it is not the TPM that sealed the key"
+const otherTPM = "this is not the TPM that sealed the key"
 
 func TestThreeNodesWithTPMAndShares(t *testing.T) {
 	t.Parallel()
@@ -35,7 +35,7 @@ func TestThreeNodesWithTPMAndShares(t *testing.T) {
 	for _, m := range all {
 		s.must(m.Restart(t.Context()))
 	}
-	s.staysSealed("nothing listens there", all...)
+	s.staysSealed("no process listens on this socket", all...)
 	for _, m := range all {
 		m.tpm.PowerOn()
 		m.tpm.Measure(7, m.boot)

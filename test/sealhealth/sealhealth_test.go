@@ -111,6 +111,6 @@ func TestHealthCheckDoesNotRecreateADeletedKey(t *testing.T) {
 	s.reports(s.Nodes[0], `^Seal transit \| .* since `)
 	lacks(t, transit.vault(transit.Nodes[0], "list", "transit/keys"), "private-key-name")
 	if !t.Failed() {
-		s.reports(s.Nodes[0], `^Seal transit \| key missing since `, `The recovery keys cannot unseal it`, `^exit code 2$`)
+		s.reports(s.Nodes[0], `^Seal transit \| key missing since `, `The recovery keys cannot unseal the node`, `^exit code 2$`)
 	}
 }

@@ -74,7 +74,7 @@ func TestChoosingASnapshot(t *testing.T) {
 	unchecked := upload(t, bucket, "old", "13:00:00", saveWith(s, "unchecked"))
 	bucket.DeleteObject(unchecked.Key + ".json")
 
-	s.ok(snapshot+"list "+url, `^\* +2020-03-01T12:00:00.000Z +\d+d\d+h +[\d.]+ KB +old +vault-2020\S+\.snap\n +2020-03-01T10:00:00.250Z `, `^Not listed: 1 upload `)
+	s.ok(snapshot+"list "+url, `^\* +2020-03-01T12:00:00.000Z +\d+d\d+h +[\d.]+ KB +old +vault-2020\S+\.snap\n +2020-03-01T10:00:00.250Z `, `^The list leaves out 1 upload `)
 	if l := list(s, "-at=2020-03-01T10:00:00.250Z "+url); l.Selected != first.URL || len(l.Snapshots) != 2 || l.Snapshots[0].Size != int(second.Size) || l.Unverified[0].URL != unchecked.URL {
 		t.Errorf("%+v", l)
 	}
@@ -82,7 +82,7 @@ func TestChoosingASnapshot(t *testing.T) {
 	hasValue(s, "second")
 	s.ok(snapshot+"restore -at=2020-03-01T11:00 "+url, `at or before 2020-03-01T11:00:00.000Z \(2020-03-01 11:00:00 UTC, assuming this machine's time zone\)`)
 	hasValue(s, "first")
-	s.ok(snapshot+"restore "+unchecked.URL, `^No server has recorded an upload receipt`)
+	s.ok(snapshot+"restore "+unchecked.URL, `^The command found no record that a server verified this upload`)
 	hasValue(s, "unchecked")
 	s.ok(snapshot+"inspect -at=1h "+url, `^Using `+regexp.QuoteMeta(second.URL), `^Cluster Name +vault-cluster-`)
 

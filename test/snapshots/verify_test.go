@@ -76,7 +76,7 @@ func TestVerify(t *testing.T) {
 		}
 	}
 
-	s.piping(oldKeys...).exits(2, snapshot+"verify after.snap", `do not match the snapshot. It needs 2 of the 3 unseal keys`, `before a rekey`)
+	s.piping(oldKeys...).exits(2, snapshot+"verify after.snap", `do not match the snapshot. The snapshot needs 2 of the 3 unseal keys`, `before a rekey`)
 	s.piping(oldKeys[0], oldKeys[1]).exits(2, snapshot+"verify before.snap", `^Too few keys: got 2, and the snapshot needs 3 of the 5`)
 	s.piping(oldKeys[0], oldKeys[1], oldKeys[0]).exits(2, snapshot+"verify before.snap", `given twice`)
 	s.piping(oldKeys[0], oldKeys[1][:40], oldKeys[2]).exits(2, snapshot+"verify before.snap", `incomplete or belong to a different seal: key 2\.`)
@@ -115,7 +115,7 @@ func TestVerifyUnderStaticSeal(t *testing.T) {
 	verify := snapshot + "verify -config=" + s.cluster.Nodes[0].Config
 	s.ok(verify+" auto.snap", `^Seal +static$`, `^Success!`)
 	s.ok(verify+" -key-file=init.txt auto.snap", `^Success!`)
-	s.exits(1, snapshot+"verify -key-file=init.txt auto.snap", `protected by a static seal. Recovery keys cannot open the snapshot`, `-config=FILE`)
+	s.exits(1, snapshot+"verify -key-file=init.txt auto.snap", `protected by a static seal. Recovery keys cannot decrypt the snapshot`, `-config=FILE`)
 	s.piping(strings.Repeat("1", 66), strings.Repeat("2", 66), strings.Repeat("3", 66)).exits(2, verify+" -key-file=- auto.snap", `These recovery keys do not match`)
 	s.write("other.hcl", staticSeal("b"))
 	s.exits(2, snapshot+"verify -config=other.hcl auto.snap", `^Error opening the snapshot's static seal`)

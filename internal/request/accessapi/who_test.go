@@ -36,7 +36,7 @@ func TestWhoCoversEachAuthMethod(t *testing.T) {
 	wantLines(t, holders(resp.Data.(accessreport.Who)), "policy app", "role auth/kubernetes/role/app a/default b/default", "role auth/userpass/users/ada",
 		"role auth/approle/role/ci", "role auth/jwt/role/ci bound_subject=repo", "role auth/ldap/groups/dev", "role auth/ldap/users/bob", "role auth/github/config",
 		"role auth/github/map/teams/default", "role auth/token/roles/choose", "role auth/token/roles/glob", "role auth/token/roles/any", "token token-job")
-	wantLines(t, resp.Warnings, "The roles of auth/login/ are not included, because a plugin cannot report its roles. The mount's service tokens are included.")
+	wantLines(t, resp.Warnings, "The roles of auth/login/ are not included, because a plugin cannot report its roles. Service tokens issued by that auth method are included.")
 	if text := encode(resp.Data); strings.Contains(text, "the-role-id") || !strings.Contains(text, `"tokens":2`) {
 		t.Errorf("want two tokens in one row, and no role ID: %s", text)
 	}
