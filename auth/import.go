@@ -9,7 +9,7 @@ import (
 // ImportToken converts the token parameters of a role stored by Vault into request parameters.
 //
 // If a role was written with a parameter's legacy name, Vault stores and returns the value under both the legacy and the current
-// name. The legacy argument has two strings for each of these parameters: the legacy name in Vault's storage, then the
+// name. For each renamed parameter, pass two strings: the legacy name in Vault's storage, then the
 // current name without its "token_" prefix. As in Vault, the value under the current name takes precedence if it is set.
 func ImportToken(r takeover.Record, legacy ...string) takeover.Record {
 	for pair := range slices.Chunk(legacy, 2) {

@@ -221,7 +221,7 @@ func (a *ocspChecker) post(ctx context.Context, server string, body []byte) ([]b
 }
 
 // verifyResponse parses and verifies an OCSP response. The response must be signed by the issuer or by one of the role's
-// OCSP CAs. Any of those CAs may also authorize a responder to sign for it.
+// OCSP CAs. The issuer or an OCSP CA may also delegate signing to a responder.
 func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) (ocspResult, error) {
 	var resp *ocsp.Response
 	var err error

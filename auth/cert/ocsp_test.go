@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// responder is an OCSP server on loopback. It builds each response by calling the sign field. If sign is nil, it returns
-// status 503.
+// responder is an OCSP server on loopback. It builds each response by calling the sign field. If sign is nil, the status
+// is 503.
 type responder struct {
 	url      string
 	requests atomic.Int64

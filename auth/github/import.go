@@ -14,7 +14,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	complete := true
 	for _, s := range []mappings{m.teams, m.users} {
 		err := takeover.EachRecord(ctx, from, "struct/"+s.path()+"/", func(name string, r takeover.Record) error {
-			// Vault stores the whole request, but uses only the "value" field. Vault ignores that field unless it is a string.
+			// Vault stores the whole request that wrote the mapping, but uses only its "value" field, and only if that is a string.
 			if key := r.Text("key"); strings.EqualFold(key, name) {
 				name = key
 			}
@@ -44,7 +44,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	return nil
 }
 
-// ImportProof implements takeover.ProofImporter. Vault stores each login's GitHub token in the login's lease.
+// ImportProof implements takeover.ProofImporter. Vault stores the GitHub token in the Vault token's lease.
 func (m *Method) ImportProof(ctx context.Context, req *engine.Request, internal takeover.Record) (string, error) {
 	c, err := m.loadConfig(ctx, req)
 	token, parseErr := parseToken(internal.Text("token"))

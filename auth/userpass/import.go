@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// Import implements takeover.Importer. Vault also stores passwords as bcrypt hashes, so the hashes are imported unchanged.
+// Import implements takeover.Importer. Both servers store passwords as bcrypt hashes, so the hashes are imported unchanged.
 func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	return takeover.EachRecord(ctx, from, "user/", func(name string, r takeover.Record) error {
 		if hash := r.Bytes("PasswordHash"); len(hash) > 0 {

@@ -103,7 +103,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 	})
 }
 
-// convertCredentialType replaces the number of the credential type with its name.
+// convertCredentialType replaces a numeric credential type with its name.
 func convertCredentialType(r takeover.Record) takeover.Record {
 	var kind int
 	if json.Unmarshal(r["credential_type"], &kind) == nil && kind >= 0 && kind < len(credentialTypes) {

@@ -191,7 +191,7 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 			var name, value string
 			name, value, err = f.MapEntry()
 			custom[name] = value
-		case 11: // OpenBao stores a number in this field
+		case 11: // the last author; OpenBao stores a number here
 			s.lastAuthor, err = readAuthor(f.Bytes)
 		}
 		return err
@@ -202,7 +202,7 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 	return s, err
 }
 
-// readAuthor converts an attribution record to JSON. It returns nil if the record is empty.
+// readAuthor converts the record of who made a change to JSON. It returns nil if the record is empty.
 func readAuthor(b []byte) ([]byte, error) {
 	var a Author
 	fields := []*string{&a.Actor, &a.Operation, &a.EntityID, &a.ClientID}
@@ -336,7 +336,7 @@ func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) 
 	return compactData(data)
 }
 
-// skipVersions marks the secret's version records as handled, so that the import report does not list each one as lost.
+// skipVersions keeps the import report from listing each of the secret's version records as not imported.
 func (s *oldSecret) skipVersions(from takeover.Source) error {
 	for n := range s.versions {
 		if err := from.Skip(s.versionKey(n)); err != nil {

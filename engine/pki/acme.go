@@ -40,7 +40,7 @@ func directoryOf(req *engine.Request) directory {
 	return d
 }
 
-// acmeRequest is a request from an ACME client. The authenticate method fills in the fields key, account and payload.
+// acmeRequest is a request from an ACME client. The authenticate method fills in its key, account and payload fields.
 type acmeRequest struct {
 	*engine.Request
 	config    *config

@@ -195,7 +195,7 @@ func (h *acme) validateChallenge(ctx context.Context, committer engine.Committer
 			req.Storage.Put(validatedKey(accountID, q.identifier()), []byte(orderID))
 		case q.FailedAttempts+1 < maxValidationAttempts: // retry at the back of the queue, so that unreachable hosts do not delay other challenges
 			q.FailedAttempts++
-			req.Work.Add(max(at, time.Now().Unix())+validationRetrySeconds, id) // the retry must be due at a different time from the running work item
+			req.Work.Add(max(at, time.Now().Unix())+validationRetrySeconds, id) // the queue is keyed by time and ID, so the retry needs a new time
 		default:
 			q.Status, q.Problem, o.Status = invalid, failure, invalid
 		}

@@ -221,7 +221,7 @@ func resolverAddress(server string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// roleAndIssuer returns the role and the issuer that an ACME directory uses to issue certificates. The argument profile
+// roleAndIssuer returns the role and the issuer that an ACME directory uses to issue certificates. The profile argument
 // is the role that the client chose, or "" if the client chose none.
 func (h *acme) roleAndIssuer(ctx context.Context, v *acmeRequest, profile string) (*role, string, error) {
 	pathIssuer := v.directory.issuer

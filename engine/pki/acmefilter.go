@@ -58,7 +58,7 @@ func (f addressFilter) allows(ip netip.Addr) bool {
 	return !slices.ContainsFunc(f.excluded, contains) && (len(f.permitted) == 0 || slices.ContainsFunc(f.permitted, contains))
 }
 
-// allowsLoopbackByDefault reports whether the filter allows loopback addresses only because it has no permitted ranges.
+// allowsLoopbackByDefault reports whether the filter has no permitted ranges and allows a loopback address.
 // Blocking loopback by default would break existing ACME clients on the server's own host, so config/acme only returns a warning.
 func (f addressFilter) allowsLoopbackByDefault() bool {
 	return len(f.permitted) == 0 && (f.allows(netip.AddrFrom4([4]byte{127, 0, 0, 1})) || f.allows(netip.IPv6Loopback()))

@@ -175,7 +175,7 @@ func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names
 	return cert, s, err
 }
 
-// withOptionalCommonName returns a copy of the role that does not require a common name.
+// withOptionalCommonName returns a copy of r with the common name made optional.
 func (r *role) withOptionalCommonName() *role {
 	next := *r
 	next.RequireCN = false

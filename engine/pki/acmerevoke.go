@@ -42,7 +42,7 @@ func (o *acmeOrder) unindexAuthorizations(ctx context.Context, v storage.View) e
 	return nil
 }
 
-// identifiersOf returns the DNS names and IP addresses of a certificate, including its common name. The result complete is false
+// identifiersOf returns the DNS names and IP addresses of a certificate, including its common name. It sets complete to false
 // if the certificate contains an identity that ACME cannot validate, such as an e-mail address or a URI.
 func identifiersOf(cert *x509.Certificate) (ids []identifier, complete bool) {
 	others, unknown := othersOf(cert.Extensions)

@@ -18,7 +18,7 @@ import (
 const maxJWSSize = 64 << 10
 
 // signedHandler handles a request whose signature has been verified. If the handler returns a *problem error, the client
-// receives that problem as the response. A handler must return any *problem before its first write to storage.
+// receives that problem as the response. A handler must not return a *problem after writing to storage.
 type signedHandler func(ctx context.Context, v *acmeRequest) (*engine.Response, error)
 
 // accountKey is the public key of an account, with its thumbprint.
@@ -83,7 +83,7 @@ func requestTooLarge() error {
 }
 
 // requireSignature returns a handler that authenticates the request and then calls handle. The request must be signed for its
-// URL and must not be a replay. The argument route is the route's path relative to the directory.
+// URL and must not be a replay. The route argument is a path relative to the directory.
 func (h *acme) requireSignature(route string, handle signedHandler) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		v, err := h.resolveDirectory(ctx, req)

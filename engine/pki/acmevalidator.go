@@ -49,7 +49,8 @@ func newValidator() validator {
 	}}
 }
 
-// validate checks the challenge that the client chose for authorization p against the expected key authorization. It returns nil if the challenge is fulfilled.
+// validate checks the challenge that the client chose for p, and returns nil if it is fulfilled. keyAuth is the expected key
+// authorization.
 func (v validator) validate(ctx context.Context, settings *acmeConfig, p *authorization, keyAuth string) *problem {
 	ctx, cancel := context.WithTimeout(ctx, validationTimeout)
 	defer cancel()
@@ -67,7 +68,7 @@ func (v validator) validate(ctx context.Context, settings *acmeConfig, p *author
 	return s.validateDNS(ctx, keyAuth)
 }
 
-// newResolver returns a resolver that queries the given DNS server, or the system resolver if server is empty.
+// newResolver returns a resolver for the given DNS server. If server is empty, it returns the system resolver.
 func newResolver(server string) resolver {
 	if server == "" {
 		return net.DefaultResolver

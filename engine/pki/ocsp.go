@@ -53,7 +53,7 @@ type cachedResponse struct {
 }
 
 // cached returns the cached response for k. It returns nil if there is no fresh response, or if the certificate has been revoked
-// since the response was signed. To detect a revocation, it compares only the storage version of the revocation record. If the
+// since the response was signed. To detect a revocation, it checks only whether the revocation record's version changed. If the
 // record was read recently, getting its version is faster than getting its value.
 func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) ([]byte, error) {
 	h.mu.Lock()

@@ -37,7 +37,7 @@ type oldIssuer struct {
 
 // Import implements takeover.Importer.
 func (m importer) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
-	// Skip Vault's tidy and migration status, and the data that this server rebuilds.
+	// Skip Vault's tidy status, its migration status, and the data that this server rebuilds.
 	for _, prefix := range []string{"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/", "tidy-status", "config/auto-tidy-last-run", "config/legacyMigrationBundleLog"} {
 		if err := from.Skip(prefix); err != nil {
 			return err
@@ -73,7 +73,7 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 }
 
 // checkMigrated leaves the mount out of the import if its CA exists only in the format that Vault used before 1.11. Newer Vault
-// versions convert such a CA to an issuer, but do not delete the old config/ca_bundle record.
+// versions keep the old config/ca_bundle record even after converting the CA to an issuer.
 func checkMigrated(from takeover.Source) error {
 	bundle, err := from.Get("config/ca_bundle")
 	if err != nil {
@@ -324,8 +324,8 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 }
 
 // importRevocation adds a revoked certificate to the CRL, even if this server cannot parse or verify the certificate (for example,
-// because of a SHA-1 signature). If the revocation record is unreadable, the whole mount is left out of the import. Otherwise the
-// next CRL would omit the certificate, and clients would accept the certificate again.
+// because of a SHA-1 signature). If the revocation record is unreadable, the whole mount is left out of the import. If the mount were
+// imported, its next CRL would omit the certificate, and clients would accept it again.
 func (all importedCAs) importRevocation(ctx context.Context, from takeover.Source, into takeover.Target, key string, crlNumber int64) error {
 	value, err := from.Get(key)
 	if err != nil {

@@ -206,7 +206,7 @@ func unescapeNewlines(text string) string {
 	return strings.ReplaceAll(text, `\n`, "\n")
 }
 
-// setKey sets r's key pair. The argument public is the public key that the caller sent. If it is empty, setKey derives the public
+// setKey sets r's key pair. The caller's public key is in public. If that is empty, setKey derives the public
 // key from signer.
 func (r *caRecord) setKey(signer crypto.Signer, public string) error {
 	derived, err := ssh.NewPublicKey(signer.Public())
