@@ -204,8 +204,8 @@ func expandList(list string, templates bool, caller engine.Caller) (out []string
 }
 
 // listTemplate matches a list entry that is exactly one metadata template, such as {{identity.entity.metadata.users}}. It matches
-// only metadata that administrators write. An alias's metadata comes from a login, so it does not match, but an alias's
-// custom_metadata does.
+// only metadata that administrators write. It matches an alias's custom_metadata, but not the alias's metadata, which comes
+// from a login.
 var listTemplate = regexp.MustCompile(`^\{\{\s*identity\.(entity|groups\.(ids|names)\.[^.{}]+)\.metadata\.[^{}]+\}\}$|` +
 	`^\{\{\s*identity\.entity\.aliases\.[^.{}]+\.custom_metadata\.[^{}]+\}\}$`)
 

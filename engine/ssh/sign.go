@@ -19,7 +19,7 @@ import (
 	"github.com/strongroom/strongroom/engine/param"
 )
 
-// certificateRequest holds the parameters that sign and issue share.
+// certificateRequest holds the parameters common to the sign and issue endpoints.
 type certificateRequest struct {
 	TTL        time.Duration     `json:"ttl" help:"Lifetime of the certificate. Defaults to the role's ttl."`
 	Principals string            `json:"valid_principals" help:"Comma-separated users or hosts that the certificate is valid for. For a user certificate, the default is the role's default_user."`
@@ -89,7 +89,7 @@ func (b *backend) issue(ctx context.Context, req *engine.Request) (*engine.Respo
 	return &engine.Response{Data: issued{s, private, k.name}}, nil
 }
 
-// signPublicKey returns the requested certificate for public, if the role allows it.
+// signPublicKey signs a public key, if the role allows the requested certificate.
 func (b *backend) signPublicKey(ctx context.Context, req *engine.Request, public ssh.PublicKey) (signed, error) {
 	name := req.Data.String("role")
 	r, err := b.loadRole(ctx, req.Storage, name, typeCA)
@@ -198,7 +198,7 @@ func (r *role) applyRequest(c *ssh.Certificate, in *certificateRequest, caller e
 	return err
 }
 
-// userPrincipals returns the requested users, or the default users, if the role allows them.
+// userPrincipals returns the requested or default users. The role must allow each one.
 func (r *role) userPrincipals(requested string, caller engine.Caller) ([]string, error) {
 	names := splitList(requested)
 	if len(names) == 0 {

@@ -85,7 +85,7 @@ func (r Record) ConvertToSeconds(names ...string) Record {
 	return r
 }
 
-// Flatten moves the fields of a nested object to the top level of r. It does not overwrite fields of r that are not blank.
+// Flatten moves the fields of a nested object to the top level of r. It overwrites only blank fields of r.
 func (r Record) Flatten(name string) Record {
 	var inner Record
 	_ = json.Unmarshal(r[name], &inner) // if the value is null or not an object, inner stays empty
@@ -117,8 +117,8 @@ func (r Record) ConvertTokenFields(aliases ...string) Record {
 	return r
 }
 
-// RequestBody builds the request body for a route with the given fields. It also returns the names of the fields that are not
-// blank in r but are unknown to the route. If the route expects a duration and r has a number, the number is read as nanoseconds.
+// RequestBody builds the request body for a route that accepts the given fields. It also returns the names of r's non-blank
+// fields that the route does not accept. If the route expects a duration and r has a number, the number is read as nanoseconds.
 func (r Record) RequestBody(fields []engine.Field) (body []byte, unknown []string) {
 	out := map[string]json.RawMessage{}
 	for name, value := range r {
@@ -140,7 +140,7 @@ func (r Record) RequestBody(fields []engine.Field) (body []byte, unknown []strin
 	return body, unknown
 }
 
-// Write reads the record at key and converts it with edit. It then sends the result to the target's route at path. It does
+// Write reads the record at key and converts it with edit. It then sends the result to the engine's route at path. It does
 // nothing if the record does not exist.
 func Write(ctx context.Context, from Source, into Target, key, path string, edit func(Record) Record) error {
 	value, err := from.Get(key)
@@ -155,7 +155,7 @@ func Write(ctx context.Context, from Source, into Target, key, path string, edit
 }
 
 // EachRecord calls store for every record whose key starts with prefix. The name that it passes is the key without the prefix. A
-// record that cannot be parsed is reported as lost.
+// record that cannot be parsed is reported as not imported.
 func EachRecord(ctx context.Context, from Source, prefix string, store func(name string, r Record) error) error {
 	for key, err := range from.Keys(prefix) {
 		if err != nil {

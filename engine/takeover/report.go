@@ -9,8 +9,8 @@ import (
 
 // Report lists what an import has imported, or would import, and what it has left out.
 //
-// Each loss has an API path and a reason. The reason explains what stops working and what to do about it. Losses with the same
-// reason are printed as one line, so do not put names or dates in a reason that many losses may share.
+// Each omitted item has an API path and a reason. The reason explains what stops working and what to do about it. Items with the same
+// reason are printed as one line, so keep names and dates out of reasons that many items may share.
 type Report struct {
 	DryRun bool           `json:"dry_run"`
 	Mounts []Mount        `json:"mounts"`
@@ -45,10 +45,10 @@ type Note struct {
 	Text string `json:"text"`
 }
 
-// maxEntries limits the number of losses, and the number of notes, in a report. Losses beyond the limit are counted but not listed.
+// maxEntries is the maximum length of Report.Lost and of Report.Notes. Report.More counts the items that do not fit in Lost.
 const maxEntries = 50_000
 
-// AddLoss reports an ordinary loss.
+// AddLoss reports an item as not imported.
 func (r *Report) AddLoss(path, reason string) {
 	if len(r.Lost) >= maxEntries {
 		r.More++
@@ -57,8 +57,9 @@ func (r *Report) AddLoss(path, reason string) {
 	r.Lost = append(r.Lost, Loss{Path: path, Reason: reason})
 }
 
-// Alert reports a dangerous loss. Use it if an object was skipped because one of its restrictions cannot be imported. Also use it
-// if a safeguard, such as lease revocation, stops working. If the report is full, the new entry replaces an ordinary loss.
+// Alert reports an item as not imported and marks it Dangerous. Use it if an object was skipped because one of its restrictions
+// cannot be imported. Also use it if a safeguard, such as lease revocation, stops working. A full report drops
+// non-dangerous items first.
 func (r *Report) Alert(path, reason string) {
 	r.Lost = slices.Insert(r.Lost, len(r.Dangerous()), Loss{Path: path, Reason: reason, Dangerous: true})
 	if len(r.Lost) > maxEntries {
@@ -67,14 +68,14 @@ func (r *Report) Alert(path, reason string) {
 	}
 }
 
-// Note adds a remark or a next step. A note is not counted as a loss.
+// Note adds a remark or a next step. Notes do not affect r.Complete.
 func (r *Report) Note(path, text string) {
 	if len(r.Notes) < maxEntries {
 		r.Notes = append(r.Notes, Note{Path: path, Text: text})
 	}
 }
 
-// Dangerous returns the losses that Alert has added. They are at the start of Lost.
+// Dangerous returns the items that r.Alert added. They come first in r.Lost.
 func (r *Report) Dangerous() []Loss {
 	return r.Lost[:sort.Search(len(r.Lost), func(i int) bool { return !r.Lost[i].Dangerous })]
 }
@@ -82,15 +83,14 @@ func (r *Report) Dangerous() []Loss {
 // Complete reports whether everything was imported.
 func (r *Report) Complete() bool { return len(r.Lost) == 0 }
 
-// FormatLosses formats the losses in at most limit lines. One more line gives the number of losses that did not fit.
+// FormatLosses lists the items that were not imported, in at most limit lines. An extra line counts those that did not fit.
 func (r *Report) FormatLosses(limit int) string { return FormatLossList(r.Lost, limit, r.More) }
 
-// foldedPaths is the number of paths to show when many losses share one line.
+// foldedPaths is the number of paths to show when many report items share one line.
 const foldedPaths = 3
 
-// FormatLossList formats losses in at most limit lines. If many losses have the same reason, they share one line. A final line
-// gives the number of losses that did not fit. The last argument is the number of losses that are not in the slice; the final
-// line counts those too.
+// FormatLossList lists items that were not imported, in at most limit lines. If many items have the same reason, they share one
+// line. An extra line counts the items that did not fit. The last argument is added to that count, for items not in the slice.
 func FormatLossList(losses []Loss, limit, more int) string {
 	paths := map[string][]string{}
 	for _, l := range losses {

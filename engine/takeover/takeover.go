@@ -14,22 +14,22 @@ import (
 
 // Importer is implemented by an engine that can import another server's data.
 type Importer interface {
-	// Import copies the mount's data from the old server to the target. The mount serves no requests until the import has
-	// finished. If some data cannot be imported, Import reports a loss to the target and does not return an error. If Import returns
+	// Import copies the mount's data from the old server to the new mount. The mount serves no requests until the import has
+	// finished. If some data cannot be imported, Import adds it to the report and does not return an error. If Import returns
 	// an error from WithholdMount or Malformed, this mount is skipped and the import continues. Any other error fails the whole import.
 	Import(ctx context.Context, from Source, into Target) error
 }
 
 // Source gives access to the records that the old server stored for the mount. Records that are neither read nor skipped are
-// reported as lost.
+// reported as not imported.
 type Source interface {
 	// Keys yields the keys that begin with prefix, in sorted order.
 	Keys(prefix string) iter.Seq2[string, error]
 	// Get returns the value of key, or nil if there is none.
 	Get(key string) ([]byte, error)
-	// Skip marks the records whose keys begin with prefix as not needed, so that they are not reported as lost.
+	// Skip marks the records whose keys begin with prefix as not needed, so that the report does not list them.
 	Skip(prefix string) error
-	// MarkUnread marks the record at key as unread, so that it is reported as lost. Use it for a record that cannot be parsed.
+	// MarkUnread marks the record at key as unread, so it is reported as not imported. Use it for a record that cannot be parsed.
 	MarkUnread(key string) error
 	// BackendUUID returns the mount's backend UUID on the old server. Some engines use that UUID as a storage prefix.
 	BackendUUID() string
@@ -42,21 +42,21 @@ type Target interface {
 	Do(ctx context.Context, do func(ctx context.Context, req *engine.Request) error) error
 	// Write stores r by sending it to the engine's route at path, as if a client had sent it. It fails closed: if r has a non-zero field
 	// that the route does not accept, nothing is stored, because that field might restrict access. The caller must therefore drop
-	// harmless fields first. If the route rejects the record, Write reports a loss and returns no error.
+	// harmless fields first. If the route rejects the record, Write reports it as not imported and returns nil.
 	Write(ctx context.Context, path string, r Record) error
 	// TryWrite is like Write, but also returns whether r was stored.
 	TryWrite(ctx context.Context, path string, r Record) (stored bool, err error)
-	// ReportLoss reports an ordinary loss at path, which is relative to the mount.
+	// ReportLoss reports an item as not imported. The path is relative to the mount.
 	ReportLoss(path, reason string)
-	// Alert reports a dangerous loss (see Report.Alert).
+	// Alert is ReportLoss for security risks (see Report.Alert).
 	Alert(path, reason string)
-	// Note adds a remark or a next step to the report. A note is not counted as a loss.
+	// Note adds a remark or a next step to the report. Notes do not affect Report.Complete.
 	Note(path, text string)
 }
 
 // ProofImporter is implemented by an auth method whose token renewals need data that was saved at login.
 type ProofImporter interface {
-	// ImportProof returns the engine.Grant.Proof of an imported token, or "" if the token cannot be renewed. The argument internal
+	// ImportProof returns an imported token's renewal data (engine.Grant.Proof), or "" if the token cannot be renewed. The Record
 	// holds the data that the old server stored at login. The request's Storage contains the mount's imported data.
 	ImportProof(ctx context.Context, req *engine.Request, internal Record) (string, error)
 }
@@ -70,8 +70,8 @@ type RevocationImporter interface {
 
 // LeaseImporter is implemented by plugins. To import a lease, a plugin needs more information than a built-in engine does.
 type LeaseImporter interface {
-	// ImportLease converts a lease. For a secret, it returns the value for engine.Lease.Revoke. For a token, it returns the value
-	// for engine.Grant.Proof.
+	// ImportLease converts a lease. For a secret, it returns the value for engine.Lease.Revoke. For a token, it returns the renewal
+	// data (engine.Grant.Proof).
 	ImportLease(l Lease) ([]byte, error)
 }
 

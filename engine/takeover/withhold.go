@@ -6,12 +6,12 @@ import (
 )
 
 // Withheld is the error that an Importer returns to keep its whole mount from being imported. The import then deletes what the
-// Importer has written, reports a dangerous loss, and continues with the next mount.
+// Importer has written, lists the mount with Report.Alert, and continues with the next mount.
 type Withheld struct{ Reason string }
 
 func (w *Withheld) Error() string { return w.Reason }
 
-// WithholdMount returns a *Withheld. Use it when a restriction on the whole mount cannot be imported.
+// WithholdMount returns an error that skips the mount. Use it when a mount-wide restriction cannot be imported.
 func WithholdMount(format string, args ...any) error {
 	return &Withheld{Reason: fmt.Sprintf(format, args...)}
 }

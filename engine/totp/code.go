@@ -25,7 +25,7 @@ const (
 	lockoutDuration = 15 * time.Minute
 )
 
-// usage records a key's used codes and failed attempts. The record is kept in storage, so that no other node accepts a code that
+// usage is a record of a key's used codes and failed attempts. The record is kept in storage, so that no other node accepts a code that
 // was already used.
 type usage struct {
 	Steps       []int64 `json:"steps,omitempty"` // time steps whose codes were used; steps outside the skew window are dropped
@@ -54,7 +54,7 @@ func (k *key) code(step int64) (string, error) {
 	return code, nil
 }
 
-// requireKey returns the key that the request's path names. It returns an error if the key does not exist.
+// requireKey returns the key named in the request's path. It returns an error if the key does not exist.
 func requireKey(ctx context.Context, req *engine.Request) (*key, error) {
 	k, found, err := loadKey(ctx, req)
 	if err == nil && !found {

@@ -23,7 +23,7 @@ const (
 	minKeySize  = 16 // RFC 4226, R6
 	maxKeySize  = 512
 	maxQRSize   = 2000
-	maxNameSize = 256 // limit in bytes for the issuer name and the account name; both go into the QR code
+	maxNameSize = 256 // bytes each for the issuer name and the account name; both go into the QR code
 )
 
 // keyRequest holds the parameters for writing a key.

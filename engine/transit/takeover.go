@@ -43,7 +43,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	return nil
 }
 
-// importUpsert imports config/keys. If that fails, it withholds the mount. Losing the disable_upsert setting would let callers
+// importUpsert imports config/keys. If that fails, the mount is skipped. Losing the disable_upsert setting would let callers
 // create keys through the encrypt endpoint.
 func importUpsert(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	value, err := from.Get("config/keys")
@@ -61,7 +61,7 @@ func importUpsert(ctx context.Context, from takeover.Source, into takeover.Targe
 	return err
 }
 
-// readOldKey reads the two records of a key.
+// readOldKey reads a key's policy and archive records.
 func readOldKey(from takeover.Source, name string) (*backup, error) {
 	in := new(backup)
 	for _, part := range []struct {

@@ -47,7 +47,7 @@ type exitError int
 func (e exitError) Error() string { return fmt.Sprintf("the process exited with code %d", int(e)) }
 
 // newAgent creates the agent for c. The argument previous is the stopped agent that the new one replaces, or the zero Agent.
-// Secrets are refreshed until ctx is done. The argument name is "agent" or "proxy".
+// Secrets are refreshed until ctx is done. The name is "agent" or "proxy".
 func newAgent(ctx context.Context, name string, c *config.Config, previous *Agent, logger hclog.Logger) (*Agent, error) {
 	a := &Agent{config: c, logger: logger, metrics: metrics.New(c.Telemetry), failed: make(chan error, 1)}
 	var err error
@@ -79,7 +79,7 @@ func newAgent(ctx context.Context, name string, c *config.Config, previous *Agen
 	return a, nil
 }
 
-// prepareTemplates creates the store, the renderer and, if there is an exec block, the supervisor.
+// prepareTemplates creates the secret store, the renderer and, if there is an exec block, the supervisor.
 func (a *Agent) prepareTemplates(ctx context.Context, previous *Agent, logger hclog.Logger) (err error) {
 	c := a.config
 	if a.store, err = render.NewStore(ctx, c, a.session, logger, a.fail); err != nil {

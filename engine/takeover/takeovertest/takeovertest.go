@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// Import imports records, a map of storage keys to values, into the engine of m. It returns the losses as sorted "path: reason"
-// lines.
+// Import imports records, a map of storage keys to values, into the engine of m. It returns what was not imported, as
+// sorted "path: reason" lines.
 func Import(t testing.TB, m *enginetest.Mounted, records map[string]string) []string {
 	t.Helper()
 	var lost []string
@@ -28,7 +28,7 @@ func Import(t testing.TB, m *enginetest.Mounted, records map[string]string) []st
 	return lost
 }
 
-// Report is like Import, but returns the whole report. A withheld mount is reported as a dangerous loss at the path "".
+// Report is like Import, but returns the whole report. A WithholdMount error becomes an Alert call with the path "".
 func Report(t testing.TB, m *enginetest.Mounted, records map[string]string) *takeover.Report {
 	t.Helper()
 	router, err := engine.NewRouter(m.Engine.Routes())

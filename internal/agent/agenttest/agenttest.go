@@ -75,7 +75,7 @@ func Certificate(notBefore, notAfter time.Duration) Response {
 func Faults() []Fault {
 	const (
 		throttled = 16 // the most requests for a secret that a throttled client may send within Duration
-		logins    = 65 // the most logins within Duration: the operator may replace an expired token every ten seconds
+		logins    = 65 // maximum logins within Duration: the Kubernetes operator may replace an expired token every ten seconds
 		retries   = 90 // the most attempts within Duration, given a backoff of at most ten seconds
 	)
 	denied, broken := fixed(403, `{"errors":["permission denied","invalid token"]}`), fixed(500, `{"errors":["internal error"]}`)

@@ -185,7 +185,7 @@ func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 	return e
 }
 
-// newEntry returns a cache entry for a response. secret is the response's parsed body. newEntry does not set the entry's key. The
+// newEntry returns a cache entry for a response and its parsed body. It does not set the entry's key. The
 // returned context is canceled when the entry is dropped.
 func newEntry(a cachedResponse, secret *api.Secret) (context.Context, *entry) {
 	ctx, cancel := context.WithCancel(context.Background())

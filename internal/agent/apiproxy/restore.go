@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// recordPrefix starts the name of each disk cache record that holds a response.
+// recordPrefix is the name prefix of disk cache records that hold responses.
 const recordPrefix = "answer/"
 
 func (e *entry) recordName() string { return recordName(e.key) }
@@ -69,7 +69,7 @@ func (c *cache) restore() {
 	}
 }
 
-// restoreEntry puts a response back in the cache once the server has confirmed that its token or lease is still valid. It calls
+// restoreEntry puts a response back in the cache once the server confirms that the response's token or lease is valid. It calls
 // markChecked after its first attempt to ask the server, even if that attempt fails.
 func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
 	defer markChecked()

@@ -30,7 +30,7 @@ type Process struct {
 	done    chan struct{}
 	code    int
 
-	signalled     tree // the process tree just before the last forwarded signal, which may have orphaned processes in the tree
+	signalled     tree // the process tree just before the last forwarded signal; that signal may have created orphans
 	signalledAt   time.Time
 	treeSignalled bool // every process of the tree was told to exit
 }

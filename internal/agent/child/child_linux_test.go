@@ -34,8 +34,8 @@ func TestStopReachesGrandchildren(t *testing.T) {
 	}
 }
 
-// startScript runs a shell command line in a directory that contains the script "app". The script starts a worker, and writes to
-// the file "hup" when it receives SIGHUP. startScript returns once the worker is running.
+// startScript runs a shell command line in a directory that contains the script "app". The script starts a worker. On SIGHUP, the
+// script writes to the file "hup". The function returns once the worker is running.
 func startScript(t *testing.T, line string, o Options) (p *Process, workerRuns func() bool) {
 	t.Helper()
 	t.Chdir(t.TempDir())

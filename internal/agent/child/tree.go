@@ -52,7 +52,7 @@ func recipients(shell int, s syscall.Signal) tree {
 	return programs
 }
 
-// signal ignores errors: a process may have exited.
+// signal sends s and ignores errors: a process may have exited.
 func (t tree) signal(s syscall.Signal) {
 	if t.group != 0 {
 		_ = syscall.Kill(-t.group, s)
