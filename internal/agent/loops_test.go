@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// runAgainst runs an agent with one template for agenttest.Duration, optionally under a flood of events for the template's
+// runAgainst runs an agent for agenttest.Duration with one template, optionally under a flood of events for the template's
 // secret. It returns a directory with two files. "out" is the rendered file. Each run of the template's command appends a copy of
 // "out" to "ran".
 func runAgainst(t *testing.T, server *agenttest.Server, template string, flood bool) (dir string) {
@@ -142,7 +142,7 @@ func TestStaticRoleWithoutEvents(t *testing.T) {
 	}
 }
 
-// When a variable keeps changing, the process is restarted at growing intervals. The final restart uses the latest value. This
+// If an env_template keeps changing, the exec process restarts at growing intervals. The final restart uses the latest value. This
 // runs in real time: synctest's clock stands still while a goroutine waits for a process.
 func TestProcessRestartsAreThrottled(t *testing.T) {
 	seen := filepath.Join(t.TempDir(), "seen")
@@ -167,7 +167,7 @@ func TestProcessRestartsAreThrottled(t *testing.T) {
 			time.Sleep(5 * time.Millisecond)
 		}
 	}
-	if took := time.Since(began); took < 3*time.Second { // six starts without a delay, then delays of one and two seconds
+	if took := time.Since(began); took < 3*time.Second { // no delay for the first six starts, then 1s and 2s
 		t.Errorf("8 starts took %s, want 3s or more", took)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A file mode can be written in several ways. Each way means the same for sinks, templates and sockets.
+// A file mode has several notations. Sinks, templates and sockets all parse them alike.
 func testModes(t *testing.T, w *testEnv) {
 	for _, test := range []struct {
 		language, value string

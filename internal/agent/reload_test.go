@@ -13,9 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// launch runs an agent in the current directory. The before argument is the agent that the new agent replaces in a reload. The
-// arguments named method and rest are HCL text, placed inside and after the method block respectively. The returned function
-// stops the agent in the same way that a reload would.
+// launch runs an agent in the current directory. In a reload, "before" is the agent being replaced. The HCL in "method" goes
+// inside the method block, and the HCL in "rest" goes after the block. The returned function stops the agent as a reload would.
 func launch(t *testing.T, server *agenttest.Server, before *Agent, method, rest string) (a *Agent, stop func()) {
 	t.Helper()
 	text := "auto_auth {\nmethod \"approle\" {\nconfig = { role_id_file_path = \"agent.hcl\" }\n" + method + "\n}\n" + rest

@@ -41,8 +41,8 @@ func (s *scriptedServer) RoundTrip(r *http.Request) (*http.Response, error) {
 	}}}).RoundTrip(r)
 }
 
-// run runs an agent with extra configuration for ten minutes. While the agent is running, run calls during(agent). It returns the
-// content of DIR/ran.
+// run runs an agent for ten minutes with extra configuration, and calls during(agent) meanwhile. It returns the content of the
+// file "ran" in the test's directory.
 func (s *scriptedServer) run(t *testing.T, more string, during func(*Agent)) string {
 	t.Helper()
 	s.began, s.reads = time.Now(), map[string]int{}

@@ -209,8 +209,8 @@ func (c CredentialFile) Period() time.Duration {
 	return 500 * time.Millisecond
 }
 
-// requireFields takes pairs of a name and a *string. The returned function checks that no string is empty. Its error names the
-// first missing setting.
+// requireFields takes pairs of a name and a *string. The returned function checks that no string is empty. It reports the
+// first missing setting by name.
 func requireFields(pairs ...any) func() error {
 	return func() error {
 		for pair := range slices.Chunk(pairs, 2) {

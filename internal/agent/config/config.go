@@ -49,7 +49,7 @@ type Server struct {
 	Retries               int         // retries of a failed request; negative disables them
 	NoRedirects           bool        // -disable-redirects
 	Headers               http.Header // sent with every request
-	NoKeepAlive           []string    // features that do not reuse connections
+	NoKeepAlive           []string    // features (e.g. templating) without keep-alive
 
 	Connections http.RoundTripper `json:"-"` // from remote.NewSharedTransport; if nil, each client has its own transport
 }
@@ -168,7 +168,7 @@ func (d *decoder) applyFlags(flags map[string]string) error {
 	return d.override("command line", func(name string) string { return flags[name] }, names)
 }
 
-// override overrides settings. For each key in the names map, it sets the setting names[key] to value(key), unless that value is empty.
+// override overrides settings. For each key in names, it assigns value(key) to the setting called names[key], unless the value is empty.
 func (d *decoder) override(origin string, value func(string) string, names map[string]string) error {
 	setters := d.server()
 	for name, set := range d.log() {

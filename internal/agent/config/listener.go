@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/settings/socket"
 )
 
-// Listener is a listener block. The agent accepts requests at its address and forwards them to the server.
+// Listener is a listener block. The agent accepts requests at the block's address and forwards them to the server.
 type Listener struct {
 	Network, Address       string // "tcp" and host:port, or "unix" and a path
 	CertFile, KeyFile      string // both are empty if TLS is disabled

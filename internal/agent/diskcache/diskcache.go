@@ -53,7 +53,7 @@ type content struct {
 }
 
 // Open reads the records of the previous agent. The login argument is the current login fingerprint, and records with a different
-// fingerprint are ignored. The previous argument is the File from before a reload, or nil. If o is nil, the records stay in
+// fingerprint are ignored. Pass the File from before a reload as previous, or pass nil. If o is nil, the records stay in
 // memory, so they survive a reload but not a restart.
 func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) (*File, error) {
 	if o == nil {
@@ -236,7 +236,7 @@ func (f *File) Save() {
 	}
 }
 
-// records returns the current records. For claimWindow after the file was opened, it also returns the previous agent's records.
+// records returns the current records. If the file was opened less than claimWindow ago, it adds the previous agent's records.
 // The caller must hold f.mu.
 func (f *File) records() map[string]json.RawMessage {
 	records := map[string]json.RawMessage{}

@@ -18,7 +18,7 @@ import (
 type Options struct {
 	Mode         os.FileMode // 0 keeps the existing file's mode; a new file gets 0644
 	NoAccess     bool        // makes a Mode of 0 mean "no permissions" instead of the default
-	Owner, Group int         // -1 keeps the existing file's UID or GID; a new file gets this process's
+	Owner, Group int         // -1 keeps the existing file's ID; a new file gets the agent's UID or GID
 	CreateDirs   bool        // create missing directories
 	Backup       bool        // keep the previous file as PATH.bak
 }
@@ -127,7 +127,7 @@ func Writable(path string) error {
 	return os.Remove(temp)
 }
 
-// writeTemp creates a temporary file in the directory of path. Other users cannot read it until its owner and mode are set.
+// writeTemp creates a temporary file in the directory of path. Other users cannot read the file until its owner and mode are set.
 func writeTemp(path string, content []byte, mode os.FileMode, owner, group int) (temp string, err error) {
 	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*") // CreateTemp's mode is 0600
 	if err != nil {

@@ -24,8 +24,8 @@ type Record struct {
 	At     time.Time   `json:"at"`
 }
 
-// Resume checks with the server that the token or lease is still valid, and updates its remaining TTL. For a token record, the
-// client argument must use that token. For a lease record, it must use the token that owns the lease.
+// Resume checks with the server that the token or lease is still valid, and updates its remaining TTL. The client must use the
+// recorded token or, for a lease, the token that owns the lease.
 func (l *Record) Resume(ctx context.Context, client *api.Client) error {
 	s := l.Secret
 	if s.Auth == nil && s.Renewable {

@@ -22,7 +22,7 @@ const (
 	exitUsage
 )
 
-// Main runs the command called name, pkill or pgrep, and returns its exit code.
+// Main runs the named command (pkill or pgrep) and returns its exit code.
 func Main(name string, args []string, stdout, stderr io.Writer) int {
 	return command{name, os.DirFS("/proc"), os.Getpid(), syscall.Kill, stdout, stderr}.run(args)
 }

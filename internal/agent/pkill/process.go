@@ -31,7 +31,7 @@ func readProcesses(proc fs.FS, self int) (all []process) {
 	return all
 }
 
-// readProcess reads the files of proc_pid(5). It reports false for a process that has exited.
+// readProcess reads the files in /proc/PID. It reports false for a process that has exited.
 func readProcess(proc fs.FS, pid int) (p process, ok bool) {
 	read := func(file string) string {
 		content, _ := fs.ReadFile(proc, fmt.Sprintf("%d/%s", pid, file))

@@ -20,7 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// errUnusable counts as permanent for IsPermanent. Each retry may issue another certificate, so the store must not
+// errUnusable is permanent (see IsPermanent). Each retry may issue another certificate, so the store must not
 // retry quickly.
 var errUnusable = errors.New("the response is not a usable certificate")
 

@@ -29,9 +29,9 @@ func (s *sourceSet) unsettled() bool {
 	return false
 }
 
-// release unsubscribes r from the sources whose keys are not in the used map. If the template did not run to completion, it may
-// still need those sources, and dropping one could cause a new secret to be issued. In that case release drops a source only if
-// it is failing and has no lease.
+// release unsubscribes r from the sources whose keys are not in "used". If the template did not run to completion, it may
+// still need those sources, and dropping one could cause a new secret to be issued. So if complete is false, release drops only
+// failing sources that have no lease.
 func (s *sourceSet) release(r *reader, used map[string]bool, complete bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -64,7 +64,7 @@ type source struct {
 	ctx    context.Context //nolint:containedctx // done when no template uses the source any more
 	stop   context.CancelFunc
 	reads  throttle.Limiter // limits all attempts; only the poll goroutine uses the two limiters
-	issues throttle.Limiter // limits writes, and reads that issue a lease or a token
+	issues throttle.Limiter // limits any write, and any read that issues a lease or token
 	wake   chan struct{}    // triggers an immediate read
 
 	value       any  // nil until the first successful read
@@ -236,7 +236,7 @@ func (s *Store) poll(src *source) {
 	}
 }
 
-// waitForLimiters waits until a source may be fetched. It returns false if the source is stopped. Every fetch goes through here,
+// waitForLimiters waits until src may be fetched. It returns false if src is stopped. Every fetch goes through here,
 // whether a schedule, an event or a new token triggered it.
 func (s *Store) waitForLimiters(src *source) bool {
 	if delay := src.issues.Delay(); delay > 0 {
@@ -272,9 +272,9 @@ func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer 
 	return false
 }
 
-// Wake rereads the secrets at eventPath, except for leased secrets. It also lists the parent paths of eventPath again. An empty
-// eventPath matches every path. Every call also rereads secrets that have been missing or denied from the start. The store may
-// not know yet which path their events use.
+// Wake rereads the secrets at eventPath, except for leased secrets. It refreshes the lists of eventPath's parents. An empty
+// eventPath matches every path. Every call also retries missing or denied secrets that have never been read, because their event
+// paths may still be unknown.
 func (s *Store) Wake(eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -64,7 +64,7 @@ func (r *Subscription) Secrets() (secrets []*api.Secret, complete bool, err erro
 	return secrets, complete, err
 }
 
-// Refresh rereads all secrets without a lease. It returns once it has tried to read each secret, successfully or not.
+// Refresh rereads all non-leased secrets. It returns once it has tried to read each secret, successfully or not.
 func (r *Subscription) Refresh(ctx context.Context) error {
 	before := r.attemptCounts()
 	r.store.Wake("")

@@ -53,7 +53,7 @@ func newAuthMethod(c *config.Config, logger hclog.Logger) authMethod {
 	panic("the configuration contains an unimplemented auth method")
 }
 
-// markCredentialsSeen marks the current credentials as already used. Call it when the session reuses a previous agent's login.
+// markCredentialsSeen marks the current credentials as already used. Call it when the session reuses a previous agent's token.
 func markCredentialsSeen(m authMethod) {
 	switch m := m.(type) {
 	case *fileLogin:
@@ -110,7 +110,7 @@ func (c *credential) read() (string, error) {
 	return text, nil
 }
 
-// removeAfterLogin deletes the file, if configured. It is called only after the login. If the agent exits before logging in, the
+// removeAfterLogin deletes the file if c.Remove is set. It is called only after the login. If the agent exits before logging in, the
 // file is still there for the next start.
 func (c *credential) removeAfterLogin() {
 	if !c.Remove {
@@ -197,7 +197,7 @@ func (m *suppliedJWT) login(ctx context.Context, client *api.Client) (*api.Secre
 func (m *suppliedJWT) changed() bool               { return false }
 func (m *suppliedJWT) pollInterval() time.Duration { return 0 }
 
-// appRole logs in with a role ID and a secret ID, which may be wrapped.
+// appRole logs in with a role ID and an optionally wrapped secret ID.
 type appRole struct {
 	method                  *config.Method
 	role, secret            credential
