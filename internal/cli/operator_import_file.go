@@ -103,7 +103,7 @@ func (f *importFile) Close() error {
 	return f.closer.Close()
 }
 
-// oneShotReader adapts a stream that can be read only once to io.ReadSeeker.
+// oneShotReader is an io.ReadSeeker for a stream that can be read only once.
 type oneShotReader struct {
 	source  io.Reader
 	started bool

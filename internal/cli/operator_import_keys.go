@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// collectKeyFields returns the form fields that the server needs to decrypt file. The fields contain the unseal keys or, for an
-// auto seal, the unwrapped key.
+// collectKeyFields returns the form fields that the server needs to decrypt file. They contain the unseal keys, or the key
+// that the auto seal protects.
 func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
 	if file.closer == nil {
 		return nil, usagef("The data on stdin is not an export. Pass a snapshot as a file, because stdin is reserved for the old cluster's keys")
@@ -85,7 +85,7 @@ func promptShares(ctx context.Context, c *call, label string, threshold int) ([]
 func parsePipedKeys(text string) ([]string, error) { return parseKeys(text, "on stdin") }
 
 // parseKeys returns the keys in text. The text has one key per line, or is the output of "operator init" or "operator rekey" in
-// any format. Error messages use location to say where the text came from. Recovery keys are accepted too, because a migration
+// any format. The location argument names the text's source in errors. Recovery keys are accepted too, because a migration
 // away from an auto seal turns them into unseal keys.
 func parseKeys(text, location string) ([]string, error) {
 	var response map[string]json.RawMessage
@@ -112,7 +112,7 @@ func parseKeys(text, location string) ([]string, error) {
 	return strings.Fields(text), nil
 }
 
-// readUnwrappedKey reads and checks the unwrapped key. The user gets that key by following the instructions from unwrapHelp.
+// readUnwrappedKey reads and checks the plaintext of root.Sealed. The user gets it by following the instructions from unwrapHelp.
 func (c *call) readUnwrappedKey(ctx context.Context, root foreign.Wrapped) ([]byte, error) {
 	help := unwrapHelp(root)
 	if root.SealType == "static" {

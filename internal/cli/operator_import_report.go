@@ -10,11 +10,10 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// countLabels maps keys of the report's counts to display labels. The keys cannot be renamed, because they are part of the JSON
-// output.
+// countLabels maps keys of Report.Counts to display labels. The keys cannot be renamed, because they are part of the JSON output.
 var countLabels = map[string]string{"tokens that had ended": "expired or revoked tokens, skipped"}
 
-// describeImport formats an import report as text. Losses that affect security come first.
+// describeImport formats an import report as text. Security warnings come first.
 func describeImport(r *takeover.Report) string {
 	var parts []string
 	dangerous := r.Dangerous()

@@ -1,5 +1,5 @@
 // Package session implements auto-auth. It logs in, renews the token, writes it to the sinks, and logs in again when the token is
-// about to expire or is revoked. While the server is unreachable, it keeps the current token.
+// about to expire or is revoked. While the server is unreachable, the current token is kept.
 package session
 
 import (
@@ -39,7 +39,7 @@ type Session struct {
 	current  *api.Secret     // the latest login response; nil when a login is needed
 	schedule *lease.Schedule // renewal schedule of the current token
 	reloaded bool            // a reload has already decided whether to keep the token, so skip the disk cache
-	inSinks  bool            // every sink has the current login
+	inSinks  bool            // every sink has the current token
 	shared   bool            // a sink is configured, or was before a reload, so other processes may be using the token
 
 	mu      sync.Mutex
@@ -75,7 +75,7 @@ func New(c *config.Config, previous *Session, r *metrics.Registry, name string, 
 	return s, nil
 }
 
-// inherit takes over the login of the previous session after a reload, if both sessions have the same credentials.
+// inherit reuses the previous session's token after a reload, if both sessions have the same credentials.
 func (s *Session) inherit(previous *Session) {
 	old, m := previous.auth.Method, s.auth.Method
 	if old.Type != m.Type || old.Mount != m.Mount || old.Namespace != m.Namespace || old.WrapTTL != m.WrapTTL || !reflect.DeepEqual(old.Way, m.Way) {
@@ -107,7 +107,7 @@ func (s *Session) Token() (token string, next <-chan struct{}) {
 // SinksWritten returns a channel that is closed once every sink has received a token.
 func (s *Session) SinksWritten() <-chan struct{} { return s.sinksWritten }
 
-// OnLoginError sets a function to call with the error of each failed login. It must be called before Run.
+// OnLoginError sets a function to call with the error of each failed login. Call OnLoginError before Run.
 func (s *Session) OnLoginError(failed func(error)) { s.onLoginError = failed }
 
 // SetDiskCache makes the session save its token in f, so that the token outlives the agent. SetDiskCache must be called before Run.
@@ -161,7 +161,7 @@ func (s *Session) Run(ctx context.Context) error {
 	return nil
 }
 
-// setLogin makes secret, which may be nil, the current login.
+// setLogin sets the current login response. secret may be nil.
 func (s *Session) setLogin(secret *api.Secret) {
 	s.current = secret
 	if secret != nil && secret.Auth != nil {
@@ -177,10 +177,10 @@ func (s *Session) publish(token string) {
 	s.changed = make(chan struct{})
 }
 
-// tokenRecord is the name of the login in the disk cache.
+// tokenRecord is the disk cache key of the login response.
 const tokenRecord = "token"
 
-// resume returns the login that the previous agent saved in the disk cache. It returns nil if there is none or its token has expired.
+// resume returns the previous agent's login response from the disk cache. It returns nil if there is none or its token has expired.
 func (s *Session) resume(ctx context.Context) *api.Secret {
 	var record lease.Record
 	if _, external := s.method.(*tokenFile); external || !s.diskCache.GetInherited(tokenRecord, &record) || record.Secret == nil || record.Secret.Auth == nil {
@@ -253,8 +253,8 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 // loginGrace is how long a login in flight may continue after a reload or an exit was requested.
 const loginGrace = 2 * time.Second
 
-// attemptLogin logs in once. If ctx is canceled, the request continues for up to loginGrace. The server may already have consumed
-// the secret ID, so the login may be impossible to repeat.
+// attemptLogin logs in once. If ctx is canceled, the request continues for up to loginGrace. A second attempt could fail, because
+// the server may already have consumed the secret ID.
 func (s *Session) attemptLogin(ctx context.Context) (*api.Secret, error) {
 	request, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()

@@ -51,7 +51,7 @@ func (s *Session) writeSinks(ctx context.Context, secret *api.Secret) bool {
 }
 
 // CheckSinks returns an error if a sink cannot be written. With exit_after_auth, the agent calls CheckSinks before logging in, so
-// that a bad sink does not waste the secret ID. A sink's directory may be missing if a template will create that directory.
+// that a bad sink does not waste the secret ID. A sink's directory need not exist if a template will create it.
 func (s *Session) CheckSinks(templates []config.Template) error {
 	for _, sink := range s.auth.Sinks {
 		created := slices.ContainsFunc(templates, func(t config.Template) bool {

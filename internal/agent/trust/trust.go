@@ -22,8 +22,8 @@ import (
 const movedCert, movedKey = "STRONGROOM_CLIENT_CERT", "STRONGROOM_CLIENT_KEY"
 
 // DefaultConfig wraps api.DefaultConfig, which reads the environment and the files named there. If the client library cannot
-// parse one of those files, DefaultConfig also rewrites the environment variables. Otherwise api.NewClient would read them again
-// and fail on the same file.
+// parse one of those files, DefaultConfig also rewrites the environment variables. This keeps api.NewClient, which reads
+// them again, from failing on that file.
 func DefaultConfig() *api.Config {
 	cert, key := os.Getenv(api.EnvVaultClientCert), os.Getenv(api.EnvVaultClientKey)
 	if pair, err := convertedPair(cert, key); pair != nil || err != nil {
@@ -82,8 +82,8 @@ func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
 }
 
 // convertedCAs returns the CAs of t as plain PEM. It returns nil if the client library can read all the CAs itself. It also
-// returns nil if the CAs are unusable, and leaves the library to report that error. As in the library, the file takes precedence
-// over the bytes, and the bytes over the directory.
+// returns nil if the CAs are unusable, and leaves the library to report that error. As in the library, the order of precedence
+// is CACert, CACertBytes, CAPath.
 func convertedCAs(t api.TLSConfig) []byte {
 	var all []byte
 	usable, converted := true, false

@@ -56,7 +56,7 @@ func isNotConfigured(err error) bool {
 	return ok && slices.Contains([]int{http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed}, respErr.StatusCode)
 }
 
-// listSource lists a path on the old server. If the token cannot list it, listSource reports a loss and listedAll is false.
+// listSource lists a path on the old server. If the token cannot list it, the path is reported as not copied and listedAll is false.
 func (r *namespaceCopy) listSource(ctx context.Context, apiPath string) (found []string, listedAll bool, err error) {
 	found, err = list(ctx, r.from, apiPath)
 	if isFatal(err) {
@@ -68,7 +68,7 @@ func (r *namespaceCopy) listSource(ctx context.Context, apiPath string) (found [
 	return found, err == nil, nil
 }
 
-// writeOrReport writes data to a path on the new server, and reports a loss if that fails. It returns whether the write succeeded.
+// writeOrReport writes data to a path on the new server, and adds any failure to the report. It returns whether the write succeeded.
 func (r *namespaceCopy) writeOrReport(ctx context.Context, apiPath string, data map[string]any) bool {
 	err := r.writeIfChanged(ctx, apiPath, data)
 	if err != nil {
@@ -139,7 +139,7 @@ func asInt(v any) int64 {
 // asMap returns a response value as a JSON object, or nil if the value has another type.
 func asMap(v any) map[string]any { typed, _ := v.(map[string]any); return typed }
 
-// asStrings returns a list in a response as strings.
+// asStrings converts a JSON array to strings.
 func asStrings(v any) (all []string) {
 	items, _ := v.([]any)
 	for _, item := range items {

@@ -167,7 +167,7 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 		return false, err
 	}
 	m.prune(ctx, listedAll, m.path+name, names)
-	if m.qualifiedType() != m.mountType && name != "crls/" { // report extra objects only in auth methods, and skip CRLs because they grant no access
+	if m.qualifiedType() != m.mountType && name != "crls/" { // in auth methods only, report objects that the old server lacks; CRLs grant no access
 		reportTargetOnly(ctx, m.namespaceCopy, listedAll, m.path+name, names)
 	}
 	return listedAll && !failed.Load(), nil
@@ -203,8 +203,8 @@ func (m *mount) copyObject(ctx context.Context, apiPath string) (bool, error) {
 	return m.putRestricted(ctx, apiPath, data)
 }
 
-// copySingleton copies a path that holds a single object. It reports write-only fields, such as passwords, as lost. If the old
-// server has no object at the path, copySingleton reports success.
+// copySingleton copies a path that holds a single object. It reports write-only fields, such as passwords, as not copied. If the
+// old server has no object at the path, copySingleton reports success.
 func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 	apiPath := m.path + name
 	data, err := read(ctx, m.from, apiPath)

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/operator/eventstream"
 )
 
-// eventQueue collects the paths that the old server's events report as changed.
+// eventQueue collects the changed paths from the old server's events.
 type eventQueue struct {
 	mu         sync.Mutex
 	paths      map[string]bool
@@ -79,7 +79,7 @@ func (m *Mirror) subscribe(ctx context.Context) {
 	}()
 }
 
-// followEvents copies the secrets that events report as changed, until the next full sync is due.
+// followEvents copies changed secrets as their events arrive. It returns when the next full sync is due.
 func (m *Mirror) followEvents(ctx context.Context) {
 	next := time.After(m.Interval)
 	for {
@@ -132,7 +132,7 @@ func (m *mount) syncSecret(ctx context.Context, relPath string) error {
 	if srcData != nil {
 		return copySecret(ctx, name)
 	}
-	if copied := m.lastState(apiPath); copied != (syncState{}) { // without a saved state, this process did not copy the secret, so it must not delete it
+	if copied := m.lastState(apiPath); copied != (syncState{}) { // delete the secret only if a saved state shows that this process copied it
 		m.clearState(apiPath)
 		m.removeSecret(ctx, apiPath, copied)
 	}

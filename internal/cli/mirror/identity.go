@@ -42,8 +42,8 @@ func (r identityCopy) copyIdentities(ctx context.Context) error {
 }
 
 // eachIdentity calls fn for each entity or group on the old server. It also deletes copies whose originals no longer exist. An
-// entity or group that cannot be read might be disabled or have a deny policy. So if any read fails, the content of auth methods
-// is not copied, which prevents logins.
+// entity or group that cannot be read might be disabled or have a deny policy. So if any read fails, logins are prevented by
+// not copying the auth methods' content.
 func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id string, data map[string]any) error) error {
 	ids, listedAll, err := r.listSource(ctx, "identity/"+kind+"/id")
 	if err != nil {

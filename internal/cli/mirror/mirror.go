@@ -118,10 +118,9 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 	return m.report, nil
 }
 
-// syncNamespace copies the namespace at nsPath and its descendants. nsPath is relative to the namespace of m.From on the old
-// server, and to that of m.To on the new server. The mfa argument holds the parent namespaces' MFA enforcements that the new
-// server lacks. Restrictions are copied before the objects that they restrict, so that nobody can log in before the restrictions
-// apply.
+// syncNamespace copies the namespace at nsPath and its descendants. On each server, nsPath is relative to the client's
+// namespace. The mfa argument holds the parent namespaces' MFA enforcements that the new server lacks. Restrictions are copied
+// before the objects that they restrict, so that nobody can log in before the restrictions apply.
 func (m *Mirror) syncNamespace(ctx context.Context, nsPath string, mfa *restrictions) error {
 	r := &namespaceCopy{
 		Mirror: m, path: nsPath, from: clientInNamespace(m.From, nsPath), to: clientInNamespace(m.To, nsPath), accessors: map[string]string{}, identityIDs: map[string]string{},
@@ -264,7 +263,7 @@ func (r *namespaceCopy) clearState(apiPath string) {
 var slashNames = regexp.MustCompile(`^(identity/(entity|group)/name|auth/.+/(groups|users))/$`)
 
 // takeDeleted finds the objects below prefix that were copied earlier but are not in names, the old server's current list. It
-// removes their saved states, and returns those states by path.
+// removes their entries from r.states, and returns them by path.
 func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]syncState {
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {

@@ -25,7 +25,7 @@ func newRestrictions() *restrictions {
 	return &restrictions{policies: map[string]string{}, methods: map[string]string{}, identities: map[string]string{}}
 }
 
-// policyCause checks whether the object in data assigns a policy that was not copied. If so, it returns the reason to withhold
+// policyCause checks whether the object in data assigns a policy that was not copied. If so, it returns the reason not to copy
 // the object. Otherwise it returns "". Even a policy without deny rules can restrict access, because its exact path overrides a
 // wildcard in another policy.
 func (s *restrictions) policyCause(data map[string]any) string {
@@ -159,8 +159,8 @@ func (r *namespaceCopy) translateAccessors(template string) string {
 }
 
 // withhold raises an alert that the object at apiPath is not copied. It also deletes any earlier copy from the new server. The
-// data argument is the object on the old server. An object on the new server is treated as a copy if it matches data, or if this
-// process wrote it. If neither is true, someone else created the object on the new server, and it is kept.
+// data argument is the old server's object. An object on the new server is treated as a copy if it matches that argument, or if
+// this process wrote it. If neither is true, someone else created the object on the new server, and it is kept.
 func (r *namespaceCopy) withhold(ctx context.Context, apiPath string, data map[string]any, cause string) {
 	reason := "not copied, because " + cause
 	if !r.deleteEarlierCopy(ctx, apiPath, data) {

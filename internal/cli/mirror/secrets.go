@@ -103,7 +103,7 @@ func (m *mount) copySecretV1(ctx context.Context, name string) error {
 	return nil
 }
 
-// copySecretV2 copies the changes to a KV v2 secret.
+// copySecretV2 copies a KV v2 secret if it has changed.
 func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	apiPath := m.path + "metadata/" + name
 	srcData, err := read(ctx, m.from, apiPath)

@@ -8,7 +8,7 @@ import (
 )
 
 // readSource reads a path on the old server. It returns nil if the path does not exist. If the server rejects the read, readSource
-// reports a loss and also returns nil.
+// reports the path as not copied and returns nil.
 func (r *namespaceCopy) readSource(ctx context.Context, apiPath string) (map[string]any, error) {
 	data, err := read(ctx, r.from, apiPath)
 	if err != nil && !isFatal(err) {
@@ -47,11 +47,11 @@ func (r *namespaceCopy) copyListed(ctx context.Context, apiPath, countKey string
 	return nil
 }
 
-// maxListedLosses is the maximum number of lost objects that the report names for one path. A PKI mount can have a very large
-// number of certificates.
+// maxListedLosses is the maximum number of uncopied objects that the report names for one path. A PKI mount can have very many
+// certificates.
 const maxListedLosses = 100
 
-// reportAll lists a path on the old server, and reports each listed object as lost.
+// reportAll lists a path on the old server, and reports each object as not copied.
 func (r *namespaceCopy) reportAll(ctx context.Context, apiPath, reason string) error {
 	names, _, err := r.listSource(ctx, apiPath)
 	for i, name := range names {
@@ -84,7 +84,7 @@ func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
 	r.countWrite()
 }
 
-// reportMFAMethods reports the login MFA methods as lost.
+// reportMFAMethods reports the login MFA methods as not copied.
 func (r accessCopy) reportMFAMethods(ctx context.Context) error {
 	return r.reportAll(ctx, "identity/mfa/method", "not copied, because the users' second factors cannot be read; create the MFA method again, or import a snapshot")
 }
@@ -124,7 +124,7 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 	return r.copyAuditSettings(ctx)
 }
 
-// reportClusterSettings reports the old server's cluster-wide settings as lost, because they cannot be copied into a namespace.
+// reportClusterSettings reports that the old server's cluster-wide settings cannot be copied into a namespace.
 func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
 	const reason = "not copied, because this setting applies to the whole cluster and the target is a namespace; set it in the root namespace if you need it"
 	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count", "sys/config/ui/headers"} {

@@ -103,8 +103,8 @@ type keyVersion struct {
 	PublicKey string                `json:"public_key"`
 }
 
-// fingerprint returns a hash that identifies the key version. It hashes only one field, because the fields overlap and different
-// servers set different ones.
+// fingerprint returns a hash that identifies the key version. It hashes only one field, because several fields can describe
+// the same key and servers set different ones.
 func (v keyVersion) fingerprint() [sha256.Size]byte {
 	switch {
 	case v.RSA != nil:

@@ -31,7 +31,7 @@ func readNodeID(dir string) (string, error) {
 	return strings.TrimSpace(string(content)), nil
 }
 
-// Resume runs at startup. If this node is a cluster member, Resume finishes setting up the subdirectory. The previous process may
+// Resume runs at startup. If this node is a cluster member, Resume finishes setting up v.Dir(). The previous process may
 // have crashed right after saving the node's identity.
 func (v *Volume) Resume() error {
 	if v.InRoot() || v.stale || !exists(v.files().Identity()) {
@@ -45,7 +45,7 @@ func (v *Volume) Resume() error {
 	return v.FinishImport()
 }
 
-// Prepare sets up the subdirectory before the node creates or joins a cluster. It removes the remains of an interrupted import.
+// Prepare sets up v.Dir() before the node creates or joins a cluster. Prepare removes the remains of an interrupted import.
 func (v *Volume) Prepare(nodeID string) error {
 	if v.InRoot() {
 		return nil
@@ -70,7 +70,7 @@ func (v *Volume) Prepare(nodeID string) error {
 	return v.writeCheckpoint()
 }
 
-// BeginImport calls Prepare, and creates a marker file. Until FinishImport, any Raft data in the subdirectory may be discarded.
+// BeginImport calls Prepare, and creates a marker file. Until FinishImport, any Raft data in v.Dir() may be discarded.
 func (v *Volume) BeginImport(nodeID string) error {
 	if err := v.Prepare(nodeID); err != nil {
 		return err
@@ -83,8 +83,8 @@ func (v *Volume) FinishImport() error {
 	if !exists(v.path(importingFile)) {
 		return nil
 	}
-	// By this point, either raft/ has been removed or the new identity has been saved. The first sync makes the removal or the new
-	// identity durable before the marker file is deleted.
+	// By this point, either raft/ has been removed or the node's identity file has been saved. The first sync makes that
+	// change durable before the marker file is deleted.
 	if err := errors.Join(cluster.SyncDir(v.Dir()), os.Remove(v.path(importingFile)), cluster.SyncDir(v.Dir())); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}

@@ -21,9 +21,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// Until a node is a member, it serves the in-place import protocol on its cluster port. Peers connect to the address that Vault's
-// Raft configuration lists for the node. Both sides use TLS to prove that they have data from the same Vault cluster. No unseal key
-// is ever sent.
+// Until a node is in the new cluster, it serves the in-place import protocol on its cluster port. Peers connect to the address
+// that Vault's Raft configuration lists for the node. Both sides use TLS to prove that they have data from the same Vault cluster.
+// No unseal key is ever sent.
 const (
 	statusPath = "/in-place/v1/status"
 	dataPath   = "/in-place/v1/data"

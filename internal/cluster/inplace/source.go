@@ -30,10 +30,10 @@ type Source struct {
 	Key      seal.Key    // the key reconstructed from the shares
 	Name     member.Name // zero if Vault was never unsealed
 	Origin   member.Origin
-	NodeID   string // the node that this copy came from
-	Warning  string // describes the effect of leaving out the lost nodes; may be empty
+	NodeID   string // the node that Snapshot came from
+	Warning  string // the effect of importing without the lost nodes; may be empty
 
-	MayLoseWrites bool // the lost nodes may have acknowledged writes that this copy lacks
+	MayLoseWrites bool // the lost nodes may have acknowledged writes that Snapshot lacks
 
 	volume *Volume
 	survey *survey
@@ -154,7 +154,7 @@ func (s *Source) loadMetadata() error {
 	return s.Seal.Validate()
 }
 
-// Close discards the copy and zeroes the keys.
+// Close discards s.Snapshot and zeroes the keys.
 func (s *Source) Close() {
 	if s.Snapshot != nil {
 		s.Snapshot.Close()
