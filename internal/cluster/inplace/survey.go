@@ -62,7 +62,7 @@ func (v *Volume) pollMembers(ctx context.Context, self Self) *survey {
 }
 
 // check returns an error if the import might miss newer data or create a second cluster. The lost argument lists the
-// IDs of nodes that the operator has declared lost.
+// node IDs that the operator passed with -lost-node.
 func (s *survey) check(lost []string) error {
 	var blockers, missing, flags []string
 	dataDiffers := false
@@ -98,7 +98,7 @@ func (s *survey) check(lost []string) error {
 	return nil
 }
 
-// blockingReason returns why the peer's state prevents an import, or "". The reason applies even if the peer is declared lost.
+// blockingReason returns why the peer's state prevents an import, or "". The reason applies even if -lost-node names the peer.
 func (p peer) blockingReason() string {
 	switch {
 	case p.self:

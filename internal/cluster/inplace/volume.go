@@ -48,10 +48,10 @@ type joinRefusal struct {
 	at   time.Time
 }
 
-// Open inspects the storage directory root and changes nothing. It returns nil if a cluster member already stores its
+// Open inspects root, the storage directory, and changes nothing. It returns nil if a cluster member already stores its
 // data directly in root.
 func Open(root string) (*Volume, error) {
-	if root == "" || exists(member.Files{Dir: root}.Identity()) { // earlier releases could store a member's data next to Vault's files
+	if root == "" || exists(member.Files{Dir: root}.Identity()) { // an earlier release may have stored this data next to Vault's files
 		return nil, nil
 	}
 	v := &Volume{root: root}
@@ -148,7 +148,7 @@ const (
 // Err returns the notice as an error for an API response.
 func (n *Notice) Err() error { return engine.Invalidf("%s", n.Text) }
 
-// refusalTTL is how long a notice reports that this node refused an invitation to join. The node requests a new invitation every
+// refusalTTL is how long Notice keeps reporting this node's refusal to join a cluster. The node retries the join every
 // two seconds.
 const refusalTTL = 15 * time.Second
 
@@ -178,8 +178,8 @@ func (v *Volume) Notice() *Notice {
 		"When every node runs Strongroom, run \"vault operator import -in-place\" on one node, with Vault's %s keys.", v.root, v.data.storage, v.data.keyType())}
 }
 
-// CheckJoin checks whether this node may join the cluster with the given origin. It returns an error if this node has Vault data that
-// the cluster did not import. If the node joined, that data would not be served.
+// CheckJoin returns an error if this node has Vault data that the cluster to join did not import. The origin argument identifies
+// the imported data. If the node joined, that data would not be served.
 func (v *Volume) CheckJoin(origin *member.Origin) error {
 	var text string
 	switch {

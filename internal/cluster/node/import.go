@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/plain"
 )
 
-// Import imports the content of r, which is either an export or a snapshot of Vault or OpenBao. The keys argument holds the keys that
-// decrypt a snapshot. The token argument is the caller's token. The whole input is received and checked before any data changes.
+// Import imports the content of r, which is either a Vault or OpenBao snapshot, or an export file. The keys argument holds the keys that
+// decrypt a snapshot. The token argument is the caller's token. The whole input is received and checked before any data is changed.
 func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, keys foreign.Credentials, o migrate.Options) (*takeover.Report, error) {
 	if err := s.checkMembersCanMerge(ctx); err != nil {
 		return nil, err

@@ -78,7 +78,7 @@ func decryptedRecords(m *member.Member, file *os.File) migrate.Records {
 	}
 }
 
-// replaceData atomically replaces the data of this new cluster with the records that encryptExport wrote to file. The cluster
+// replaceData atomically replaces this new cluster's data with the records in a file that encryptExport wrote. The cluster
 // keeps its members, its seal and its keys. If callerToken is a permanent root token, that token remains valid after the import.
 func (s *Snapshots) replaceData(ctx context.Context, m *member.Member, file *os.File, callerToken string) error {
 	root, err := isPermanentRootToken(ctx, m.Barrier, callerToken)

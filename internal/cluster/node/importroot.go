@@ -35,7 +35,7 @@ type anyMount struct{}
 func (anyMount) Has(string) bool { return true }
 
 // addRootToken writes the exported records to w, together with the records of the root token rawToken. The output has the format that
-// Store.Restore reads. A single commit then stores the export and the token, so a crash cannot lock out the operator who runs the
+// Store.Restore reads. One restore then stores the export and the token atomically, so a crash cannot lock out the operator who runs the
 // import.
 func addRootToken(ctx context.Context, m *member.Member, export migrate.Records, rawToken string, w io.Writer) error {
 	added := storage.NewMem()

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importedKey is the storage key of the imported lockouts. They stay there from the import's commit until the active node loads them.
+// importedKey is the storage key of the imported lockouts. They stay there after the import, until the active node loads them.
 const importedKey = "core/imported-lockouts"
 
 // Lock is a user lockout imported from another server.
@@ -27,7 +27,7 @@ func PutImported(ctx context.Context, tx *storage.Tx, locks []Lock) error {
 	return storage.PutJSON(tx, importedKey, append(existing, locks...))
 }
 
-// LoadImported moves the lockouts that PutImported stored into g. They then behave like any other lockout.
+// LoadImported moves imported lockouts from storage into g. They then behave like any other lockout.
 func (g *Guard) LoadImported(ctx context.Context, store storage.Store) error {
 	tx := storage.Begin(store)
 	var locks []Lock

@@ -23,7 +23,7 @@ type Setup struct {
 	LoggedIn                   time.Time // when the caller's token was issued
 }
 
-// maxLoginAge is how old the caller's token may be when the user first enrols in MFA. The token is then the only proof that the
+// maxLoginAge is how old the caller's token may be when the user first enrols in MFA. At that point, the token is the only proof that the
 // caller knows the password.
 const maxLoginAge = 15 * time.Minute
 

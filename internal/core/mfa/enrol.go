@@ -49,13 +49,13 @@ func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) erro
 }
 
 // enrol stores a factor after a new secret or passkey has been added to it. It calls mayEnrol in the transaction that stores the
-// factor, so the check sees the user's current factors. A user's first enrolment can therefore still fail here, if the user has added
-// another factor since this enrolment started.
+// factor, so the check sees the user's current factors. An enrolment can therefore still fail here, if the user has added
+// a first factor since the enrolment started.
 func (p Person) enrol(ctx context.Context, f *factor, requester enroller) error {
 	if err := p.mayEnrol(ctx, f.method, requester); err != nil {
 		return err
 	}
-	p.Tx.MarkEssential() // the request may be a login, whose writes are not essential by default
+	p.Tx.MarkEssential() // a new factor is worth a backup, even if the request is a login
 	return f.save(p.Tx)
 }
 

@@ -16,7 +16,7 @@ type Login struct {
 	Caller         *identity.Caller // nil if the auth method does not identify callers
 }
 
-// appliesTo reports whether e lists the accessor, the auth method type, the entity or a group of the login l. An entity that e lists
+// appliesTo reports whether e lists the login's accessor, auth method type or entity, or one of its groups. An entity that e lists
 // also matches if it has been merged into the login's entity.
 func (e *Enforcement) appliesTo(l Login) bool {
 	if slices.Contains(e.Accessors, l.Accessor) || slices.Contains(e.Types, l.Type) {
@@ -151,7 +151,7 @@ func (g *Guard) Check(ctx context.Context, p Person, constraints []Constraint, c
 		if slices.ContainsFunc(n.Options, func(o Option) bool { return passed[o.ID] }) {
 			continue
 		}
-		// The Constraints method puts constraints with an existing factor first, so they are verified before any enrolment completes.
+		// Constraints that an existing factor can satisfy are sorted first, so they are verified before any enrolment completes.
 		requester := enroller{login: true, constraints: constraints, proved: len(passed) > 0}
 		id, err := satisfy(n, codes, func(m Method, code string) error {
 			if m.Passkeys != nil {

@@ -16,7 +16,7 @@ const (
 	WebAuthn = "webauthn"
 )
 
-// Method is a stored MFA method of either type, with its ID and namespace.
+// Method is a stored TOTP or passkey method, with its ID and namespace.
 type Method struct {
 	ID, Namespace string
 	Name          string // logins may use the name instead of the ID

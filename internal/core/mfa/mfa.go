@@ -48,7 +48,7 @@ type Guard struct {
 // maxTrackedEntities limits the number of entities whose failed attempts are tracked.
 const maxTrackedEntities = 10_000
 
-// NewGuard returns a Guard. Each Session has its own Guard.
+// NewGuard returns a Guard. Each active.Session has its own.
 func NewGuard() *Guard {
 	return &Guard{storage.NewCache[*enforcements](512), lockout.New(maxTrackedEntities)}
 }

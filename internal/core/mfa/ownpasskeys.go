@@ -77,7 +77,7 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, na
 	return nil, p.enrol(ctx, f, enroller{proved: true})
 }
 
-// issueAddChallenge returns a challenge to use or create a passkey, and stores the challenge in f.
+// issueAddChallenge returns a challenge for using or creating a passkey, and stores the challenge in f.
 func (p Person) issueAddChallenge(f *factor, create bool) (*passkey.Options, error) {
 	options, challenge, err := f.newChallenge(p.Entity.Name, create)
 	if err != nil {

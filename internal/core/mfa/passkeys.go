@@ -62,7 +62,7 @@ func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *pass
 	return f.method.Passkeys.BeginLogin(user)
 }
 
-// Challenge returns a challenge to use or create a passkey for method m. The new challenge is recorded in pending, and replaces any
+// Challenge returns a challenge for using or creating a passkey of method m. The new challenge is recorded in pending, and replaces any
 // earlier challenge for m. The caller must store the pending login.
 func (p Person) Challenge(ctx context.Context, m Method, constraints []Constraint, pending *Pending, create bool) (*passkey.Options, error) {
 	if create {

@@ -21,8 +21,8 @@ type Person struct {
 // factor is a user's enrolment in one MFA method: a TOTP secret or a set of passkeys.
 type factor struct {
 	method Method
-	// owner is the ID of the entity that enrolled. The record is stored under this ID. A merge does not change owner, because the user's
-	// device stores this ID with each passkey and returns the ID whenever the passkey is used.
+	// owner is the ID of the entity that enrolled. The record is stored under this ID. A merge keeps this ID, because the user's
+	// device stores the ID with each passkey and returns it whenever the passkey is used.
 	owner string
 
 	// One of these is set, depending on the method's type.
@@ -69,8 +69,8 @@ func (f *factor) mergedFlag() *bool {
 	return &f.secret.Merged
 }
 
-// factor returns the user's factor for m, or nil. If another entity was merged into the user's entity, that entity's factor is valid
-// only if its Merged flag is set. Earlier releases left factors without the flag in storage, even after an administrator had reset
+// factor returns the user's factor for m, or nil. A factor from an entity that was merged into the user's is valid
+// only if the factor's Merged flag is set. Earlier releases left unflagged factors in storage, even after an administrator had reset
 // the user's factors.
 func (p Person) factor(ctx context.Context, m Method) (*factor, error) {
 	for _, id := range p.ids() {

@@ -151,7 +151,7 @@ func generatePrivateKey(algorithm string) (crypto.Signer, error) {
 	return rsa.GenerateKey(rand.Reader, 2048)
 }
 
-// Rotated returns a copy of k in which k.Next is the signing pair. The next argument becomes the Next pair of the copy. The
+// Rotated returns a copy of k in which k.Next is the signing pair. The given pair becomes the Next pair of the copy. The
 // public key of the retired pair stays published for verificationTTL.
 func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (*Key, error) {
 	r := *k

@@ -135,7 +135,7 @@ func (s RelyingParty) buildOptions(options any, challenge string, registration b
 	return out, &Challenge{challenge, registration}, json.Unmarshal(encoded, &out.PublicKey)
 }
 
-// Verify checks the browser's response to challenge, and returns the updated passkeys of the user p.
+// Verify checks the browser's response to the challenge, and returns the updated passkeys of user p.
 func (s RelyingParty) Verify(p User, challenge Challenge, response string) ([]Key, error) {
 	server, err := s.server()
 	if err != nil {

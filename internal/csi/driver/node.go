@@ -227,7 +227,7 @@ func (v *publishedVolume) release(revoke bool) {
 	}
 }
 
-// removeVolume stops updating a volume and releases it in the background.
+// removeVolume stops updating a volume, then releases it in the background.
 func (d *Driver) removeVolume(v *publishedVolume, revoke bool) {
 	d.mu.Lock()
 	delete(d.volumes, v.path)

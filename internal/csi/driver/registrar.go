@@ -16,12 +16,12 @@ type Registrar struct {
 	Failed         func(error)
 }
 
-// GetInfo implements the kubelet's service.
+// GetInfo implements registration.RegistrationServer.
 func (r *Registrar) GetInfo(context.Context, *registration.InfoRequest) (*registration.PluginInfo, error) {
 	return &registration.PluginInfo{Type: registration.CSIPlugin, Name: r.Name, Endpoint: r.Endpoint, SupportedVersions: []string{"1.0.0"}}, nil
 }
 
-// NotifyRegistrationStatus implements the kubelet's service.
+// NotifyRegistrationStatus implements registration.RegistrationServer.
 func (r *Registrar) NotifyRegistrationStatus(_ context.Context, status *registration.RegistrationStatus) (*registration.RegistrationStatusResponse, error) {
 	if status.GetPluginRegistered() {
 		r.Logger.Info("registered the driver with the kubelet", "name", r.Name)

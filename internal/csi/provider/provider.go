@@ -56,7 +56,7 @@ type Provider struct {
 	volumes map[string]*cachedVolume // keyed by the volume's path on the node
 }
 
-// cachedVolume is a volume that stays logged in between mount requests.
+// cachedVolume is a volume that keeps its token between mount requests.
 type cachedVolume struct {
 	*volume.Volume
 	sum        [sha256.Size]byte // hash of the volume's Spec
@@ -103,7 +103,7 @@ func (p *Provider) Mount(ctx context.Context, r *v1alpha1.MountRequest) (*v1alph
 	return p.mountResponse(ctx, files), nil
 }
 
-// warn reports ignored settings in the log. It also records a Kubernetes Event on the pod, so that the manifest's author sees the
+// warn logs a warning about ignored settings. It also records a Kubernetes Event on the pod, so that the manifest's author sees the
 // warning.
 func (p *Provider) warn(ctx context.Context, boundPod kube.BoundPod, message string, logger hclog.Logger) {
 	logger.Warn(message)
@@ -214,7 +214,7 @@ func (p *Provider) closeVolume(v *cachedVolume, revoke bool) {
 	}
 }
 
-// Run revokes the leases of deleted pods until ctx is done. When Run stops, it does not revoke the leases of pods that still exist.
+// Until ctx is done, Run revokes the leases of deleted pods. When Run stops, it does not revoke the leases of pods that still exist.
 func (p *Provider) Run(ctx context.Context) {
 	ticker := time.NewTicker(sweepInterval)
 	defer ticker.Stop()
