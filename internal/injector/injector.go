@@ -102,7 +102,7 @@ func (i *Injector) run(ctx context.Context) error {
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /mutate", i.mutate)
-	mux.HandleFunc("GET /health/ready", func(http.ResponseWriter, *http.Request) {}) // nothing to check: the TLS handshake needs a loaded certificate
+	mux.HandleFunc("GET /health/ready", func(http.ResponseWriter, *http.Request) {}) // the TLS handshake already proves that a certificate is loaded
 	if i.options.metrics != "" {
 		mux.Handle("GET "+i.options.metrics, i.metrics)
 	}

@@ -129,8 +129,8 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	if len(unrecognized) > 0 {
 		return s, errors.New(unrecognized[0] + fmt.Sprintf(": the supported parameters are %s, %s, %s, %s and %s", roleName, secretPath, objects, authMount, namespace))
 	}
-	// In an inline volume, unknown fields are errors. Ignoring them would only help manifests that were written for Vault, and no
-	// such manifest uses this driver.
+	// In an inline volume, unknown fields are errors. Only manifests written for Vault need them ignored, and those
+	// manifests do not use this driver.
 	ignored, err := s.parseCommon(attributes)
 	if err == nil && len(ignored) > 0 {
 		err = errors.New(ignored[0])
@@ -153,7 +153,7 @@ func checkUnknown(parameters map[string]string, known []string) (unrecognized []
 	return unrecognized, nil
 }
 
-// parseCommon parses the parameters that both types of volume have. It returns warnings for ignored fields.
+// parseCommon parses the parameters shared by inline volumes and SecretProviderClasses. It returns warnings for ignored fields.
 func (s *Spec) parseCommon(parameters map[string]string) (warnings []string, err error) {
 	if err := s.parseLogin(parameters); err != nil {
 		return nil, err

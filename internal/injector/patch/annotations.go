@@ -104,8 +104,8 @@ func (n *annotationSet) withPrefix(family string) map[string]string {
 	return values
 }
 
-// keyFor returns the key of the annotation that applies to the named secret. The key is family + "-" + name if the pod sets that
-// annotation. Otherwise the key is family, which applies to all secrets.
+// keyFor returns the key of the annotation that applies to the named secret. It prefers the pod's per-secret annotation
+// (family + "-" + name) to the annotation for all secrets (family alone).
 func (n *annotationSet) keyFor(family, name string) string {
 	n.read[family] = true
 	if _, ok := n.explicit[family+"-"+name]; ok {

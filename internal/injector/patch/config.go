@@ -120,8 +120,8 @@ func (d *builder) method() object {
 	return method
 }
 
-// encode returns c as JSON. It also validates c, merged with the settings in connection. An invalid configuration thus fails when
-// the pod is admitted, before the agent starts.
+// encode returns c as JSON. It also validates c, merged with the settings in connection. An invalid configuration thus fails
+// during pod admission, before the agent starts.
 func (d *builder) encode(c, connection object) string {
 	text, err := json.Marshal(c)
 	if err == nil && len(d.annotations.errs) == 0 {

@@ -14,7 +14,7 @@ import (
 // documented is a test case for one annotation that Vault's injector documents.
 type documented struct {
 	name         string
-	value, shows string      // an example value, and text that the pod or agent configuration must then contain ("!" prefix: must not)
+	value, shows string      // an example value, and text that the pod or agent configuration must then contain (or lack, after a "!")
 	fallback     string      // the default in Vault's injector; empty if there is none
 	needs        annotations // other annotations that this annotation needs in order to take effect
 }

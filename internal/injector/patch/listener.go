@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// listener returns the configuration blocks for the sidecar's cache, metrics and quit endpoint. The pod's other containers use these.
+// listener returns the configuration blocks for the sidecar's cache, metrics and quit endpoint. The pod's other containers use
+// these features.
 func listener(n *annotationSet, p *pod) object {
 	cache, quit := n.getBool("agent-cache-enable"), n.getBool("agent-enable-quit")
 	blocks := object{}

@@ -1,4 +1,4 @@
-// Package patch builds the JSON patch that adds an agent to a pod, based on its vault.hashicorp.com/ annotations
+// Package patch builds the JSON patch that adds an agent to a pod, based on the pod's vault.hashicorp.com/ annotations
 // (https://developer.hashicorp.com/vault/docs/platform/k8s/injector/annotations).
 package patch
 
@@ -30,7 +30,7 @@ const (
 	injected         = "injected"
 )
 
-// Build returns the change that a pod's annotations request, or nil if there is none. The error lists every invalid annotation.
+// Build returns the change requested by a pod's annotations, or nil if there is none. The error lists every invalid annotation.
 func Build(text []byte, cluster Cluster) (*Change, error) {
 	p, err := parsePod(text)
 	if err != nil {
@@ -63,7 +63,7 @@ type builder struct {
 	mounts     []object // the agent's volume mounts
 }
 
-// steps returns the patch operations and the injection type.
+// steps returns the patch operations and the value for [Change.Kind].
 func (d *builder) steps() (steps []operation, kind string) {
 	n, spec := d.annotations, d.pod.Spec
 	prePopulate, initOnly, native := n.getBool("agent-pre-populate"), n.getBool("agent-pre-populate-only"), n.getBool("agent-native-sidecar") && d.cluster.Native

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Mount paths of service account tokens. serviceAccountDir is Kubernetes' default. vaultTokenDir is for the volume that
-// agent-service-account-token-volume-name names. That path is used only if no container of the pod mounts that volume.
+// Mount paths of service account tokens. serviceAccountDir is Kubernetes' default. vaultTokenDir is for the volume set in
+// agent-service-account-token-volume-name, but only if no container of the pod mounts that volume.
 const (
 	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 	vaultTokenDir     = "/var/run/secrets/vault.hashicorp.com/serviceaccount"
@@ -40,7 +40,7 @@ func appendMount(mounts []object, m object) []object {
 	return append(mounts, m)
 }
 
-// copyMounts gives the agent the volume mounts of the container that agent-copy-volume-mounts names.
+// copyMounts gives the agent the volume mounts of the container named in agent-copy-volume-mounts.
 func (d *builder) copyMounts() {
 	const annotation = "agent-copy-volume-mounts"
 	name := d.annotations.get(annotation)

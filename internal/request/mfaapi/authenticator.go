@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// ownAuthenticator is a TOTP method as the caller sees it.
+// ownAuthenticator describes a TOTP method and whether the caller is enrolled.
 type ownAuthenticator struct {
 	Issuer    string `json:"issuer"`
 	Name      string `json:"name"`

@@ -124,7 +124,7 @@ func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, met
 	return m, checkType(m, methodType)
 }
 
-// saveMethod stores m, and responds with the ID if the method is new. Names must be unique, because clients send codes by name.
+// saveMethod stores m, and responds with the ID if the method is new. Names must be unique, because clients select methods by name.
 func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.Method) (*engine.Response, error) {
 	if m.Name != "" {
 		all, err := mfa.Methods(ctx, c.Tx, c.Namespace)
@@ -146,8 +146,8 @@ func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.M
 // anyType is the method type for routes that accept every method.
 const anyType = ""
 
-// checkType rejects a method whose type does not match the route. Handlers assume that the method has the route's type. ACL
-// policies make the same assumption, because the type is part of the request path.
+// checkType rejects a method whose type does not match the route. Handlers rely on this check. So do ACL policies,
+// because the type is part of the request path.
 func checkType(m *mfa.Method, methodType string) error {
 	if methodType != anyType && m.Type() != methodType {
 		return engine.Invalidf("there is no MFA method %q of type %s: its type is %s, so use the paths under identity/mfa/method/%[3]s", m.ID, methodType, m.Type())

@@ -123,7 +123,7 @@ func TestTwoPhases(t *testing.T) {
 		p.wantDenied("already used", p.beginLogin(), p.method, code)
 		p.wantDenied("already used", p.beginLogin(), p.method, p.code(-30*time.Second)) // a code older than the used one
 		time.Sleep(30 * time.Second)
-		if _, err := p.validate(p.beginLogin(), "app", "passcode="+p.code(0)); err != nil { // by the method's name
+		if _, err := p.validate(p.beginLogin(), "app", "passcode="+p.code(0)); err != nil { // "app" is the method's name
 			t.Error(err)
 		}
 		late := p.beginLogin()

@@ -159,7 +159,7 @@ func (w *world) ownerAddsPasskey(token string, c *credential) {
 	w.reached["owner adds a passkey"]++
 }
 
-// thief is an attacker who knows all passwords. It keeps every token and TOTP secret that it obtains with them. The attacker
+// thief is an attacker who knows all passwords. It keeps every token and TOTP secret that it obtains. The attacker
 // never uses a user's current factor.
 type thief struct {
 	logins []*stolenLogin
@@ -195,8 +195,8 @@ func (w *world) thiefBegins() {
 	w.thief.logins = append(w.thief.logins, l)
 }
 
-// thiefFinishes tries to finish the attacker's most recent pending logins. If a login began a user's first enrolment, the
-// attacker usually abandons it, so that some enrolments stay unfinished.
+// thiefFinishes tries to finish the attacker's most recent pending logins. The attacker usually abandons a user's
+// first enrolment, so that some enrolments stay unfinished.
 func (w *world) thiefFinishes() {
 	w.thief.logins = last(w.thief.logins, 5)
 	for _, l := range w.thief.logins {

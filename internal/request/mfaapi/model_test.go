@@ -17,8 +17,8 @@ import (
 
 // TestModel runs random actions by an administrator, several account owners and an attacker who knows all passwords. It checks:
 //   - Once an owner has a factor, the attacker can neither complete a login that requires MFA nor add a factor.
-//     This lasts until an administrator resets the owner's factors.
-//   - An owner can log in if every enforcement has a method that the owner is enrolled in, or may self-enrol in.
+//     This applies until an administrator resets the owner's factors.
+//   - An owner can log in if every enforcement has a method that the owner is enrolled in or may self-enrol in.
 //
 // To repeat a failure, run its subtest: -run TestModel/seed=7.
 func TestModel(t *testing.T) {
@@ -68,7 +68,7 @@ type account struct {
 	alias                 string  // ID
 }
 
-// enforcement applies to an entity ID or to an accessor. If entity and accessor are both empty, the enforcement applies to all
+// enforcement applies to an entity ID or a mount accessor. If entity and accessor are both empty, the enforcement applies to all
 // logins.
 type enforcement struct {
 	namespace, name  string
@@ -81,7 +81,7 @@ type world struct {
 	t         *testing.T
 	s         *activetest.Server
 	rand      *rand.Rand
-	namespace string // namespace of the accounts; methods and enforcements are there or in the root namespace
+	namespace string // namespace of the accounts; methods and enforcements use it or the root namespace
 	reached   map[string]int
 
 	accounts     []*account
@@ -228,7 +228,7 @@ func (w *world) newEntity(id string) *entity {
 	return e
 }
 
-// login logs in to the account a with only the password. It checks that a token is issued if and only if no enforcement applies.
+// login logs in to the account with only the password. It checks that a token is issued if and only if no enforcement applies.
 func (w *world) login(a *account) *gateway.Response {
 	w.t.Helper()
 	resp, err := w.do(w.namespace, "", engine.Update, "auth/"+a.mount+"/login", object{"role_id": a.name})

@@ -20,8 +20,8 @@ type oldDevice struct {
 	Local                         bool
 }
 
-// importAuditDevices imports the audit devices during an in-place import. In any other import, the devices' files and sockets are
-// on other machines. The function then only reports the command that enables each device.
+// importAuditDevices imports the audit devices if [Options.InPlace] is set. Otherwise it only reports the command that
+// enables each device, because the devices' files and sockets are on other machines.
 func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	for _, table := range []string{"audit", "local-audit"} {
 		devices, err := readTableEntries[oldDevice](r.source, ns.prefix+"core/"+table)
@@ -85,7 +85,7 @@ func shellQuote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// importAuditedHeaders imports the list of request headers that audit records include.
+// importAuditedHeaders imports the list of request headers to include in audit records.
 func (r settingsImporter) importAuditedHeaders(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var headers map[string]audit.Header
 	if _, err := r.readJSON(ns.prefix+"sys/audited-headers-config/audited-headers", &headers); err != nil {

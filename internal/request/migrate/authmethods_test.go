@@ -44,7 +44,7 @@ func TestImportedCredentialsKeepTheirLimits(t *testing.T) {
 				t.Errorf("%s: got error %v", c.what, err)
 			}
 			if err == nil && c.body == string(v.Logins["bound"]) {
-				v.s.Fails(engine.Denied, "", resp.Auth.ClientToken, engine.Read, "auth/token/lookup-self", "") // the request comes from another address
+				v.s.Fails(engine.Denied, "", resp.Auth.ClientToken, engine.Read, "auth/token/lookup-self", "") // the token is bound to another address
 			}
 		}
 		v.s.Fails(engine.Invalid, "not configured", "", engine.Update, "auth/lossy-ldap/login/ada", `{"password":"Secret-1-ada"}`)

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// destination is the namespace in this cluster that receives the old root namespace. The struct also lists the cluster's existing
+// destination is the namespace that the old root namespace is imported into. The struct also lists the cluster's existing
 // namespaces and mounts.
 type destination struct {
 	*namespace.Namespace

@@ -40,8 +40,8 @@ func flattenValues(into map[string]string, apiPath string, v any) map[string]str
 	return into
 }
 
-// After the import, this server returns the same values that Vault did. The import reports losses only for the mount
-// "lossy-database".
+// After the import, this server returns the same values that Vault did. Only the mount "lossy-database" is reported
+// as not fully imported.
 func TestEnginesOfVault(t *testing.T) {
 	old := vaultdata.Load(t, "engines")
 	var values struct{ Responses map[string]any }
@@ -93,7 +93,7 @@ func (a acmeTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: resp.Raw.Status, Header: resp.Raw.Header, Body: io.NopCloser(bytes.NewReader(resp.Raw.Body)), Request: r}, nil
 }
 
-// The ACME client lego registered the accounts in this test with Vault.
+// This test's accounts were registered with Vault by the ACME client lego.
 func TestACMEAccountsOfVault(t *testing.T) {
 	old := vaultdata.Load(t, "engines")
 	der := func(name string) []byte { block, _ := pem.Decode([]byte(old.Value(t, name))); return block.Bytes }

@@ -158,7 +158,7 @@ func (p *exportImporter) isTokenDropped(id, nsID string) bool {
 	return p.isTokenDropped(parentID, parentNS)
 }
 
-// finishReport adds the imported mounts and the dropped tokens to the report.
+// finishReport adds the imported mounts and the number of skipped tokens to the report.
 func (p *exportImporter) finishReport() {
 	for _, uuid := range p.uuids {
 		if m := p.mounts[uuid]; m.Records > 0 || m.Type != "cubbyhole" && m.Type != "identity" && m.Type != "system" && m.Type != "token" {
