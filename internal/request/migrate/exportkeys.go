@@ -22,7 +22,7 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 	if rest, ok := strings.CutPrefix(key, "mount/"); ok {
 		uuid, _, _ := strings.Cut(rest, "/")
 		m := p.mounts[uuid]
-		if m == nil { // the data of a disabled mount or a cubbyhole
+		if m == nil { // the data of a cubbyhole or a disabled mount
 			return nil
 		}
 		m.Records++

@@ -163,8 +163,8 @@ func (r identityImporter) importGroups(ctx context.Context, ns *oldNamespace, w 
 	return members, nil
 }
 
-// countOrReport counts an imported object. If err means that this server rejects the object, countOrReport reports a loss at
-// apiPath instead.
+// countOrReport counts an imported object. If err means that this server rejects the object, apiPath is reported as not
+// imported instead.
 func (r *source) countOrReport(label, apiPath string, err error) error {
 	if rejection, ok := errors.AsType[*engine.Error](err); ok {
 		r.report.AddLoss(apiPath, "not imported: "+rejection.Error())

@@ -84,7 +84,7 @@ func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldN
 	case node.state == tokenRevoked:
 		capExpiry(l, time.Now().Unix())
 	case node.state == tokenWithheld:
-		capExpiry(l, node.expires) // the client can still use the secret until its token would have expired
+		capExpiry(l, node.expires) // the secret stays usable until the token would have expired
 	default:
 		tokens := node.ns.tokens
 		l.Owner, err = tokens.Lend(ctx, tx, &token.Token{ID: tokens.IDOf(raw)}, ns.id)

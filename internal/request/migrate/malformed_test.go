@@ -32,7 +32,7 @@ var corruptions = []func(r *rand.Rand, value []byte) []byte{
 	func(*rand.Rand, []byte) []byte { return nil },
 }
 
-// When a record is malformed, the import either reports the record as lost or fails. The record never causes a crash, and no
+// When a record is malformed, the import either fails or reports it as not imported. The record never causes a crash, and no
 // mount is served after a failed import. Set MALFORMED=N to try N records instead of a few.
 func TestMalformedRecords(t *testing.T) {
 	tries, err := strconv.Atoi(os.Getenv("MALFORMED"))

@@ -20,8 +20,8 @@ type mfaImporter struct {
 	writer *batchWriter
 }
 
-// importConfig imports the methods and enforcements that are stored in ns. A record stored in ns can belong to another namespace,
-// which the record identifies.
+// importConfig imports the methods and enforcements that are stored in ns. A record's namespace ID can assign it to
+// another namespace.
 func (r mfaImporter) importConfig(ctx context.Context, ns *oldNamespace) error {
 	if err := r.eachRecord(ns.prefix+"sys/login-mfa/method/", func(_ string, value []byte) error { return r.importMethod(ctx, ns, value) }); err != nil {
 		return err
@@ -160,7 +160,7 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 	for id, settings := range e.secrets {
 		m, ok := r.mfaMethods[id]
 		if !ok {
-			continue // the method was deleted, or is already reported as lost
+			continue // the method was deleted, or is already reported as skipped
 		}
 		var stored struct{ Key string }
 		for _, n := range r.namespaces { // the key is stored in the entity's namespace or in an ancestor

@@ -52,9 +52,9 @@ type importRun struct {
 	Config
 	*source
 	options  Options
-	store    storage.Store             // receives the import's writes: the same as staging, or Config.Store if staging is nil
+	store    storage.Store             // receives the import's writes: the staging field, or Config.Store if that is nil
 	staging  *stage.Store              // nil if Config.Scratch is nil
-	prepared map[string]*mount.Mounted // engines that convert leases and logins, by mount UUID
+	prepared map[string]*mount.Mounted // engines that convert lease and token data, by mount UUID
 }
 
 // Run imports an unsealed snapshot. If the import fails, the cluster is unchanged.

@@ -93,7 +93,7 @@ func unsealSnapshot(t testing.TB, r io.Reader) *foreign.Snapshot {
 	return from
 }
 
-// runAtSnapshotTime runs test an hour after the snapshot was taken, when the snapshot's tokens and certificates were valid.
+// runAtSnapshotTime calls test() an hour after the snapshot was taken, when the snapshot's tokens and certificates were valid.
 func runAtSnapshotTime(t *testing.T, test func(t *testing.T, s *activetest.Server)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 12, 20, 17, 0, 0, 0, time.UTC)))

@@ -98,7 +98,7 @@ func TestSnapshotIntoNamespace(t *testing.T) {
 	})
 }
 
-// An export can be imported into a namespace, with its leases.
+// An export and its leases can be imported into a namespace.
 func TestExportIntoNamespace(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, old *activetest.Server) {
 		accounts := activetest.NewAccounts()

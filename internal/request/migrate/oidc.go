@@ -43,7 +43,7 @@ type oldSigningKey struct {
 	} `json:"key_ring"`
 }
 
-// importOIDC imports a namespace's identity token and OIDC provider configuration, which is stored below identityPrefix.
+// importOIDC imports a namespace's settings for identity tokens and OIDC providers. They are stored below identityPrefix.
 func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *batchWriter, identityPrefix string) error {
 	e, ok := ns.table.Find("identity/")
 	if !ok {

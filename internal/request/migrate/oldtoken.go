@@ -121,7 +121,7 @@ func stricterLimit[T ~int | ~int64](a, b T) T {
 	return min(a, b)
 }
 
-// revoked reports whether the old server would reject the token at the time given by now. The old server would also revoke
+// revoked reports whether the old server would reject the token at the given time. The old server would also revoke
 // that token, along with its children and leases.
 func (t *storedToken) revoked(now time.Time) bool {
 	switch {

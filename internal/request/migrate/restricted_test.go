@@ -138,7 +138,7 @@ func TestOwnPoliciesGrantNothing(t *testing.T) {
 	}
 }
 
-// The import fails if an object has a restriction that this server cannot enforce, and the object cannot be skipped.
+// The import fails if an object cannot be skipped and has a restriction that this server cannot enforce.
 func TestUnknownRestrictionsRefuseTheImport(t *testing.T) {
 	for want, patches := range map[string][]patch{
 		"Sentinel policies":              {{"sys/policy-egp/hours", "", "{}"}},

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// internalPrefixes are the key prefixes of records that describe the old servers and their keys. The list also covers records
-// that are copies of other records. Skipping these records is not a loss.
+// internalPrefixes are the storage prefixes of records that describe the old servers and their keys. The list also covers
+// copies of other records. All of these are safe to skip.
 var internalPrefixes = []string{
 	"core/activation-flags", "core/autoloaded-license", "core/autopilot/", "core/canary-keyring", "core/cluster/", "core/hsm/", "core/index-header-hmac-key",
 	"core/initialize-lock", "core/keyring", "core/leader", "core/license", "core/lock", "core/master", "core/plugin-catalog-initialized", "core/poison-pill", "core/raft/",
@@ -44,8 +44,8 @@ func (r *importRun) importSettings(ctx context.Context) error {
 	return r.checkExistingPolicies(ctx, r.namespaces[0])
 }
 
-// reportEmpty reports each empty file in Vault's file storage backend. A crash or a full disk can leave a record's file or a
-// temporary file empty.
+// reportEmpty reports each empty file in Vault's file storage backend. After a crash or a full disk, record files and
+// temporary files can be empty.
 func (r *source) reportEmpty() {
 	for _, key := range r.snapshot.EmptyKeys() {
 		report := r.report.AddLoss
@@ -86,8 +86,8 @@ func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace,
 	return nil
 }
 
-// reportUnread reports the unread records below prefix, and marks them as read. It adds one report entry for each feature, and
-// lists the entries under apiPath.
+// reportUnread reports the unread records below prefix, and marks them as read. It adds one report entry under apiPath for
+// each distinct featureName.
 func (r *source) reportUnread(prefix, apiPath string, report func(path, reason string)) error {
 	counts := map[string]int{}
 	for key, err := range r.snapshot.Unread(prefix) {

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/stage"
 )
 
-// maxListedLosses limits how many losses an error lists. A dry run lists all of them.
+// maxListedLosses limits how many unimportable items an error lists. A dry run lists them all.
 const maxListedLosses = 100
 
 // runAtomically calls convert to write an import to the staging store, and then commits the import atomically.
@@ -41,7 +41,7 @@ func runAtomically(ctx context.Context, c Config, o Options, convert func(r *imp
 	return r.report, nil
 }
 
-// commit makes the staged import visible, unless DryRun or FailOnLoss prevents the commit.
+// commit applies the imported data to the cluster, unless DryRun or FailOnLoss prevents it.
 func (r *importRun) commit(ctx context.Context) error {
 	if r.options.FailOnLoss && !r.options.DryRun && !r.report.Complete() {
 		return engine.Invalidf("nothing was imported: fail_on_loss is set, and the following would be lost:\n%s", r.report.FormatLosses(maxListedLosses))
@@ -60,7 +60,7 @@ func (r *importRun) commit(ctx context.Context) error {
 	return nil
 }
 
-// explainError turns staging and commit errors into errors that tell the user what to do.
+// explainError rewrites an import's storage errors to tell the user what to do.
 func explainError(err error, h *destination) error {
 	if exists, ok := errors.AsType[*stage.ExistsError](err); ok {
 		return engine.Invalidf("nothing was imported: %s already has %s, and an import never overwrites data; delete the existing item, or import into a new cluster or namespace", h.displayName(), describeKey(exists.Key))
@@ -78,8 +78,7 @@ func explainError(err error, h *destination) error {
 	return err
 }
 
-// requireEmpty reports whether the cluster has no key below prefix. If there is none, the import's commit later checks
-// that no key has been added there.
+// requireEmpty reports whether the cluster has no key below prefix. If there is none, r.commit repeats the check later.
 func (r *importRun) requireEmpty(ctx context.Context, prefix string) (bool, error) {
 	for _, err := range r.Store.Keys(ctx, prefix, "") {
 		return false, err

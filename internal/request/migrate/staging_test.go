@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// steppedScratch calls step before each batch that an import stages.
+// steppedScratch calls step before each batch of an import's writes.
 type steppedScratch struct {
 	storage.Store
 	step func() error
@@ -41,8 +41,8 @@ func importInSteps(t *testing.T, old *vaultdata.Cluster, s *activetest.Server, o
 	return err
 }
 
-// The store is unchanged until the commit, so neither requests nor background cleanup can see a partial import. If any step of
-// the import fails, the store stays unchanged.
+// An import changes the store only at the end, so neither requests nor background cleanup can see a partial import. If any
+// step of the import fails, the store stays unchanged.
 func TestImportIsAllOrNothing(t *testing.T) {
 	old := vaultdata.Load(t, "atomic")
 	for _, o := range []migrate.Options{{}, {Namespace: "team"}} {

@@ -99,7 +99,7 @@ func (r tokenImporter) importToken(ctx context.Context, ns *oldNamespace, w *bat
 		t.ExplicitMaxTTL = stricterLimit(t.ExplicitMaxTTL, seconds(old.lease.Auth.ExplicitMaxTTL))
 	}
 	issuer, ok := ns.findMount(old.Path), true
-	if issuer == nil || !issuer.Auth() || t.Wraps { // a wrapping token's Path is that of the request whose response it wraps
+	if issuer == nil || !issuer.Auth() || t.Wraps { // a wrapping token's Path is the path of the original request
 		if issuer, ok = ns.table.Find("auth/token/"); !ok {
 			return fmt.Errorf("nothing is mounted at %sauth/token/", ns.path)
 		}

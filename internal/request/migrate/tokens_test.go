@@ -203,7 +203,7 @@ func TestVaultCubbyholesAndWrappedResponses(t *testing.T) {
 				t.Errorf("the cubbyhole of %s has %v", token, got)
 			}
 		}
-		v.s.Must(v.s.Root, engine.Delete, "sys/auth/approle", "") // disabling a mount must not revoke the tokens that wrap its responses
+		v.s.Must(v.s.Root, engine.Delete, "sys/auth/approle", "") // disabling a mount must not revoke wrapping tokens for its paths
 		for name, c := range v.Wrapped {
 			compareFields(t, name, c.Lookup, activetest.Data(t, v.s.Must("", engine.Update, "sys/wrapping/lookup", tokenBody(c.Token))), "creation_time")
 			again := v.s.Must(v.s.Root, engine.Update, "sys/wrapping/rewrap", tokenBody(c.Token)).WrapInfo.Token

@@ -36,7 +36,7 @@ type relyingParty struct {
 	user       string // token of the signed-in user; empty if nobody is signed in
 }
 
-// register creates a client with the given name. If more is not empty, it is appended to the JSON body's members, so it must
+// register creates a client with the given name. If "more" is not empty, it is appended to the JSON body's members, so it must
 // start with a comma.
 func register(t testing.TB, s *activetest.Server, user, name, more string) *relyingParty {
 	t.Helper()
@@ -110,7 +110,7 @@ func (p *relyingParty) exchange(code string, changes ...string) (status int, out
 	return resp.Status, out
 }
 
-// claims verifies the ID token in out against the provider's published keys, and returns its claims.
+// claims verifies the ID token in "out" against the provider's published keys, and returns the claims.
 func (p *relyingParty) claims(out map[string]any) map[string]any {
 	p.t.Helper()
 	text, _ := out["id_token"].(string)

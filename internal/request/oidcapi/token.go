@@ -75,8 +75,8 @@ func (a *API) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{"oidc/role": {}, "oidc/role/{name}": {Recover: a.recoverRole}}
 }
 
-// recoverRole recovers a role. The checks for writing a role apply: the role's key must exist, and the key's verification TTL
-// must be at least the role's TTL.
+// recoverRole copies a role from a snapshot. The checks for writing a role apply: the role's key must exist, and the key's
+// verification TTL must be at least the role's TTL.
 func (a keyring) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("name")
 	result, err := from.CopyEntry(ctx, roles.prefix+name, req, roles.prefix+name)

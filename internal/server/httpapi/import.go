@@ -47,7 +47,7 @@ type importForm struct {
 	fields  map[string]any // the request data for policy checks and the audit log
 }
 
-// importSnapshot imports a snapshot of Vault or OpenBao, or an export.
+// importSnapshot imports a Vault or OpenBao snapshot, or a Strongroom export.
 func (s *snapshots) importSnapshot(x *exchange, session node.Session) error {
 	if err := requireToken(x, session); err != nil {
 		return err
