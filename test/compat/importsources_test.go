@@ -177,8 +177,8 @@ func TestImportUnderTransitSeal(t *testing.T) {
 }
 
 // sealDirectory returns Vault 1.1.3's data directory, converted to an auto seal that encrypts with key. In Vault 1.1.3, the root
-// key is the unseal key. The sealed root key is stored with a protobuf message that identifies the seal's key. sealDirectory
-// puts keyInfo in the given field (3 or 5) of that message.
+// key is the unseal key. A protobuf message, stored with the encrypted root key, identifies the seal's key.
+// keyInfo goes in the given field (3 or 5) of that message.
 func sealDirectory(t *testing.T, sealType string, key []byte, field protowire.Number, keyInfo string) string {
 	dir, keys := unpackRecording(t, "1.1.3"), readRecording(t, "1.1.3").Keys
 	binary := must[[]byte](t)

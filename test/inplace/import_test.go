@@ -38,7 +38,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 	if !dry.DryRun || !strings.Contains(fmt.Sprint(dry.Mounts), "kv/") {
 		t.Errorf("the dry run reported %+v", dry)
 	}
-	s.succeeds(s.Nodes[0], importInPlace+"-dry-run") // needs n to respond to other nodes again, now that the dry run on n is over
+	s.succeeds(s.Nodes[0], importInPlace+"-dry-run") // succeeds only if Nodes[2] responds to peers again after its own dry run
 	nothingChanged()
 
 	s.succeeds(n, importInPlace, "unsealed and active")
@@ -71,7 +71,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 	s.succeeds(n, "operator raft list-peers", ids...)
 }
 
-// HashiCorp's Helm chart does not configure retry_join. The test also gives Strongroom's nodes IDs that differ from Vault's.
+// HashiCorp's Helm chart does not configure retry_join. The test also uses different node IDs in Strongroom than in Vault.
 func TestNodesJoinWithoutRetryJoin(t *testing.T) {
 	s := stopped(t, "raft", 3)
 	s.configure(`retry_join \{[^}]*\}`, "")

@@ -136,7 +136,7 @@ func (f fixture) interrupt(step string, kill func(leader *cluster.Node, client c
 	return <-result
 }
 
-// watch returns a function that waits until text appears in the log of n once more than it does now.
+// watch returns a function that waits until n's log has a new occurrence of text.
 func (f fixture) watch(n *cluster.Node, text string) (wait func()) {
 	count := func() int {
 		log, err := os.ReadFile(n.Log())
@@ -204,7 +204,7 @@ func TestKillsDuringAnImport(t *testing.T) {
 }
 
 // finish runs an uninterrupted import. If the interrupted import changed the cluster, both imports must have stored the same
-// keys. finish then restores the snapshot in saved.
+// keys. finish then restores the saved snapshot.
 func (f fixture) finish(saved []byte, left map[string]string, unchanged bool) {
 	restore := func() {
 		_, client := f.leader()

@@ -76,7 +76,7 @@ func (a *agent) awaitRender(t *testing.T, root *api.Client, value string) {
 	})
 }
 
-// awaitRenewal waits for a renewal of the agent's first token that is later than the given time. It checks that the agent has
+// awaitRenewal waits until the agent's first token has been renewed after the given time. It checks that the agent has
 // not logged in again.
 func (a *agent) awaitRenewal(t *testing.T, root *api.Client, after time.Time) {
 	t.Helper()

@@ -119,8 +119,8 @@ func (s *servers) takeOver(t *testing.T, first *cluster.Node) {
 	s.awaitVoters(t)
 }
 
-// testSecondTakeover starts Strongroom after Vault has run again. The data that the first takeover imported is stale by then.
-// It contains an old version of a secret, and a token that Vault has since revoked.
+// testSecondTakeover starts Strongroom after Vault has run again. The previously imported data is stale by then.
+// That data contains an old version of a secret, and a token that Vault has since revoked.
 func testSecondTakeover(t *testing.T, s *servers, token string) {
 	root := s.root(t)
 	must(root.Auth().Token().Lookup(token))(t)

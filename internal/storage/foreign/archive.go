@@ -20,10 +20,10 @@ import (
 
 // These constants limit how much of a snapshot is read into memory at a time.
 const (
-	maxMetadataFile = 1 << 20  // size in bytes of each archive file other than state.bin
+	maxMetadataFile = 1 << 20  // maximum bytes in each archive file other than state.bin
 	maxRecord       = 32 << 20 // size in bytes of one record; Vault's default limit is 1 MiB
 	maxKey          = 32 << 10
-	maxEmptyKeys    = 1000 // number of keys that have no value
+	maxEmptyKeys    = 1000 // limit on keys that have no value
 )
 
 // An index block ends when it reaches either of these limits.

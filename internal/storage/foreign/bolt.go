@@ -10,12 +10,12 @@ import (
 
 // This file reads bbolt databases. The bbolt library memory-maps the file and trusts its contents. So with that library, a damaged page
 // causes a memory fault, and a cycle of pages overflows the stack. Each page that the library reads also adds to the process's memory
-// use. The reader in this file checks each offset, and keeps only the pages from the root to the current leaf in memory.
+// use. The reader in this file checks each offset, and keeps in memory only the pages from the root to the current leaf.
 
 const (
 	boltMagic     = 0xED0CDAED
 	boltVersion   = 2
-	boltHeader    = 16 // size in bytes of a page header; an element and a bucket header have the same size
+	boltHeader    = 16 // size in bytes of a page header, a bucket header, or an element
 	boltMetaSize  = 64
 	boltBranch    = 0x01
 	boltLeaf      = 0x02

@@ -85,7 +85,7 @@ type Info struct {
 	// The remaining fields are set only for Raft.
 	NodeID  string   // "" if node_id was set in Vault's configuration, because Vault does not store a configured ID
 	Applied Position // the last log entry that was applied to vault.db
-	// Last is the later of Applied and the last entry of raft/raft.db. The records include all writes up to Last. Given a majority of
+	// Last is the later of Applied and the last entry of raft/raft.db. The records include all writes up to Last. In any majority of
 	// the voters, the one whose Last is highest (by term, then index) has every acknowledged write.
 	Last    Position
 	HasLog  bool     // false if raft/raft.db is missing: writes after Applied are then unknown

@@ -72,7 +72,7 @@ type recordFile struct {
 type block struct {
 	key    string // key of the first record
 	offset int64
-	first  int // index of the first record among all records
+	first  int // file-wide index of the block's first record
 }
 
 // cachedBlock is the most recently read block.

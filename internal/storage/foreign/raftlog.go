@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// A follower learns that an entry is committed only from the leader's next message. So a follower's log can hold acknowledged
+// Only the leader's next message tells a follower that an entry is committed. So a follower's log can hold acknowledged
 // writes that its vault.db lacks. Replaying the whole log gives the state that this node would have after winning an
 // election. That state may include a write whose client got no response.
 

@@ -128,7 +128,7 @@ func TestRecipients(t *testing.T) {
 	}
 }
 
-// A readable export is unchanged after it is written and read again. Invalid input never causes a panic.
+// A valid export is unchanged after it is written and read again. Invalid input never causes a panic.
 func FuzzRead(f *testing.F) {
 	f.Add([]byte(loadTestVector(f)))
 	f.Add([]byte(strings.Replace(loadTestVector(f), `,"sha256"`, `,"other"`, 1)))

@@ -48,8 +48,8 @@ func (w *Writer) writeLine() error {
 	return nil
 }
 
-// Put writes one record. mountPath is the path of the mount that owns the record, or "" if no mount does. If the record argument
-// is not nil, that argument holds the value in a human-readable format. The mount's engine can convert that format back to the stored value.
+// Put writes one record. mountPath is the path of the mount that owns the record, or "" if no mount does. The record argument
+// is either nil or the same value in a human-readable format. The mount's engine can convert that format back to the stored value.
 func (w *Writer) Put(key string, value []byte, mountPath, mountType string, record json.RawMessage) error {
 	w.appendField(`{"key":`, key)
 	if mountPath != "" {
@@ -72,7 +72,7 @@ func (w *Writer) Put(key string, value []byte, mountPath, mountType string, reco
 	return w.writeLine()
 }
 
-// appendField appends prefix, which ends with a field name, and then text as a JSON string.
+// appendField appends prefix, then text as a JSON string. The prefix ends with a field name.
 func (w *Writer) appendField(prefix, text string) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)

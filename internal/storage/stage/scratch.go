@@ -23,7 +23,7 @@ const (
 	scratchPattern = ".import-*" // the temporary files that store an import's upload also match this pattern
 	memtableSize   = 8 << 20
 	cacheSize      = 4<<20 + 2*memtableSize // Pebble counts its memtables against the cache size
-	// diskReserve is the disk space that staging leaves free for the running server, in addition to the space for the commit.
+	// diskReserve is the disk space that a Scratch leaves free for the running server, beyond what Store.Commit needs.
 	diskReserve = 96 << 20
 )
 
@@ -129,7 +129,7 @@ func (s *Scratch) Keys(ctx context.Context, prefix, after string) iter.Seq2[stri
 			yield("", fmt.Errorf("stage: list: %w", err))
 			return
 		}
-		defer func() { _ = it.Close() }() // Close returns the same error as it.Error
+		defer func() { _ = it.Close() }() // it.Error() below reports the same error
 		for ok := it.SeekGE([]byte(max(prefix, after))); ok && ctx.Err() == nil; ok = it.Next() {
 			key := string(it.Key())
 			if !strings.HasPrefix(key, prefix) || key != after && !yield(key, nil) {
@@ -148,7 +148,7 @@ func (s *Scratch) Apply(ctx context.Context, b storage.Batch) error {
 		return err
 	}
 	s.size += uint64(b.Size() + len(b.Writes)*storage.BatchOverhead)
-	// The commit needs space for two more copies of the staged data: one in the Raft log, and one in the state database.
+	// Store.Commit needs space for two more copies of the data in s: one in the Raft log, and one in the state database.
 	if usage, err := s.fs.GetDiskUsage(s.dir); err == nil && usage.AvailBytes < diskReserve+2*s.size {
 		return &DiskFullError{Free: usage.AvailBytes, Needed: diskReserve + 2*s.size}
 	}

@@ -21,7 +21,7 @@ const stagedVersionOffset = 1 << 62
 type Store struct {
 	base          storage.Store
 	staged        storage.Store
-	readVersions  map[string]uint64 // the version of each key that a read found in base
+	readVersions  map[string]uint64 // the version of each existing key read from base
 	deleted       map[string]bool   // keys to delete from base
 	emptyPrefixes []string
 }
@@ -75,8 +75,8 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 		next, stop := iter.Pull2(s.base.Keys(ctx, prefix, after))
 		defer stop()
 		baseKey, baseErr, more := next()
-		// yieldBaseKeysBefore yields the base keys that sort before key, and skips key itself. If key is "", it yields all
-		// remaining base keys.
+		// yieldBaseKeysBefore yields the base keys that sort before key, and skips key itself. If key is "", all remaining
+		// keys are yielded.
 		yieldBaseKeysBefore := func(key string) bool {
 			for ; more && (baseErr != nil || key == "" || baseKey <= key); baseKey, baseErr, more = next() {
 				if baseErr != nil {
@@ -103,7 +103,7 @@ func (s *Store) Keys(ctx context.Context, prefix, after string) iter.Seq2[string
 }
 
 // Apply implements storage.Store. It only stages the batch, so it never calls the batch's Applied callback. It can ignore
-// the batch's checks, because there is only one writer and Commit checks everything that was read from the base.
+// b.Checks, because s has no concurrent callers and Commit verifies everything that was read from s.base.
 func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 	for _, w := range b.Writes {
 		if !w.Delete {
@@ -126,7 +126,7 @@ func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 // RequireEmpty makes Commit fail if, at commit time, any key in the base begins with prefix.
 func (s *Store) RequireEmpty(prefix string) { s.emptyPrefixes = append(s.emptyPrefixes, prefix) }
 
-// Check returns an *ExistsError if Commit would overwrite a base key that the caller never read.
+// Check returns an *ExistsError if Commit would overwrite a key in s.base without a prior read.
 func (s *Store) Check(ctx context.Context) error {
 	for key, err := range s.base.Keys(ctx, "", "") {
 		if err != nil {

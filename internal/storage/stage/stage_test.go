@@ -119,7 +119,7 @@ func TestScratchFilesAreEncryptedAndRemoved(t *testing.T) {
 	}
 	var all []byte
 	if err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
-		content, _ := os.ReadFile(path) // ReadFile fails for a directory, which adds no content
+		content, _ := os.ReadFile(path) // for a directory, ReadFile fails and content is empty
 		all = append(all, content...)
 		return err
 	}); err != nil {
