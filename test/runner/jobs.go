@@ -65,7 +65,7 @@ func plan(all packages, selected, lint []string) []lane {
 	others := []job{
 		raced(true, "./internal"),
 		{nice: 5, packages: below("./test", "./test/e2e", "./test/ui", "./test/chaos", "./test/compat", kubernetesHelper, "./test/install", "./test/charts")},
-		{nice: 19, flags: "-skip ^TestInstallCharts", packages: only("./build/package")},
+		{nice: 10, flags: "-skip ^TestInstallCharts", packages: only("./build/package")}, // without caches, niceness 19 starves its builds past the timeout
 		{nice: 19, packages: below("./build", "./build/package")},
 		{nice: 5, race: true, flags: "-cpu 2 -skip ^TestScaleOf", packages: only(raftstore)}, // on one thread, Raft waits for its own disk
 		{race: true, flags: "-skip ^TestScaleOf", packages: only("./operator", gateway)},
