@@ -72,7 +72,8 @@ spec:
                 maxItems: 256
                 type: array
               appRole:
-                description: GlobalAppRoleAuth is for VaultAuths of method appRole.
+                description: GlobalAppRoleAuth holds the settings that a VaultAuth
+                  inherits if its method is appRole.
                 properties:
                   headers:
                     additionalProperties:
@@ -94,7 +95,7 @@ spec:
                     maxProperties: 32
                     type: object
                   roleId:
-                    description: RoleID of the role.
+                    description: RoleID is the role ID to log in with.
                     maxLength: 4096
                     type: string
                   secretIDPath:
@@ -206,16 +207,17 @@ spec:
               headers:
                 additionalProperties:
                   type: string
-                description: Headers are sent with requests, if the VaultAuth's merge
-                  strategy includes them.
+                description: Headers are sent with requests. A VaultAuth's mergeStrategy
+                  determines whether the VaultAuth inherits these headers.
                 maxProperties: 32
                 type: object
               jwt:
-                description: GlobalJWTAuth is for VaultAuths of method jwt.
+                description: GlobalJWTAuth holds the settings that a VaultAuth inherits
+                  if its method is jwt.
                 properties:
                   audiences:
                     description: 'Audiences of the service account token. Default:
-                      the API server''s audience.'
+                      the audience of the Kubernetes API server.'
                     items:
                       type: string
                     maxItems: 16
@@ -240,7 +242,7 @@ spec:
                     maxProperties: 32
                     type: object
                   role:
-                    description: Role on the server.
+                    description: Role is the auth method's role to log in with.
                     maxLength: 512
                     type: string
                   secretRef:
@@ -263,11 +265,12 @@ spec:
                     type: integer
                 type: object
               kubernetes:
-                description: GlobalKubernetesAuth is for VaultAuths of method kubernetes.
+                description: GlobalKubernetesAuth holds the settings that a VaultAuth
+                  inherits if its method is kubernetes.
                 properties:
                   audiences:
-                    description: 'Audiences of the token. Default: the API server''s
-                      audience.'
+                    description: 'Audiences of the token. Default: the audience of
+                      the Kubernetes API server.'
                     items:
                       type: string
                     maxItems: 16
@@ -292,7 +295,7 @@ spec:
                     maxProperties: 32
                     type: object
                   role:
-                    description: Role on the server.
+                    description: Role is the auth method's role to log in with.
                     maxLength: 512
                     type: string
                   serviceAccount:
@@ -312,8 +315,8 @@ spec:
               params:
                 additionalProperties:
                   type: string
-                description: Params are sent with login requests, if the VaultAuth's
-                  merge strategy includes them.
+                description: Params are sent with login requests. A VaultAuth's mergeStrategy
+                  determines whether the VaultAuth inherits these params.
                 maxProperties: 32
                 type: object
               vaultConnectionRef:
@@ -327,8 +330,9 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: VaultAuthGlobalStatus reports whether the settings are valid,
-              independently of any VaultAuth.
+            description: |-
+              VaultAuthGlobalStatus reports whether the VaultAuthGlobal's own settings are valid. The status does not depend on any
+              VaultAuth.
             properties:
               conditions:
                 description: Conditions contains the Ready condition. Its message
@@ -394,7 +398,7 @@ spec:
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 treat a resource without a status as ready.
+                  resource. Without this default, a new resource would have no status, and Flux and Helm 4 would treat it as ready.
                 format: int64
                 type: integer
               status:

@@ -75,16 +75,17 @@ spec:
             properties:
               deletionPolicy:
                 description: |-
-                  DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete
-                  soft-deletes the latest version, so that version can be undeleted. Default: Retain.
+                  DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete only
+                  soft-deletes the latest version, which you can undelete. Default: Retain.
                 enum:
                 - Delete
                 - Retain
                 type: string
               driftPolicy:
                 description: |-
-                  DriftPolicy specifies what happens when someone else writes to the path. Restore writes the Secret's values again. Report
-                  leaves the changed values on the server and reports the drift in the status. Default: Restore.
+                  DriftPolicy specifies what happens when someone else writes to the path. With Restore, the operator writes the Secret's
+                  values again. With Report, the operator leaves the changed values on the server and reports the drift in the status.
+                  Default: Restore.
                 enum:
                 - Restore
                 - Report
@@ -98,16 +99,16 @@ spec:
                 type: string
               excludes:
                 description: |-
-                  Excludes are regular expressions. A key of the Secret is not pushed if it matches one of them. Excludes are applied before
-                  rewrite.
+                  Excludes lists regular expressions. A key of the Secret is not pushed if it matches one of them. Keys are matched before
+                  the rewrite rules rename them.
                 items:
                   type: string
                 maxItems: 64
                 type: array
               includes:
                 description: |-
-                  Includes are regular expressions. If any are set, only the Secret's keys that match at least one expression are pushed.
-                  Includes are applied before rewrite.
+                  Includes lists regular expressions. If the list is not empty, a key of the Secret is pushed only if it matches one of
+                  them. Keys are matched before the rewrite rules rename them.
                 items:
                   type: string
                 maxItems: 64
@@ -125,19 +126,19 @@ spec:
                 type: string
               overwrite:
                 description: |-
-                  Overwrite lets this resource take over an existing secret at the path, even though this resource did not write it. If
-                  overwrite is false, that secret is left unchanged.
+                  Overwrite lets this resource take over a secret that someone else wrote at the path. If overwrite is false, that secret is
+                  left unchanged.
                 type: boolean
               path:
                 description: Path of the secret in the engine, without data/. This
-                  resource manages all keys at that path.
+                  resource manages all keys of that secret.
                 maxLength: 1024
                 minLength: 1
                 type: string
               refreshAfter:
                 description: |-
-                  RefreshAfter is the interval between checks of the server, with 10% jitter. The minimum is 1s. Default: 1m. While the
-                  server notifies the operator of every change through events, the default is 1h.
+                  RefreshAfter specifies how often the operator checks the secret on the server. The interval has 10% jitter. The minimum is
+                  1s. Default: 1m. The default rises to 1h as long as the operator receives an event from the server for every change.
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
               rewrite:
@@ -271,20 +272,20 @@ spec:
                 x-kubernetes-list-type: map
               former:
                 description: |-
-                  Former lists the locations that this resource pushed to earlier. The operator has yet to apply deletionPolicy to them. It
-                  retries while the server is sealed or unreachable. After any other refusal, the operator drops the location and records a
-                  warning event.
+                  Former lists the locations that this resource pushed to earlier. A location stays in this list until the operator has
+                  applied deletionPolicy to it. The operator retries if the server is sealed or unreachable. If the request is refused for
+                  any other reason, the operator removes the location from the list and records a warning event.
                 items:
                   description: PushedPlace records a location on a server, and the
-                    login settings that the spec had for that location.
+                    login settings for pushing to that location.
                   properties:
                     address:
                       description: Address of the server.
                       type: string
                     claim:
                       description: |-
-                        Claim is an HMAC-SHA-256 of the data that the operator is about to write to this location for the first time. The HMAC key
-                        is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
+                        Claim is set just before the operator's first write to this location. It is an HMAC-SHA-256 of the data to be written. The
+                        HMAC key is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
                       type: string
                     mount:
                       type: string
@@ -311,13 +312,13 @@ spec:
                 format: date-time
                 type: string
               lastSyncRequest:
-                description: LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now
-                  had when the operator last handled it.
+                description: LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now
+                  annotation that the operator acted on.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the target was last known to match the source. The time is updated after every change. Without a
-                  change, it is updated only every five minutes, to reduce load on the API server.
+                  LastSyncTime is when the target was last known to match the source. The operator updates this field after every change. If
+                  nothing changes, the operator updates the field only every five minutes, to reduce load on the API server.
                 format: date-time
                 type: string
               nextSyncTime:
@@ -328,7 +329,7 @@ spec:
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 treat a resource without a status as ready.
+                  resource. Without this default, a new resource would have no status, and Flux and Helm 4 would treat it as ready.
                 format: int64
                 type: integer
               pushed:
@@ -340,8 +341,8 @@ spec:
                     type: string
                   claim:
                     description: |-
-                      Claim is an HMAC-SHA-256 of the data that the operator is about to write to this location for the first time. The HMAC key
-                      is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
+                      Claim is set just before the operator's first write to this location. It is an HMAC-SHA-256 of the data to be written. The
+                      HMAC key is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
                     type: string
                   mount:
                     type: string
@@ -362,25 +363,27 @@ spec:
                 type: object
               restartedMAC:
                 description: |-
-                  RestartedMAC is an HMAC-SHA-256 of the Secret's data at the last restart of rolloutRestartTargets. Before the first
-                  restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a restart.
+                  RestartedMAC is an HMAC-SHA-256 of the data that the Secret had when the workloads in rolloutRestartTargets were last
+                  restarted. Before the first restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a
+                  restart.
                 type: string
               restartedVersion:
-                description: RestartedVersion is the secretVersion at the last restart.
+                description: RestartedVersion is the value that secretVersion had
+                  when the workloads were last restarted.
                 type: string
               restartingMAC:
                 description: |-
-                  RestartingMAC is the HMAC for a restart that has not reached all workloads yet. The restart is retried with the same
-                  lastRestartTime, so that no workload restarts twice.
+                  RestartingMAC is the HMAC of the Secret's data for a restart in progress, in which some workloads have not been restarted
+                  yet. The restart is retried with the same lastRestartTime, so that no workload restarts twice.
                 type: string
               secretMAC:
                 description: |-
                   SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses the HMAC to detect edits of the target without
-                  contacting the server. The HMAC key is stored in the target.
+                  contacting the server. The HMAC key is stored in an annotation on the target.
                 type: string
               secretVersion:
-                description: SecretVersion is the version of the secret in the target.
-                  It is empty if the engine has no versions.
+                description: SecretVersion shows which version of the server's secret
+                  the target contains. It is empty if the engine has no versions.
                 type: string
               sourcePath:
                 description: |-
@@ -388,8 +391,8 @@ spec:
                   it is the path that the operator wrote to.
                 type: string
               sourceResourceVersion:
-                description: SourceResourceVersion is the resourceVersion of the Secret
-                  when it was last pushed.
+                description: SourceResourceVersion is the resourceVersion that the
+                  Secret had at the last push.
                 type: string
               status:
                 description: 'Status is the reason of the Ready condition: Valid,
@@ -406,16 +409,16 @@ spec:
                 type: string
               targets:
                 description: |-
-                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. Each entry
-                  stands for the object in the resource's namespace and for its copies in other namespaces. The operator never deletes an
-                  object that is not in this list, whatever labels the object has.
+                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. One entry
+                  covers both the object in this resource's namespace and any copies of that object in other namespaces. The operator never
+                  deletes an object that is not in this list, whatever labels the object has.
                 items:
                   type: string
                 type: array
               updates:
                 description: |-
-                  Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
-                  subscribe to events, or if the server does not support events.
+                  Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token may not subscribe
+                  to events, or if the server does not support events.
                 type: string
             type: object
         required:

@@ -54,7 +54,10 @@ export function explain(error: unknown): { what: string; next?: string } {
     case 429:
       return { what: text || 'Too many requests.', next: 'Wait a moment, then try again.' }
     case 503:
-      return { what: text || 'The server is unavailable.', next: 'The server may be sealed, or the cluster may be electing a new active node. Try again in a few seconds.' }
+      return {
+        what: text || 'The server is unavailable.',
+        next: 'The server may be sealed, or the cluster may be electing a new active node. Try again in a few seconds.',
+      }
     default:
       return {
         what: text || `The server returned HTTP ${error.status}.`,

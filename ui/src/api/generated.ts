@@ -203,7 +203,7 @@ export interface components {
             auth_url: string;
             /** @description In seconds. */
             poll_interval?: number;
-            /** @description In direct mode, the state to send to oidc/poll. */
+            /** @description The state to send to oidc/poll, if the role has callback_mode=direct. */
             state?: string;
         };
         AuthJwtConfigInfo: {
@@ -435,11 +435,11 @@ export interface components {
             /** @description The action, such as read, write, list or read metadata. */
             action: string;
             /**
-             * @description Type of change. "restricted" means that access now requires certain parameters, response wrapping or a list filter. "constraints" means that the existing constraints change.
+             * @description Type of change. "restricted" means that access now requires certain parameters, response wrapping or a list filter. "constraints" means that access already had such requirements, and that they change.
              * @enum {string}
              */
             change: "gains" | "loses" | "restricted" | "constraints";
-            /** @description The affected secrets or folders. A long list is truncated. Paths are in the form that vault kv accepts. */
+            /** @description The affected secrets or folders. A long list is truncated. Paths are written as you would pass them to the "vault kv" commands. */
             secrets: string[];
             total: number;
         };
@@ -498,7 +498,7 @@ export interface components {
         };
         DatabasePluginConnection: {
             allowed_roles: string[];
-            /** @description The plugin's parameters, without password, private_key and service_account_json. */
+            /** @description The plugin's parameters. The parameters password, private_key and service_account_json are omitted. */
             connection_details: {
                 [key: string]: unknown;
             };
@@ -558,7 +558,7 @@ export interface components {
             type: string;
         };
         DiscoverySearchResults: {
-            /** @description Whether some names were not searched. A warning gives the reason. */
+            /** @description Whether the search skipped some names. A warning gives the reason. */
             incomplete: boolean;
             /** @description The results, with the best matches first. */
             results: components["schemas"]["DiscoveryItem"][];
@@ -572,7 +572,7 @@ export interface components {
             collection: string;
             /** @description Kind of item, such as secret, folder, role, key or policy. */
             kind: string;
-            /** @description The name up to its first wildcard. */
+            /** @description The part of the name before its first wildcard. */
             literal: string;
             /** @description Mount path, such as secret/ or auth/approle/. */
             mount: string;
@@ -590,22 +590,22 @@ export interface components {
         };
         DryRun: {
             effects: components["schemas"]["Effect"][];
-            /** @description Whether the policy already exists, so that a write would replace it. */
+            /** @description Whether the policy already exists. If so, writing the policy would replace it. */
             exists: boolean;
-            /** @description Whether the server stopped before it had checked everyone who has the policy. */
+            /** @description True if the server stopped early, so that some holders of the policy were not checked. */
             incomplete: boolean;
             policy: string;
             rules: components["schemas"]["RuleChange"][];
-            /** @description Total number of effects, including those that the limit leaves out. */
+            /** @description Total number of effects, including any that were omitted because of the limit parameter. */
             total: number;
         };
         Effect: {
-            /** @description Accessor of one of the tokens that this entry counts. */
+            /** @description Accessor of one of the tokens that are grouped in this entry. */
             accessor?: string;
             changes: components["schemas"]["Change"][];
-            /** @description For a token or a user, the name of its entity. */
+            /** @description For a token or a user, the name of the entity that it belongs to. */
             entity?: string;
-            /** @description For a role, the identity values that a login must have for the effect to apply. */
+            /** @description For a role: this effect applies only to logins that have these identity values. */
             if?: {
                 [key: string]: string;
             };
@@ -615,13 +615,13 @@ export interface components {
             name: string;
             /** @description Full path of the namespace that contains this policy, role, group, entity or token. Omitted for the root namespace. */
             namespace?: string;
-            /** @description API path of the policy, role, group or entity. For a token, the path that issued the token. */
+            /** @description API path of the policy, role, group or entity. For a token, the API path at which it was created. */
             path: string;
             /** @description For a role, the identities that can log in with the role. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
             subjects?: string[];
-            /** @description Number of tokens with this name, path, entity and policies. */
+            /** @description Number of tokens that are grouped in this entry. They share the same name, path, entity and policies. */
             tokens?: number;
-            /** @description For an entity, the roles that give it this access. The entity must log in with one of these roles. */
+            /** @description For an entity, the login roles through which the entity gets this access. The entity must log in with one of these roles. */
             via?: string[];
         };
         Envelope: {
@@ -641,7 +641,7 @@ export interface components {
             allowed: boolean;
             capability: string;
             hints: components["schemas"]["Hint"][];
-            /** @description For a templated rule, the values that a client's identity must have for the rule to apply. */
+            /** @description For a templated rule: the rule applies only to clients that have these identity values. */
             if?: {
                 [key: string]: string;
             };
@@ -649,9 +649,9 @@ export interface components {
             path: string;
             /** @description Other restrictions that the rule imposes. */
             restrictions?: ("parameters" | "wrapping" | "list_filter")[];
-            /** @description The rule that allows or denies the request. Empty if no rule matches. */
+            /** @description The rule that allows or denies the request. Empty if no rule matches the request. */
             rules: components["schemas"]["Rule"][];
-            /** @description A rule that would allow the request, in HCL. */
+            /** @description A policy rule, in HCL, that would allow the request. */
             suggestion?: string;
             summary: string;
         };
@@ -662,11 +662,11 @@ export interface components {
             message: string;
         };
         Grant: {
-            /** @description Accessor of one of the tokens that this entry counts. */
+            /** @description Accessor of one of the tokens that are grouped in this entry. */
             accessor?: string;
-            /** @description For a token or a user, the name of its entity. */
+            /** @description For a token or a user, the name of the entity that it belongs to. */
             entity?: string;
-            /** @description For a templated rule, the values that a client's identity must have for the rule to apply. */
+            /** @description For a templated rule: the rule applies only to clients that have these identity values. */
             if?: {
                 [key: string]: string;
             };
@@ -676,17 +676,17 @@ export interface components {
             name: string;
             /** @description Full path of the namespace that contains this policy, role, group, entity or token. Omitted for the root namespace. */
             namespace?: string;
-            /** @description API path of the policy, role, group or entity. For a token, the path that issued the token. */
+            /** @description API path of the policy, role, group or entity. For a token, the API path at which it was created. */
             path: string;
             /** @description Other restrictions that the rule imposes. */
             restrictions?: ("parameters" | "wrapping" | "list_filter")[];
-            /** @description The rule that grants the access. If several policies have this rule, it is listed once for each policy. */
+            /** @description The rule that grants the access. If several policies contain this rule, the list has one entry for each policy. */
             rules: components["schemas"]["Rule"][];
             /** @description For a role, the identities that can log in with the role. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
             subjects?: string[];
-            /** @description Number of tokens with this name, path, entity and policies. */
+            /** @description Number of tokens that are grouped in this entry. They share the same name, path, entity and policies. */
             tokens?: number;
-            /** @description For an entity, the roles that give it this access. The entity must log in with one of these roles. */
+            /** @description For an entity, the login roles through which the entity gets this access. The entity must log in with one of these roles. */
             via?: string[];
         };
         Hint: {
@@ -696,19 +696,19 @@ export interface components {
             rules?: components["schemas"]["Rule"][];
         };
         HistoryNodeReport: {
-            /** @description How far this node lagged behind, in committed Raft entries. Null while the node was active or unreachable. */
+            /** @description Number of committed Raft entries by which this node lagged behind. Null while the node was active or unreachable. */
             lag: (number | null)[];
             node_id: string;
             /** @description Requests that clients sent to this node. */
             requests: (number | null)[];
             /**
-             * @description The current state. An unsupported node runs a release that keeps no history.
+             * @description The node's current state. "unsupported" means that the node runs a release that keeps no metrics history.
              * @enum {string}
              */
             state: "active" | "standby" | "sealed" | "unreachable" | "unsupported";
         };
         HistoryReport: {
-            /** @description Other 4xx responses, and requests that the client cancelled. */
+            /** @description Responses with a 4xx status other than 403, and requests that the client cancelled. */
             client_errors: (number | null)[];
             /** @description Responses with status 403. */
             denied: (number | null)[];
@@ -728,13 +728,13 @@ export interface components {
             server_errors: (number | null)[];
             /** @description End of the first interval, in Unix seconds. */
             start: number;
-            /** @description Tokens that have an expiry time. */
+            /** @description Number of tokens that have an expiry time. */
             tokens: (number | null)[];
         };
         Holder: {
-            /** @description Accessor of one of the tokens that this entry counts. */
+            /** @description Accessor of one of the tokens that are grouped in this entry. */
             accessor?: string;
-            /** @description For a token or a user, the name of its entity. */
+            /** @description For a token or a user, the name of the entity that it belongs to. */
             entity?: string;
             /** @enum {string} */
             kind: "policy" | "role" | "group" | "entity" | "token";
@@ -742,13 +742,13 @@ export interface components {
             name: string;
             /** @description Full path of the namespace that contains this policy, role, group, entity or token. Omitted for the root namespace. */
             namespace?: string;
-            /** @description API path of the policy, role, group or entity. For a token, the path that issued the token. */
+            /** @description API path of the policy, role, group or entity. For a token, the API path at which it was created. */
             path: string;
             /** @description For a role, the identities that can log in with the role. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
             subjects?: string[];
-            /** @description Number of tokens with this name, path, entity and policies. */
+            /** @description Number of tokens that are grouped in this entry. They share the same name, path, entity and policies. */
             tokens?: number;
-            /** @description For an entity, the roles that give it this access. The entity must log in with one of these roles. */
+            /** @description For an entity, the login roles through which the entity gets this access. The entity must log in with one of these roles. */
             via?: string[];
         };
         InspectFlight: {
@@ -804,7 +804,7 @@ export interface components {
         KvAuthor: {
             /** @description Display name of the client's token. */
             actor: string;
-            /** @description The entity's ID, or a hash of the token's policies. */
+            /** @description The client's entity ID. If the token has no entity, this is a hash of the token's policies. */
             client_id?: string;
             entity_id?: string;
             operation: string;
@@ -819,7 +819,7 @@ export interface components {
             delete_version_after: string;
             /** @description RFC 3339. */
             expires_at?: string;
-            /** @description The day in UTC on which the data was last read. Missing if no read is recorded. */
+            /** @description The day in UTC on which the data was last read. Omitted if no read has been recorded. */
             last_read?: string;
             /** @description Who last wrote, deleted or undeleted a version. */
             last_updated_by: components["schemas"]["KvAuthor"] | null;
@@ -828,7 +828,7 @@ export interface components {
             /** @description Such as 2160h0m0s. */
             rotate_after?: string;
             updated_time: string;
-            /** @description Keyed by version number. */
+            /** @description The metadata of each version, keyed by version number. */
             versions: {
                 [key: string]: components["schemas"]["KvAttributedVersion"];
             };
@@ -889,7 +889,7 @@ export interface components {
         };
         LdapStaticCredentials: {
             dn: string;
-            /** @description The password before the last rotation. */
+            /** @description The previous password, which the last rotation replaced. */
             last_password: string;
             /** Format: date-time */
             last_vault_rotation: string;
@@ -910,7 +910,7 @@ export interface components {
             username: string;
         };
         LoadedStatus: {
-            /** @description The schedule that the snapshot was loaded from. */
+            /** @description Name of the snapshot schedule that this snapshot was loaded from. */
             auto_config_name?: string;
             cluster_id: string;
             /** @description When the snapshot was loaded. */
@@ -931,13 +931,13 @@ export interface components {
         MFAMethod: {
             id: string;
             name?: string;
-            /** @description True if the user has no second factor for this constraint yet, and can enroll in this method at identity/mfa/method/TYPE/self-enroll. */
+            /** @description True if the user has no second factor for this constraint yet, and may enroll in this method. To enroll, use identity/mfa/method/TYPE/self-enroll. */
             self_enrollment_enabled?: boolean;
             type: string;
             uses_passcode: boolean;
         };
         MFARequirement: {
-            /** @description The constraints, keyed by enforcement name. All of them must be met. */
+            /** @description The MFA constraints, keyed by the name of the login enforcement. All constraints must be met. */
             mfa_constraints: {
                 [key: string]: components["schemas"]["MFAConstraint"];
             };
@@ -1003,7 +1003,7 @@ export interface components {
             /** @description Seconds. */
             period?: number;
             qr_size?: number;
-            /** @description Domain that the passkeys are bound to: the host of the origins, or a parent domain. It cannot be changed later. */
+            /** @description Domain that the passkeys are bound to. Each origin's host must be this domain or one of its subdomains. This domain cannot be changed later. */
             relying_party_id?: string;
             /** @description Name that users see for this server in their list of passkeys. */
             relying_party_name?: string;
@@ -1223,7 +1223,7 @@ export interface components {
         OidcapiRefusal: {
             error: string;
             error_description: string;
-            /** @description The client's redirect URI, with the error. Omitted if the browser must not be redirected. */
+            /** @description The client's redirect URI, with the error in its query string. Omitted if this error must not be sent to the redirect URI. */
             location?: string;
             /** @description The value of the state parameter in the authentication request. */
             state?: string;
@@ -1248,7 +1248,7 @@ export interface components {
             token_type: string;
         };
         PasskeyOptions: {
-            /** @description Origins of the pages that may use these options. */
+            /** @description Web origins from which a browser may use these WebAuthn options. */
             origins: string[];
             /** @description Input for PublicKeyCredential.parseCreationOptionsFromJSON or parseRequestOptionsFromJSON. */
             publicKey: {
@@ -1450,7 +1450,7 @@ export interface components {
             key_type: string;
             private_key?: string;
             private_key_type?: string;
-            /** @description Colon-separated hexadecimal bytes. Returned only by a read. */
+            /** @description Colon-separated hexadecimal bytes. Returned only when you read the key. */
             subject_key_id?: string;
         };
         PkiKeyListed: {
@@ -1525,7 +1525,7 @@ export interface components {
             revocation_time?: number;
             revocation_time_rfc3339?: string;
             serial_number?: string;
-            /** @description Subject in RFC 2253 format. A response for a CRL omits subject, serial_number, not_before and not_after. */
+            /** @description Subject in RFC 2253 format. If you read a CRL instead of a certificate, the response omits subject, serial_number, not_before and not_after. */
             subject?: string;
         };
         PkiTidyInfo: {
@@ -2051,7 +2051,7 @@ export interface components {
                     basic_constraints_valid_for_non_ca: boolean;
                     /** @description Mark certificates for client authentication. */
                     client_flag: boolean;
-                    /** @description Allowed formats of the common name: email, hostname or both. To allow any string, use the single value disabled. */
+                    /** @description Allowed formats of the common name: "email", "hostname", or a list of the two. To allow any string, use the single value "disabled". */
                     cn_validations: string[];
                     /** @description Mark certificates for code signing. */
                     code_signing_flag: boolean;
@@ -2067,11 +2067,11 @@ export interface components {
                     ext_key_usage_oids: string[];
                     /** @description Attach a lease to each certificate. The certificate is revoked when its lease expires or is revoked. */
                     generate_lease: boolean;
-                    /** @description Name or ID of the issuer, or default. */
+                    /** @description Name or ID of the issuer, or "default" for the mount's default issuer. */
                     issuer_ref: string;
                     /** @description RSA: 2048 (default), 3072, 4096 or 8192; EC: 224, 256 (default), 384 or 521. */
                     key_bits: number;
-                    /** @description Key type. With any, the role can sign CSRs but cannot generate keys. */
+                    /** @description Key type. With the value "any", the role can sign CSRs but cannot generate keys. */
                     key_type: string;
                     /** @description Key usages, named as in Go's x509.KeyUsage, such as DigitalSignature. */
                     key_usage: string[];
@@ -2099,7 +2099,7 @@ export interface components {
                     province: string[];
                     /** @description Require a common name. */
                     require_cn: boolean;
-                    /** @description Source of the subject's serial number. json-csr uses the request parameter and falls back to the CSR. json uses only the parameter. */
+                    /** @description Source of the subject's serial number. "json-csr" uses the serial_number parameter and falls back to the CSR. "json" uses only the parameter. */
                     serial_number_source: string;
                     /** @description Mark certificates for server authentication. */
                     server_flag: boolean;
@@ -2471,7 +2471,7 @@ export interface components {
             errors: string[];
         };
         Review: {
-            /** @description Number of findings for each code, including those that the limit leaves out. */
+            /** @description Number of findings for each code, including any that were omitted because of the limit parameter. */
             counts: {
                 [key: string]: number;
             };
@@ -2486,14 +2486,14 @@ export interface components {
             policy?: string;
         };
         RuleChange: {
-            /** @description Capabilities after the change. Empty if the rule is removed. */
+            /** @description Capabilities after the change. Empty if the change removes the rule. */
             after: string[];
-            /** @description Capabilities before the change. Empty if the rule is new. */
+            /** @description Capabilities before the change. Empty if the change adds the rule. */
             before: string[];
             path: string;
         };
         SshAuthorityInfo: {
-            /** @description Public key of the CA, for TrustedUserCAKeys on hosts or @cert-authority in known_hosts. */
+            /** @description Public key of the CA. Add it to the TrustedUserCAKeys file on hosts, or to known_hosts as a @cert-authority line. */
             public_key: string;
         };
         SshCredential: {
@@ -2584,14 +2584,14 @@ export interface components {
             message: string;
         };
         StaleStaleSecret: {
-            /** @description UTC date when the secret or certificate expires, or when the rotation became due. For unread, the day of the last read, or the day when tracking started. Empty for invalid_setting. */
+            /** @description UTC date when the secret or certificate expires, or when the rotation became due. If the reason is unread, this is the day of the last read, or the day when read tracking started. If the reason is invalid_setting, the date is empty. */
             date: string;
             message: string;
             mount: string;
             name: string;
-            /** @description Path of the secret including its mount, as used with vault kv. */
+            /** @description Path of the secret, including its mount. The 'vault kv' commands accept this path. */
             path: string;
-            /** @description expired, rotation_due, invalid_setting, certificate_expired, certificate_expiring or unread. */
+            /** @description Why the secret is stale: expired, rotation_due, invalid_setting, certificate_expired, certificate_expiring or unread. */
             reason: string;
         };
         StaleStaleSecrets: {
@@ -2674,7 +2674,7 @@ export interface components {
         SysBackupSummary: {
             /** @description Age of the oldest change that is not yet backed up to a bucket. 0 if there is no such change, or no bucket. */
             behind_seconds: number;
-            /** @description True if at least one schedule writes to a bucket, and all schedules that write to a bucket work. */
+            /** @description Whether every schedule that writes to a bucket has a recent snapshot, and is neither paused nor failing. False if no schedule writes to a bucket. */
             healthy: boolean;
             /** @description Time of the newest valid snapshot in a bucket, in RFC 3339 format. Empty if there is none. */
             last_offsite_snapshot: string;
@@ -2696,7 +2696,7 @@ export interface components {
         };
         SysClusterSeals: {
             nodes: components["schemas"]["SysNodeSeals"][];
-            /** @description Whether a node's configuration differs from the enrolled seals. */
+            /** @description Whether any node's configured seals differ from the seals that key holders have approved. */
             pending: boolean;
         };
         SysConsumers: {
@@ -2803,10 +2803,10 @@ export interface components {
         SysFounded: {
             /** @description The key shares, in hexadecimal. */
             keys: string[];
-            /** @description True if the cluster unseals itself, but the key shares can also unseal the cluster and decrypt its snapshots. */
+            /** @description True if the cluster has an auto seal, but the returned key shares can also unseal the cluster and decrypt its snapshots. */
             keys_also_unseal?: boolean;
             keys_base64: string[];
-            /** @description With an auto seal, the shares of the recovery key. */
+            /** @description The shares of the recovery key. Set only if the cluster has an auto seal. */
             recovery_keys?: string[];
             recovery_keys_base64?: string[];
             root_token: string;
@@ -2886,7 +2886,7 @@ export interface components {
             cluster_name?: string;
             echo_duration_ms: number;
             enterprise: boolean;
-            /** @description On a standby, whether the node knows which node is active. */
+            /** @description Whether this standby knows which node is active. Set only on a standby. */
             ha_connection_healthy?: boolean;
             initialized: boolean;
             performance_standby: boolean;
@@ -2900,7 +2900,7 @@ export interface components {
             standby: boolean;
             /** @description Strongroom version of this server. */
             strongroom_version: string;
-            /** @description API version, which clients use for version checks. */
+            /** @description The Vault version whose API this server implements. Clients use it for version checks. */
             version: string;
         };
         SysInitialized: {
@@ -3108,7 +3108,7 @@ export interface components {
             args: string[] | null;
             builtin: boolean;
             command: string;
-            /** @description The plugin is registered by a plugin block in the server's configuration. */
+            /** @description Whether the plugin is registered by a plugin block in the server's configuration. */
             declarative?: boolean;
             deprecation_status?: string;
             name: string;
@@ -3118,7 +3118,7 @@ export interface components {
         };
         SysPluginInfo: {
             builtin: boolean;
-            /** @description The plugin is registered by a plugin block in the server's configuration. */
+            /** @description Whether the plugin is registered by a plugin block in the server's configuration. */
             declarative?: boolean;
             deprecation_status?: string;
             name: string;
@@ -3146,12 +3146,12 @@ export interface components {
         };
         SysPolicyRules: {
             name: string;
-            /** @description The rules, as they were written. */
+            /** @description The text of the policy, as it was submitted. */
             rules: string;
         };
         SysPolicyText: {
             name: string;
-            /** @description The rules, as they were written. */
+            /** @description The text of the policy, as it was submitted. */
             policy: string;
         };
         SysQuotaConfig: {
@@ -3289,7 +3289,7 @@ export interface components {
         };
         SysRotateConfig: {
             enabled: boolean;
-            /** @description A duration such as "48h0m0s", or the number 0 if there is no interval. */
+            /** @description Age at which the key is rotated, such as "48h0m0s". The value is the number 0 if rotation by age is disabled. */
             interval: unknown;
             max_operations: number;
         };
@@ -3360,14 +3360,14 @@ export interface components {
             /** @description Whether the seal is in this node's configuration. */
             configured: boolean;
             disabled: boolean;
-            /** @description Whether the cluster stores a copy of the unseal key for this seal. */
+            /** @description Whether this seal protects a stored copy of the cluster's unseal key. */
             enrolled: boolean;
             healthy: boolean;
             last_check?: string;
             name: string;
             /** @description The change that is waiting for approval: add, remove or change-key. */
             pending?: string;
-            /** @description The type of failure, such as unreachable. The node's log has the error. */
+            /** @description The type of failure, such as unreachable. For the full error message, see the node's log. */
             problem?: string;
             type: string;
             unhealthy_since?: string;
@@ -3376,7 +3376,7 @@ export interface components {
             backends: components["schemas"]["SysSealBackend"][];
             /** @description True if no seal change or seal migration is pending. */
             fully_wrapped: boolean;
-            /** @description True if every enabled seal works, and at least one enrolled seal works. */
+            /** @description True if every enabled seal works, and at least one working seal protects a copy of the unseal key. */
             healthy: boolean;
             unhealthy_since?: string;
         };
@@ -3387,7 +3387,7 @@ export interface components {
             progress: number;
             required: number;
             started: boolean;
-            /** @description Nodes that have not yet confirmed that they store a copy of the unseal key. Per-node seals need a copy on each node. Set only after the change completes. */
+            /** @description With a per-node seal, each node must store its own copy of the unseal key. This field lists the nodes that have not yet confirmed their copy. It is set only after the seal change completes. */
             waiting_nodes?: string[];
             warnings: string[] | null;
         };
@@ -3405,7 +3405,7 @@ export interface components {
             recovery_seal: boolean;
             recovery_seal_type?: string;
             removed_from_cluster: boolean;
-            /** @description Progress of a restore. This field is set on an empty node that has a restore block in its configuration. It is also set after a restore, until the node is unsealed. */
+            /** @description Progress of a restore. This field is set if the node has no data yet and its configuration has a restore block. It is also set after a restore, until the node is unsealed. */
             restore?: components["schemas"]["SysRestoreStatus"];
             sealed: boolean;
             /** @description The health of each seal on this node. Omitted if key shares are the only seal. */
@@ -3419,15 +3419,15 @@ export interface components {
             t: number;
             /** @description Type of the seal, such as shamir. */
             type: string;
-            /** @description Set only if the node does not serve requests because its storage directory contains data from Vault. The value is found or conflict. */
+            /** @description Set only while Vault's data in the storage directory prevents the node from serving requests. 'found' means that the data is waiting to be imported. 'conflict' means that you must choose between Vault's data and this server's data. */
             vault_data?: string;
-            /** @description API version, which clients use for version checks. */
+            /** @description The Vault version whose API this server implements. Clients use it for version checks. */
             version: string;
             /** @description Problems that the node has found, and how to resolve them. */
             warnings?: string[];
         };
         SysSealStep: {
-            /** @description Planned action: keep, add, remove or change key. */
+            /** @description Planned action: 'keep', 'add', 'remove' or 'change key'. */
             action: string;
             key: string;
             name: string;
@@ -3506,12 +3506,12 @@ export interface components {
             cluster_id: string;
             /** Format: date-time */
             created: string;
-            /** @description Whether this schedule's retention applies to the snapshot. */
+            /** @description Whether this schedule's retention rules may delete the snapshot. */
             own: boolean;
             /** @description Size in bytes. */
             size: number;
             url: string;
-            /** @description Identifies the copy of the cluster that wrote the snapshot. A cluster gets a new writer ID after every restore. Empty for a local file. */
+            /** @description Identifies the cluster that wrote the snapshot. Unlike cluster_id, this ID changes whenever the cluster is restored. Empty for a snapshot in a local directory. */
             writer_id: string;
         };
         SysStoredSnapshots: {
@@ -3533,7 +3533,7 @@ export interface components {
             expire_time: string | null;
             /** @description Hard limit on the token's lifetime, in seconds. 0 means no limit. */
             explicit_max_ttl: number;
-            /** @description The token itself, if the request included it. */
+            /** @description The token itself. Empty if the request did not include the token. */
             id: string;
             identity_policies?: string[];
             issue_time: string;
@@ -3636,7 +3636,7 @@ export interface components {
             creation_ttl: number;
         };
         TakeoverLoss: {
-            /** @description True if the loss is a security risk, or if the object was skipped because a restriction on the object cannot be imported. */
+            /** @description True if the loss is a security risk. Also true if the object was skipped because one of its restrictions cannot be imported. */
             dangerous?: boolean;
             /** @description API path, including its namespace. */
             path: string;
@@ -3655,17 +3655,17 @@ export interface components {
             text: string;
         };
         TakeoverReport: {
-            /** @description Number of imported objects that do not belong to a mount, by kind. */
+            /** @description Number of imported objects of each kind. Objects inside mounts are not included. */
             counts: {
                 [key: string]: number;
             };
             dry_run: boolean;
-            /** @description What was not imported, path by path. Dangerous losses come first. */
+            /** @description What was not imported, listed by path. Dangerous losses come first. */
             lost: components["schemas"]["TakeoverLoss"][];
-            /** @description How many more losses were left out of the list. */
+            /** @description Number of further losses that did not fit in the list. */
             more_lost: number;
             mounts: components["schemas"]["TakeoverMount"][];
-            /** @description Remarks and next steps. These do not describe lost data. */
+            /** @description Remarks and next steps. Notes do not describe lost data. */
             notes?: components["schemas"]["TakeoverNote"][];
         };
         TotpChecked: {
@@ -3790,7 +3790,7 @@ export interface components {
             open: boolean;
             /** @description The API path that was checked. */
             path: string;
-            /** @description Total number of grants, including those that the limit leaves out. */
+            /** @description Total number of grants, including any that were omitted because of the limit parameter. */
             total: number;
         };
         WrapInfo: {
@@ -6156,7 +6156,7 @@ export interface components {
                         basic_constraints_valid_for_non_ca: boolean;
                         /** @description Mark certificates for client authentication. */
                         client_flag: boolean;
-                        /** @description Allowed formats of the common name: email, hostname or both. To allow any string, use the single value disabled. */
+                        /** @description Allowed formats of the common name: "email", "hostname", or a list of the two. To allow any string, use the single value "disabled". */
                         cn_validations: string[];
                         /** @description Mark certificates for code signing. */
                         code_signing_flag: boolean;
@@ -6172,11 +6172,11 @@ export interface components {
                         ext_key_usage_oids: string[];
                         /** @description Attach a lease to each certificate. The certificate is revoked when its lease expires or is revoked. */
                         generate_lease: boolean;
-                        /** @description Name or ID of the issuer, or default. */
+                        /** @description Name or ID of the issuer, or "default" for the mount's default issuer. */
                         issuer_ref: string;
                         /** @description RSA: 2048 (default), 3072, 4096 or 8192; EC: 224, 256 (default), 384 or 521. */
                         key_bits: number;
-                        /** @description Key type. With any, the role can sign CSRs but cannot generate keys. */
+                        /** @description Key type. With the value "any", the role can sign CSRs but cannot generate keys. */
                         key_type: string;
                         /** @description Key usages, named as in Go's x509.KeyUsage, such as DigitalSignature. */
                         key_usage: string[];
@@ -6204,7 +6204,7 @@ export interface components {
                         province: string[];
                         /** @description Require a common name. */
                         require_cn: boolean;
-                        /** @description Source of the subject's serial number. json-csr uses the request parameter and falls back to the CSR. json uses only the parameter. */
+                        /** @description Source of the subject's serial number. "json-csr" uses the serial_number parameter and falls back to the CSR. "json" uses only the parameter. */
                         serial_number_source: string;
                         /** @description Mark certificates for server authentication. */
                         server_flag: boolean;

@@ -59,7 +59,9 @@ export function ReachableNamespace({ children }: { children: ReactNode }) {
       <div className="card">
         <Empty icon="folder" title={`This link is for the namespace ${here || 'root'}`}>
           <p>
-            {inside ? 'The namespace is locked or does not exist, or your token has no access to it.' : `You are signed in to ${home}. Sign out, and then sign in to the link’s namespace.`}
+            {inside
+              ? 'The namespace is locked or does not exist, or your token has no access to it.'
+              : `You are signed in to ${home}. Sign out, and then sign in to the link’s namespace.`}
           </p>
           {inside && refused && error.status > 404 && <Problem error={error} />}
           <Link className="button" to="/" search={{ namespace: home || undefined }}>

@@ -58,15 +58,15 @@ spec:
                   type: string
                 type: array
               excludes:
-                description: Excludes are regular expressions. A source key is dropped
+                description: Excludes lists regular expressions. A source key is dropped
                   if it matches one of them.
                 items:
                   type: string
                 maxItems: 128
                 type: array
               includes:
-                description: Includes are regular expressions. If any are set, only
-                  the source keys that match at least one expression are kept.
+                description: Includes lists regular expressions. If the list is not
+                  empty, a source key is kept only if it matches one of them.
                 items:
                   type: string
                 maxItems: 128
@@ -92,8 +92,8 @@ spec:
                 type: array
               templates:
                 additionalProperties:
-                  description: Template is a Go template. Its input has .Secrets,
-                    .Metadata, .Labels and .Annotations.
+                  description: Template is a Go template. The template can refer to
+                    .Secrets, .Metadata, .Labels and .Annotations.
                   properties:
                     name:
                       description: Name of the template. An entry of transformationRefs
@@ -179,7 +179,7 @@ spec:
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 treat a resource without a status as ready.
+                  resource. Without this default, a new resource would have no status, and Flux and Helm 4 would treat it as ready.
                 format: int64
                 type: integer
               status:

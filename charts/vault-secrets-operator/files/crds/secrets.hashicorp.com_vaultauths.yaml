@@ -68,8 +68,8 @@ spec:
             properties:
               allowedNamespaces:
                 description: |-
-                  AllowedNamespaces lists the Kubernetes namespaces whose resources may refer to this VaultAuth as NAMESPACE/NAME; "*"
-                  allows all. The VaultAuth's own namespace and the operator's namespace are always allowed.
+                  AllowedNamespaces lists the Kubernetes namespaces whose resources may use this VaultAuth; "*" allows all. Those resources
+                  refer to it as NAMESPACE/NAME. The VaultAuth's own namespace and the operator's namespace are always allowed.
                 items:
                   type: string
                 maxItems: 256
@@ -78,7 +78,7 @@ spec:
                 description: AppRole holds the settings of method appRole.
                 properties:
                   roleId:
-                    description: RoleID of the role.
+                    description: RoleID is the role ID to log in with.
                     maxLength: 4096
                     type: string
                   secretIDPath:
@@ -142,13 +142,13 @@ spec:
                 properties:
                   audiences:
                     description: 'Audiences of the service account token. Default:
-                      the API server''s audience.'
+                      the audience of the Kubernetes API server.'
                     items:
                       type: string
                     maxItems: 16
                     type: array
                   role:
-                    description: Role on the server.
+                    description: Role is the auth method's role to log in with.
                     maxLength: 512
                     type: string
                   secretRef:
@@ -174,14 +174,14 @@ spec:
                 description: Kubernetes holds the settings of method kubernetes.
                 properties:
                   audiences:
-                    description: 'Audiences of the token. Default: the API server''s
-                      audience.'
+                    description: 'Audiences of the token. Default: the audience of
+                      the Kubernetes API server.'
                     items:
                       type: string
                     maxItems: 16
                     type: array
                   role:
-                    description: Role on the server.
+                    description: Role is the auth method's role to log in with.
                     maxLength: 512
                     type: string
                   serviceAccount:
@@ -240,9 +240,9 @@ spec:
                 properties:
                   allowDefault:
                     description: |-
-                      AllowDefault makes the VaultAuth inherit from the VaultAuthGlobal named default if name is empty. If the namespace field
-                      is set, the operator looks for that VaultAuthGlobal only in that namespace. Otherwise it looks in the VaultAuth's
-                      namespace and then in the operator's namespace. Requires the operator option
+                      AllowDefault applies if the name field is empty. It makes the VaultAuth inherit from the VaultAuthGlobal named "default".
+                      If the namespace field is set, the operator looks for that VaultAuthGlobal only in that namespace. Otherwise the operator
+                      looks in the VaultAuth's namespace and then in the operator's namespace. Requires the operator option
                       --global-vault-auth-options=allow-default-globals.
                     type: boolean
                   mergeStrategy:
@@ -354,7 +354,7 @@ spec:
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 treat a resource without a status as ready.
+                  resource. Without this default, a new resource would have no status, and Flux and Helm 4 would treat it as ready.
                 format: int64
                 type: integer
               status:

@@ -59,8 +59,8 @@ spec:
           metadata:
             type: object
           spec:
-            description: VaultConfigSpec describes a path of the server's API that
-              can be written and read back.
+            description: VaultConfigSpec describes one API path on the server. The
+              path must support both writes and reads.
             properties:
               adopt:
                 description: |-
@@ -87,8 +87,9 @@ spec:
                 maxLength: 512
                 type: string
               path:
-                description: Path of the API, without /v1/, such as sys/mounts/secret
-                  or pki/roles/web. This field cannot be changed.
+                description: |-
+                  Path is the API path on the server, without the /v1/ prefix, such as sys/mounts/secret or pki/roles/web. This field cannot
+                  be changed.
                 maxLength: 1024
                 minLength: 1
                 type: string
@@ -96,8 +97,8 @@ spec:
                 - message: 'path cannot be changed: create another resource instead'
                   rule: self == oldSelf
               refreshAfter:
-                description: 'RefreshAfter is the interval between checks for changes
-                  on the server, at least 1s. Default: 1m.'
+                description: 'RefreshAfter specifies how often the operator checks
+                  the server for changes. The minimum is 1s. Default: 1m.'
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
               secretData:
@@ -108,8 +109,9 @@ spec:
                     Secret.
                   properties:
                     createOnly:
-                      description: CreateOnly sends the value only when the path is
-                        created. Use createOnly for a password that the server rotates.
+                      description: |-
+                        CreateOnly makes the operator send the value only when it creates the path on the server. Use createOnly for a password
+                        that the server rotates.
                       type: boolean
                     field:
                       description: Field is the name of the parameter, such as password.
@@ -162,27 +164,29 @@ spec:
                 description: Applied describes the last successful write.
                 properties:
                   fields:
-                    description: Fields lists the fields that the spec set. A field
-                      that is removed from the spec is reset to its default.
+                    description: |-
+                      Fields lists the fields that were set in the spec at the time of the write. A field that is removed from the spec is reset
+                      to its default.
                     items:
                       type: string
                     type: array
                   generation:
-                    description: Generation of the spec that was written.
+                    description: Generation identifies which generation of the spec
+                      was written to the server.
                     format: int64
                     type: integer
                   secretVersions:
                     additionalProperties:
                       type: string
-                    description: SecretVersions maps each Secret that was used to
-                      its UID and resourceVersion.
+                    description: SecretVersions records the UID and resourceVersion
+                      of the Secrets that supplied values for the write.
                     type: object
                   serverFields:
                     additionalProperties:
                       type: string
                     description: |-
-                      ServerFields contains hashes of the server's values for the fields that the spec omits. Fields that have their default
-                      value are left out.
+                      ServerFields tracks fields that the spec omits, by storing a hash of each field's value on the server. Fields that have
+                      their default value are left out.
                     type: object
                   writeOnlyFields:
                     description: |-
@@ -196,12 +200,13 @@ spec:
                 type: object
               claim:
                 description: |-
-                  Claim is the path on the server that this resource manages or wants to manage. Claim is set only if the login is allowed
-                  to write to that path.
+                  Claim is the path on the server that this resource manages or wants to manage. Claim is set only if the token that the
+                  operator obtains for this resource may write to that path.
                 properties:
                   accessRule:
-                    description: AccessRule means that the path is a policy or a role.
-                      By default, policies and roles are deleted with the resource.
+                    description: |-
+                      AccessRule means that the path is a policy or a role. By default, deleting the resource also deletes the policy or role on
+                      the server.
                     type: boolean
                   address:
                     description: Address of the server.
@@ -219,7 +224,8 @@ spec:
                       path.
                     type: boolean
                   path:
-                    description: Path of the API, without /v1/.
+                    description: Path is the API path on the server, without the /v1/
+                      prefix.
                     type: string
                 required:
                 - address
@@ -287,19 +293,19 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               lastSyncRequest:
-                description: LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now
-                  had when the operator last handled it.
+                description: LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now
+                  annotation that the operator acted on.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the server was last known to match the spec. It is updated after a write, and otherwise every five
-                  minutes.
+                  LastSyncTime is when the server was last known to match the spec. The operator updates this field after a write, and
+                  otherwise every five minutes.
                 format: date-time
                 type: string
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 treat a resource without a status as ready.
+                  resource. Without this default, a new resource would have no status, and Flux and Helm 4 would treat it as ready.
                 format: int64
                 type: integer
               status:

@@ -71,9 +71,9 @@ spec:
                 type: string
               allowedNamespaces:
                 description: |-
-                  AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may refer to this VaultConnection as NAMESPACE/NAME;
-                  "*" allows all. The VaultConnection's own namespace and the operator's namespace are always allowed. If this
-                  VaultConnection is named default and is in the operator's namespace, an empty list allows all namespaces.
+                  AllowedNamespaces lists the Kubernetes namespaces whose VaultAuths may use this VaultConnection; "*" allows all. Those
+                  VaultAuths refer to it as NAMESPACE/NAME. The VaultConnection's own namespace and the operator's namespace are always
+                  allowed. If this VaultConnection is named default and is in the operator's namespace, an empty list allows all namespaces.
                 items:
                   type: string
                 maxItems: 256
@@ -85,8 +85,9 @@ spec:
                 maxLength: 4096
                 type: string
               caCertSecretRef:
-                description: CACertSecretRef names a Secret in this namespace that
-                  contains the trusted PEM certificates under the key ca.crt.
+                description: |-
+                  CACertSecretRef names a Secret in this namespace. The Secret's ca.crt key must contain the CA certificates to trust, in
+                  PEM.
                 maxLength: 253
                 type: string
               headers:
@@ -97,8 +98,9 @@ spec:
                 maxProperties: 32
                 type: object
               skipTLSVerify:
-                description: SkipTLSVerify accepts any certificate. Use this field
-                  only for tests. It has no effect on http addresses.
+                description: |-
+                  SkipTLSVerify turns off verification of the server's certificate. Use this field only for tests. It has no effect on http
+                  addresses.
                 type: boolean
               timeout:
                 description: 'Timeout of each request, at least 100ms. Values above
@@ -182,11 +184,11 @@ spec:
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 treat a resource without a status as ready.
+                  resource. Without this default, a new resource would have no status, and Flux and Helm 4 would treat it as ready.
                 format: int64
                 type: integer
               serverVersion:
-                description: ServerVersion as the server reports it.
+                description: ServerVersion is the version that the server reports.
                 type: string
               status:
                 description: 'Status is the reason of the Ready condition: Valid,

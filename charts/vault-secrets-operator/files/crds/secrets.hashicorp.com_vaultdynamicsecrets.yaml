@@ -72,8 +72,8 @@ spec:
             properties:
               allowStaticCreds:
                 description: |-
-                  AllowStaticCreds is for credentials that the server rotates automatically (static-creds). The operator reads them again at
-                  the rotation time that the server reports.
+                  AllowStaticCreds is for credentials that the server rotates automatically (static-creds). The server reports when the next
+                  rotation is due, and the operator reads the credentials again at that time.
                 type: boolean
               destination:
                 description: Destination is the Secret to write to.
@@ -86,8 +86,8 @@ spec:
                   create:
                     default: false
                     description: |-
-                      Create makes the operator create and own the Secret. By default, the Secret is then deleted with the resource. If create
-                      is false, the Secret must already exist, and only its data is written.
+                      Create makes the operator create and own the Secret. By default, deleting the resource then deletes the Secret too. If
+                      create is false, the Secret must already exist, and only its data is written.
                     type: boolean
                   deletionPolicy:
                     description: 'DeletionPolicy specifies what happens to the Secret
@@ -97,8 +97,9 @@ spec:
                     - Retain
                     type: string
                   immutable:
-                    description: Immutable marks the Secret as immutable. When the
-                      data changes, the Secret is replaced. Requires create.
+                    description: |-
+                      Immutable marks the Secret as immutable. When the data changes, the operator replaces the Secret with a new one. Requires
+                      create.
                     type: boolean
                   labels:
                     additionalProperties:
@@ -114,8 +115,8 @@ spec:
                   overwrite:
                     default: false
                     description: |-
-                      Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller as its
-                      owner. Requires create.
+                      Overwrite lets the operator take over a Secret that already exists under the target name. A Secret that a controller owns
+                      is never taken over. Requires create.
                     type: boolean
                   transformation:
                     description: Transformation applies templates and filters to the
@@ -127,7 +128,7 @@ spec:
                         type: boolean
                       excludes:
                         description: |-
-                          Excludes are regular expressions. A source key is dropped if it matches one of them. Use ".*" to keep only the keys from
+                          Excludes lists regular expressions. A source key is dropped if it matches one of them. Use ".*" to keep only the keys from
                           templates.
                         items:
                           type: string
@@ -135,16 +136,16 @@ spec:
                         type: array
                       includes:
                         description: |-
-                          Includes are regular expressions. If any are set, only the source keys that match at least one expression are kept.
-                          Includes are applied after excludes, and do not affect keys from templates.
+                          Includes lists regular expressions. If the list is not empty, a source key is kept only if it matches one of them.
+                          This filter is applied after excludes, and does not affect the keys that templates produce.
                         items:
                           type: string
                         maxItems: 128
                         type: array
                       templates:
                         additionalProperties:
-                          description: Template is a Go template. Its input has .Secrets,
-                            .Metadata, .Labels and .Annotations.
+                          description: Template is a Go template. The template can
+                            refer to .Secrets, .Metadata, .Labels and .Annotations.
                           properties:
                             name:
                               description: Name of the template. An entry of transformationRefs
@@ -168,12 +169,12 @@ spec:
                           description: TransformationRef names a SecretTransformation.
                           properties:
                             ignoreExcludes:
-                              description: IgnoreExcludes ignores the excludes of
-                                the SecretTransformation.
+                              description: IgnoreExcludes makes the operator ignore
+                                the SecretTransformation's excludes field.
                               type: boolean
                             ignoreIncludes:
-                              description: IgnoreIncludes ignores the includes of
-                                the SecretTransformation.
+                              description: IgnoreIncludes makes the operator ignore
+                                the SecretTransformation's includes field.
                               type: boolean
                             name:
                               description: Name of the SecretTransformation.
@@ -191,14 +192,14 @@ spec:
                                 description: TemplateRef selects a template of a SecretTransformation.
                                 properties:
                                   keyOverride:
-                                    description: 'KeyOverride is the Secret key under
-                                      which the rendered template is stored. Default:
-                                      the template''s key.'
+                                    description: |-
+                                      KeyOverride is the Secret key under which the rendered template is stored. Default: the key that the template has in the
+                                      SecretTransformation's spec.templates.
                                     type: string
                                   name:
                                     description: |-
-                                      Name of the template: either the template's key in spec.templates of the SecretTransformation, or the template's name
-                                      field.
+                                      Name of the template. Give either the template's key in the SecretTransformation's spec.templates, or the value of the
+                                      template's name field.
                                     minLength: 1
                                     type: string
                                 required:
@@ -241,14 +242,15 @@ spec:
                 type: string
               refreshAfter:
                 description: |-
-                  RefreshAfter is the interval between reads of credentials that have no lease. If there is a lease, the lease duration
-                  takes precedence.
+                  RefreshAfter is the interval between reads of credentials that have no lease. For credentials with a lease, the lease
+                  duration determines the schedule instead.
                 pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))$
                 type: string
               renewalPercent:
                 default: 67
-                description: RenewalPercent is the percentage of the lease duration
-                  after which the lease is renewed. A small random jitter is added.
+                description: |-
+                  RenewalPercent is the percentage of the lease duration after which the lease is renewed. The operator adds a small random
+                  delay.
                 maximum: 90
                 minimum: 0
                 type: integer
@@ -273,8 +275,8 @@ spec:
                     type: array
                   minInterval:
                     description: |-
-                      MinInterval is the minimum time between two restarts. Changes during the interval cause a single restart at the end of the
-                      interval.
+                      MinInterval is the minimum time between two restarts. If the data changes sooner, the operator waits until minInterval has
+                      passed and then restarts the workloads once.
                     pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
                     type: string
                 type: object
@@ -436,8 +438,8 @@ spec:
                 x-kubernetes-list-type: map
               formerLeases:
                 description: |-
-                  FormerLeases are leases that newer leases have replaced. The operator lets them expire. If revoke is set, the operator
-                  revokes them when the resource is deleted.
+                  FormerLeases are leases that newer leases have replaced. The operator lets the replaced leases expire. If spec.revoke is
+                  set, the operator revokes them when the resource is deleted.
                 items:
                   type: string
                 maxItems: 64
@@ -457,13 +459,13 @@ spec:
                 format: date-time
                 type: string
               lastSyncRequest:
-                description: LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now
-                  had when the operator last handled it.
+                description: LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now
+                  annotation that the operator acted on.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the target was last known to match the source. The time is updated after every change. Without a
-                  change, it is updated only every five minutes, to reduce load on the API server.
+                  LastSyncTime is when the target was last known to match the source. The operator updates this field after every change. If
+                  nothing changes, the operator updates the field only every five minutes, to reduce load on the API server.
                 format: date-time
                 type: string
               madeLease:
@@ -479,27 +481,30 @@ spec:
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 treat a resource without a status as ready.
+                  resource. Without this default, a new resource would have no status, and Flux and Helm 4 would treat it as ready.
                 format: int64
                 type: integer
               restartedMAC:
                 description: |-
-                  RestartedMAC is an HMAC-SHA-256 of the Secret's data at the last restart of rolloutRestartTargets. Before the first
-                  restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a restart.
+                  RestartedMAC is an HMAC-SHA-256 of the data that the Secret had when the workloads in rolloutRestartTargets were last
+                  restarted. Before the first restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a
+                  restart.
                 type: string
               restartedVersion:
-                description: RestartedVersion is the secretVersion at the last restart.
+                description: RestartedVersion is the value that secretVersion had
+                  when the workloads were last restarted.
                 type: string
               restartingMAC:
                 description: |-
-                  RestartingMAC is the HMAC for a restart that has not reached all workloads yet. The restart is retried with the same
-                  lastRestartTime, so that no workload restarts twice.
+                  RestartingMAC is the HMAC of the Secret's data for a restart in progress, in which some workloads have not been restarted
+                  yet. The restart is retried with the same lastRestartTime, so that no workload restarts twice.
                 type: string
               secretLease:
                 description: SecretLease is the lease of the credentials in the destination.
                 properties:
                   duration:
-                    description: LeaseDuration in seconds, as last granted.
+                    description: LeaseDuration is the duration that the server last
+                      granted for the lease, in seconds.
                     type: integer
                   id:
                     description: ID of the lease.
@@ -515,11 +520,11 @@ spec:
               secretMAC:
                 description: |-
                   SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses the HMAC to detect edits of the target without
-                  contacting the server. The HMAC key is stored in the target.
+                  contacting the server. The HMAC key is stored in an annotation on the target.
                 type: string
               secretVersion:
-                description: SecretVersion is the version of the secret in the target.
-                  It is empty if the engine has no versions.
+                description: SecretVersion shows which version of the server's secret
+                  the target contains. It is empty if the engine has no versions.
                 type: string
               sourcePath:
                 description: |-
@@ -542,8 +547,8 @@ spec:
                     description: RotationSchedule is a cron expression.
                     type: string
                   ttl:
-                    description: TTL is the number of seconds from when the credentials
-                      were read until their next rotation.
+                    description: TTL is the time until the next rotation, in seconds,
+                      counted from when the operator read the credentials.
                     format: int64
                     type: integer
                 type: object
@@ -562,24 +567,24 @@ spec:
                 type: string
               targets:
                 description: |-
-                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. Each entry
-                  stands for the object in the resource's namespace and for its copies in other namespaces. The operator never deletes an
-                  object that is not in this list, whatever labels the object has.
+                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. One entry
+                  covers both the object in this resource's namespace and any copies of that object in other namespaces. The operator never
+                  deletes an object that is not in this list, whatever labels the object has.
                 items:
                   type: string
                 type: array
               updates:
                 description: |-
-                  Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
-                  subscribe to events, or if the server does not support events.
+                  Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token may not subscribe
+                  to events, or if the server does not support events.
                 type: string
               vaultClientMeta:
                 description: VaultClientMeta identifies the login that owns the lease.
                 properties:
                   accessor:
                     description: |-
-                      Accessor is the token accessor. After the operator restarts, it uses the accessor to renew the token. The accessor grants
-                      no other access.
+                      Accessor is the token accessor. After the operator restarts, it uses the accessor to renew the token. The accessor by
+                      itself grants no access.
                     type: string
                   cacheKey:
                     description: CacheKey is unused. It exists for compatibility with
@@ -587,7 +592,7 @@ spec:
                     type: string
                   id:
                     description: |-
-                      ID changes when the operator logs in again. At that point, the leases of the previous login have expired or will expire
+                      ID changes when the operator logs in again. A new ID means that the previous token's leases have expired or will expire
                       soon.
                     type: string
                 type: object

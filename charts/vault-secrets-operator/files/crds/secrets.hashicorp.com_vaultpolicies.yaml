@@ -89,8 +89,8 @@ spec:
                 maxLength: 512
                 type: string
               refreshAfter:
-                description: 'RefreshAfter is the interval between checks for changes
-                  on the server, at least 1s. Default: 1m.'
+                description: 'RefreshAfter specifies how often the operator checks
+                  the server for changes. The minimum is 1s. Default: 1m.'
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
               rules:
@@ -111,8 +111,8 @@ spec:
                             minLength: 1
                             type: string
                           values:
-                            description: 'Values of the parameter that the rule allows
-                              or denies. Default: all.'
+                            description: 'Values lists which values of the parameter
+                              are allowed or denied. Default: all values.'
                             items:
                               type: string
                             type: array
@@ -132,7 +132,8 @@ spec:
                       minItems: 1
                       type: array
                     deniedParameters:
-                      description: DeniedParameters must not be in a request.
+                      description: DeniedParameters lists the parameters that a request
+                        to the path must not contain.
                       items:
                         description: |-
                           PolicyParameter is a parameter that a rule allows or denies. Parameters are a list instead of a map, because Kubernetes
@@ -143,8 +144,8 @@ spec:
                             minLength: 1
                             type: string
                           values:
-                            description: 'Values of the parameter that the rule allows
-                              or denies. Default: all.'
+                            description: 'Values lists which values of the parameter
+                              are allowed or denied. Default: all values.'
                             items:
                               type: string
                             type: array
@@ -157,12 +158,13 @@ spec:
                       x-kubernetes-list-type: map
                     path:
                       description: |-
-                        Path is the API path that the rule applies to. The path can contain policy wildcards and templates. KV version 2 stores
-                        its values under MOUNT/data/.
+                        Path is the API path that the rule applies to. The path can contain policy wildcards and templates. For KV version 2, the
+                        API paths of secrets begin with MOUNT/data/.
                       minLength: 1
                       type: string
                     requiredParameters:
-                      description: RequiredParameters must be in every request.
+                      description: RequiredParameters lists the parameters that a
+                        request to the path must contain.
                       items:
                         type: string
                       type: array
@@ -198,27 +200,29 @@ spec:
                 description: Applied describes the last successful write.
                 properties:
                   fields:
-                    description: Fields lists the fields that the spec set. A field
-                      that is removed from the spec is reset to its default.
+                    description: |-
+                      Fields lists the fields that were set in the spec at the time of the write. A field that is removed from the spec is reset
+                      to its default.
                     items:
                       type: string
                     type: array
                   generation:
-                    description: Generation of the spec that was written.
+                    description: Generation identifies which generation of the spec
+                      was written to the server.
                     format: int64
                     type: integer
                   secretVersions:
                     additionalProperties:
                       type: string
-                    description: SecretVersions maps each Secret that was used to
-                      its UID and resourceVersion.
+                    description: SecretVersions records the UID and resourceVersion
+                      of the Secrets that supplied values for the write.
                     type: object
                   serverFields:
                     additionalProperties:
                       type: string
                     description: |-
-                      ServerFields contains hashes of the server's values for the fields that the spec omits. Fields that have their default
-                      value are left out.
+                      ServerFields tracks fields that the spec omits, by storing a hash of each field's value on the server. Fields that have
+                      their default value are left out.
                     type: object
                   writeOnlyFields:
                     description: |-
@@ -232,12 +236,13 @@ spec:
                 type: object
               claim:
                 description: |-
-                  Claim is the path on the server that this resource manages or wants to manage. Claim is set only if the login is allowed
-                  to write to that path.
+                  Claim is the path on the server that this resource manages or wants to manage. Claim is set only if the token that the
+                  operator obtains for this resource may write to that path.
                 properties:
                   accessRule:
-                    description: AccessRule means that the path is a policy or a role.
-                      By default, policies and roles are deleted with the resource.
+                    description: |-
+                      AccessRule means that the path is a policy or a role. By default, deleting the resource also deletes the policy or role on
+                      the server.
                     type: boolean
                   address:
                     description: Address of the server.
@@ -255,7 +260,8 @@ spec:
                       path.
                     type: boolean
                   path:
-                    description: Path of the API, without /v1/.
+                    description: Path is the API path on the server, without the /v1/
+                      prefix.
                     type: string
                 required:
                 - address
@@ -323,19 +329,19 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               lastSyncRequest:
-                description: LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now
-                  had when the operator last handled it.
+                description: LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now
+                  annotation that the operator acted on.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the server was last known to match the spec. It is updated after a write, and otherwise every five
-                  minutes.
+                  LastSyncTime is when the server was last known to match the spec. The operator updates this field after a write, and
+                  otherwise every five minutes.
                 format: date-time
                 type: string
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 treat a resource without a status as ready.
+                  resource. Without this default, a new resource would have no status, and Flux and Helm 4 would treat it as ready.
                 format: int64
                 type: integer
               status:

@@ -75,8 +75,8 @@ spec:
             properties:
               refreshAfter:
                 description: |-
-                  RefreshAfter is the interval between reads of the source, with 10% jitter. The minimum is 1s. Default: 30s. While the
-                  server notifies the operator of every change through events, the default is 1h.
+                  RefreshAfter is the interval between reads of the source, with 10% jitter. The minimum is 1s. Default: 30s. The default
+                  rises to 1h as long as the operator receives an event from the server for every change.
                 pattern: ^([0-9]+(\.[0-9]+)?(ms|s|m|h))+$
                 type: string
               restartPolicy:
@@ -92,8 +92,8 @@ spec:
                     type: array
                   minInterval:
                     description: |-
-                      MinInterval is the minimum time between two restarts. Changes during the interval cause a single restart at the end of the
-                      interval.
+                      MinInterval is the minimum time between two restarts. If the data changes sooner, the operator waits until minInterval has
+                      passed and then restarts the workloads once.
                     pattern: ^([0-9]+(\.[0-9]+)?(s|m|h))+$
                     type: string
                 type: object
@@ -176,8 +176,8 @@ spec:
                 type: array
               serviceAccount:
                 description: |-
-                  ServiceAccount in this namespace to log in as. Default: the service account set in the VaultAuth or in spec.vault, or else
-                  the service account named default.
+                  ServiceAccount in this namespace to log in as. Default: the service account set in the VaultAuth or in spec.vault. If none
+                  is set there, the service account named default is used.
                 maxLength: 253
                 type: string
               source:
@@ -185,16 +185,16 @@ spec:
                 properties:
                   generate:
                     description: |-
-                      Generate lists keys of the secret at kv.path. The operator generates a random value for each listed key that has never had
-                      a value. Generate requires KV version 2.
+                      Generate lists the keys to generate in the secret at kv.path. The operator writes a random value to a listed key only if
+                      that key has never had a value. Generate requires KV version 2.
                     items:
                       description: |-
                         GeneratedKey is a key of a KV secret. The key's first value is generated from a password policy. An existing value is
                         never replaced.
                       properties:
                         key:
-                          description: Key in the secret on the server, before any
-                            rewrite or template.
+                          description: Key is the key's name on the server, before
+                            any rewrite rule or template is applied.
                           maxLength: 253
                           pattern: ^[-._a-zA-Z0-9]+$
                           type: string
@@ -218,8 +218,8 @@ spec:
                     properties:
                       path:
                         description: |-
-                          Path is the mount and the secret's path, as in `vault kv get`, such as secret/longhorn-r2. The operator asks the server
-                          which part is the mount.
+                          Path of the secret, including the mount, such as secret/longhorn-r2. Use the same path as for `vault kv get`. The operator
+                          asks the server which part of the path is the mount.
                         maxLength: 1024
                         minLength: 3
                         type: string
@@ -247,11 +247,13 @@ spec:
                   Sources combines several sources in one Secret. It is an error if two sources provide the same key; use rewrite to rename
                   one of the keys.
                 items:
-                  description: VaultSecretPart is one of several sources.
+                  description: VaultSecretPart is one entry in the sources list of
+                    a VaultSecret.
                   properties:
                     excludes:
-                      description: Excludes are regular expressions. A key is dropped
-                        if it matches one of them. Excludes are applied before rewrite.
+                      description: |-
+                        Excludes lists regular expressions. A key is dropped if it matches one of them. Keys are matched before the rewrite rules
+                        rename them.
                       items:
                         type: string
                       maxItems: 64
@@ -265,7 +267,8 @@ spec:
                           maxLength: 512
                           type: string
                         path:
-                          description: Path is the mount and the prefix, such as secret/teams/red.
+                          description: Path is the prefix to search, including the
+                            mount, such as secret/teams/red.
                           maxLength: 1024
                           minLength: 1
                           type: string
@@ -281,16 +284,16 @@ spec:
                       type: object
                     generate:
                       description: |-
-                        Generate lists keys of the secret at kv.path. The operator generates a random value for each listed key that has never had
-                        a value. Generate requires KV version 2.
+                        Generate lists the keys to generate in the secret at kv.path. The operator writes a random value to a listed key only if
+                        that key has never had a value. Generate requires KV version 2.
                       items:
                         description: |-
                           GeneratedKey is a key of a KV secret. The key's first value is generated from a password policy. An existing value is
                           never replaced.
                         properties:
                           key:
-                            description: Key in the secret on the server, before any
-                              rewrite or template.
+                            description: Key is the key's name on the server, before
+                              any rewrite rule or template is applied.
                             maxLength: 253
                             pattern: ^[-._a-zA-Z0-9]+$
                             type: string
@@ -311,8 +314,8 @@ spec:
                       x-kubernetes-list-type: map
                     includes:
                       description: |-
-                        Includes are regular expressions. If any are set, only the keys that match at least one expression are kept. Includes are
-                        applied before rewrite.
+                        Includes lists regular expressions. If the list is not empty, a key is kept only if it matches one of them. Keys are
+                        matched before the rewrite rules rename them.
                       items:
                         type: string
                       maxItems: 64
@@ -322,8 +325,8 @@ spec:
                       properties:
                         path:
                           description: |-
-                            Path is the mount and the secret's path, as in `vault kv get`, such as secret/longhorn-r2. The operator asks the server
-                            which part is the mount.
+                            Path of the secret, including the mount, such as secret/longhorn-r2. Use the same path as for `vault kv get`. The operator
+                            asks the server which part of the path is the mount.
                           maxLength: 1024
                           minLength: 3
                           type: string
@@ -401,7 +404,7 @@ spec:
                     type: string
                   immutable:
                     description: Immutable marks the target as immutable. When the
-                      data changes, the target is replaced.
+                      data changes, the operator replaces the target with a new object.
                     type: boolean
                   kind:
                     description: 'Kind of the target: Secret, or ConfigMap for data
@@ -418,8 +421,8 @@ spec:
                     type: string
                   namespaceSelector:
                     description: |-
-                      NamespaceSelector copies the target to each namespace that has these labels. A namespace must opt in with the annotation
-                      secrets.hashicorp.com/accept-from: NAMESPACE, where NAMESPACE is the namespace of the VaultSecret.
+                      NamespaceSelector copies the target to each namespace that has these labels. Each receiving namespace must opt in with the
+                      annotation secrets.hashicorp.com/accept-from: NAMESPACE, where NAMESPACE is the namespace of the VaultSecret.
                     properties:
                       matchExpressions:
                         description: matchExpressions is a list of label selector
@@ -466,9 +469,9 @@ spec:
                     x-kubernetes-map-type: atomic
                   overwrite:
                     description: |-
-                      Overwrite lets the operator take over an existing Secret with the same name, unless that Secret has a controller as its
-                      owner. If overwrite is false, that Secret is left unchanged. Overwrite applies only in the namespace of the VaultSecret,
-                      and never to copies.
+                      Overwrite lets the operator take over a Secret that already exists under the target name. If overwrite is false, the
+                      existing Secret is left unchanged. A Secret that a controller owns is never taken over. Overwrite applies only in the
+                      namespace of the VaultSecret, and never to copies in other namespaces.
                     type: boolean
                   template:
                     description: |-
@@ -487,7 +490,7 @@ spec:
                           format: byte
                           type: string
                         description: Data maps keys of the Secret to fixed values
-                          in base64. They are not rendered as templates.
+                          in base64. These values are not rendered as templates.
                         maxProperties: 512
                         type: object
                       labels:
@@ -532,7 +535,8 @@ spec:
                   rule: '!has(self.kind) || self.kind != ''ConfigMap'' || !has(self.template)
                     || !has(self.template.type)'
               vault:
-                description: Vault defines the server and the login inline.
+                description: Vault specifies the server and the login settings in
+                  this resource, as an alternative to vaultAuthRef.
                 properties:
                   address:
                     description: 'Address of the server: http://HOST:PORT or https://HOST:PORT.'
@@ -547,8 +551,8 @@ spec:
                           a service account.
                         properties:
                           audiences:
-                            description: 'Audiences of the token. Default: the API
-                              server''s audience.'
+                            description: 'Audiences of the token. Default: the audience
+                              of the Kubernetes API server.'
                             items:
                               type: string
                             maxItems: 16
@@ -560,7 +564,8 @@ spec:
                             maxLength: 512
                             type: string
                           role:
-                            description: Role on the server.
+                            description: Role is the auth method's role to log in
+                              with.
                             maxLength: 512
                             minLength: 1
                             type: string
@@ -584,8 +589,9 @@ spec:
                     maxLength: 512
                     type: string
                   skipTLSVerify:
-                    description: SkipTLSVerify accepts any certificate. Use this field
-                      only for tests. It has no effect on http addresses.
+                    description: |-
+                      SkipTLSVerify turns off verification of the server's certificate. Use this field only for tests. It has no effect on http
+                      addresses.
                     type: boolean
                 required:
                 - address
@@ -675,22 +681,23 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               copies:
-                description: Copies are the namespaces that have a copy of the target,
-                  or are about to get one.
+                description: Copies lists the namespaces that the target has been
+                  copied to, or is about to be copied to.
                 items:
                   type: string
                 type: array
               generated:
-                description: Generated records which of the keys listed in generate
-                  have had a value. The operator never generates these keys again.
+                description: |-
+                  Generated records which of the keys listed in generate have had a value. The operator never generates a new value for a
+                  key that is recorded here.
                 items:
                   description: GeneratedStatus records which version of a secret last
                     supplied the keys listed in generate. It contains no secret values.
                   properties:
                     createdTime:
                       description: |-
-                        CreatedTime of that version, as the server reports it. The operator uses this time to detect that the secret was restored
-                        or recreated.
+                        CreatedTime is when that version was created, according to the server. The operator uses this time to detect that the
+                        secret was restored or recreated.
                       type: string
                     keys:
                       description: Keys that had a value.
@@ -716,13 +723,13 @@ spec:
                 format: date-time
                 type: string
               lastSyncRequest:
-                description: LastSyncRequest is the value that the annotation secrets.hashicorp.com/sync-now
-                  had when the operator last handled it.
+                description: LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now
+                  annotation that the operator acted on.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the target was last known to match the source. The time is updated after every change. Without a
-                  change, it is updated only every five minutes, to reduce load on the API server.
+                  LastSyncTime is when the target was last known to match the source. The operator updates this field after every change. If
+                  nothing changes, the operator updates the field only every five minutes, to reduce load on the API server.
                 format: date-time
                 type: string
               nextSyncTime:
@@ -733,30 +740,32 @@ spec:
               observedGeneration:
                 description: |-
                   ObservedGeneration is the generation of the spec that this status describes. It is -1 until the operator has seen the
-                  resource, because Flux and Helm 4 treat a resource without a status as ready.
+                  resource. Without this default, a new resource would have no status, and Flux and Helm 4 would treat it as ready.
                 format: int64
                 type: integer
               restartedMAC:
                 description: |-
-                  RestartedMAC is an HMAC-SHA-256 of the Secret's data at the last restart of rolloutRestartTargets. Before the first
-                  restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a restart.
+                  RestartedMAC is an HMAC-SHA-256 of the data that the Secret had when the workloads in rolloutRestartTargets were last
+                  restarted. Before the first restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a
+                  restart.
                 type: string
               restartedVersion:
-                description: RestartedVersion is the secretVersion at the last restart.
+                description: RestartedVersion is the value that secretVersion had
+                  when the workloads were last restarted.
                 type: string
               restartingMAC:
                 description: |-
-                  RestartingMAC is the HMAC for a restart that has not reached all workloads yet. The restart is retried with the same
-                  lastRestartTime, so that no workload restarts twice.
+                  RestartingMAC is the HMAC of the Secret's data for a restart in progress, in which some workloads have not been restarted
+                  yet. The restart is retried with the same lastRestartTime, so that no workload restarts twice.
                 type: string
               secretMAC:
                 description: |-
                   SecretMAC is an HMAC-SHA-256 of the target's data. The operator uses the HMAC to detect edits of the target without
-                  contacting the server. The HMAC key is stored in the target.
+                  contacting the server. The HMAC key is stored in an annotation on the target.
                 type: string
               secretVersion:
-                description: SecretVersion is the version of the secret in the target.
-                  It is empty if the engine has no versions.
+                description: SecretVersion shows which version of the server's secret
+                  the target contains. It is empty if the engine has no versions.
                 type: string
               sourcePath:
                 description: |-
@@ -781,14 +790,14 @@ spec:
                       description: RotationSchedule is a cron expression.
                       type: string
                     ttl:
-                      description: TTL is the number of seconds from when the credentials
-                        were read until their next rotation.
+                      description: TTL is the time until the next rotation, in seconds,
+                        counted from when the operator read the credentials.
                       format: int64
                       type: integer
                   type: object
                 description: |-
-                  StaticRoles holds the rotation details of each source that is a static role, keyed by the source's path. The ttl value in
-                  the target does not change until the next rotation.
+                  StaticRoles holds the rotation details of each source that is a static role, keyed by the source's path. The target's ttl
+                  key does not count down: its value stays the same until the next rotation.
                 type: object
               status:
                 description: 'Status is the reason of the Ready condition: Valid,
@@ -805,16 +814,16 @@ spec:
                 type: string
               targets:
                 description: |-
-                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. Each entry
-                  stands for the object in the resource's namespace and for its copies in other namespaces. The operator never deletes an
-                  object that is not in this list, whatever labels the object has.
+                  Targets lists the objects that this resource has written and not yet deleted, as KIND/NAME, such as Secret/app. One entry
+                  covers both the object in this resource's namespace and any copies of that object in other namespaces. The operator never
+                  deletes an object that is not in this list, whatever labels the object has.
                 items:
                   type: string
                 type: array
               updates:
                 description: |-
-                  Updates shows how changes are detected: Events (immediately) or Polling. Polling is used if the login is not allowed to
-                  subscribe to events, or if the server does not support events.
+                  Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token may not subscribe
+                  to events, or if the server does not support events.
                 type: string
             type: object
         required:

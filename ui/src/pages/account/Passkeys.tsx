@@ -37,7 +37,9 @@ export function Passkeys({ namespace }: { namespace: string }) {
             label="Passkeys"
             rows={keys}
             id={(k) => k.id}
-            empty={<p className="muted">You have no passkeys. If an administrator requires passkeys, you are asked to create your first passkey when you sign in.</p>}
+            empty={
+              <p className="muted">You have no passkeys. If an administrator requires passkeys, you are asked to create your first passkey when you sign in.</p>
+            }
             columns={[
               { head: 'Name', cell: (k) => <span className="break">{called(k)}</span> },
               { head: 'For', cell: (k) => k.relying_party_name },

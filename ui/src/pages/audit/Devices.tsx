@@ -117,7 +117,8 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
       >
         {allowed === false ? (
           <p className="muted">
-            The API can create files only in the standard audit log directories, such as /var/log/vault. Define any other audit device in the server configuration.
+            The API can create files only in the standard audit log directories, such as /var/log/vault. Define any other audit device in the server
+            configuration.
           </p>
         ) : (
           <Select
@@ -132,7 +133,8 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
         )}
         {config?.suggested_audit_file === '' && type === 'file' && (
           <Note kind="warn">
-            The server could not write to any of its audit log directories when it started. On each node, create <code>/var/log/strongroom</code> and let the server’s user write to it, or set <code>audit_directories</code> in the configuration.
+            The server could not write to any of its audit log directories when it started. On each node, create <code>/var/log/strongroom</code> and let the
+            server’s user write to it, or set <code>audit_directories</code> in the configuration.
           </Note>
         )}
         <TextField label={named.label} hint={named.hint} value={option} onChange={setOption} code />

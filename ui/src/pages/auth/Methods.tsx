@@ -30,7 +30,10 @@ export default function Methods() {
     <Loaded of={found}>
       {() => (
         <div>
-          <PageHead title="Auth methods" about="Auth methods verify the identity of users and applications. An auth method’s roles determine which policies a token gets.">
+          <PageHead
+            title="Auth methods"
+            about="Auth methods verify the identity of users and applications. An auth method’s roles determine which policies a token gets."
+          >
             {mayEnable && (
               <Button look="primary" icon="plus" onPress={() => setAsk({ what: 'enable' })} data-create>
                 Enable method

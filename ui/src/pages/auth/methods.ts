@@ -92,7 +92,14 @@ export const kinds: Record<string, Kind> = {
     merges: true,
     settings: ['url', 'certificate', 'binddn', 'bindpass', 'userdn', 'userattr', 'groupdn', 'groupfilter', 'token_policies', 'token_ttl'],
     items: [
-      { path: 'groups', param: '{name}', one: 'group', many: 'groups', first: ['policies'], deleted: 'The group’s members can still sign in, but no longer get its policies.' },
+      {
+        path: 'groups',
+        param: '{name}',
+        one: 'group',
+        many: 'groups',
+        first: ['policies'],
+        deleted: 'The group’s members can still sign in, but no longer get its policies.',
+      },
       {
         path: 'users',
         param: '{username}',

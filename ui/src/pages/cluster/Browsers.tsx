@@ -178,7 +178,9 @@ function Headers() {
                   add(false)
                 }}
               >
-                <Note kind="warn">A Content-Security-Policy header replaces the UI’s strict default policy. An incorrect value can prevent the UI from loading.</Note>
+                <Note kind="warn">
+                  A Content-Security-Policy header replaces the UI’s strict default policy. An incorrect value can prevent the UI from loading.
+                </Note>
                 <TextField label="Header" value={name} onChange={setName} code autoFocus />
                 <TextArea label="Values" hint="One per line." value={values} onChange={setValues} rows={2} code />
               </ActForm>

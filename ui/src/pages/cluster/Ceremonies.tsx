@@ -143,7 +143,9 @@ function Ceremony({
           onClose={() => cancel(undefined)}
           run={(confirmed) => remove(begin, confirmed, { body: { nonce: state?.nonce } }).then(again)}
         >
-          {proving ? 'The new shares will never be valid: destroy them. The old shares stay valid.' : 'Shares entered so far are discarded. Nothing else changes.'}
+          {proving
+            ? 'The new shares will never be valid: destroy them. The old shares stay valid.'
+            : 'Shares entered so far are discarded. Nothing else changes.'}
         </Confirm>
       )}
       {cancelling === 'proof' && (

@@ -51,7 +51,9 @@ export function Nodes() {
                   : `The cluster can survive the loss of ${pilot.failure_tolerance} more.`}
               </Note>
             ))}
-          {all.length === 1 && <Note>This cluster has one node. If that node stops, clients cannot read secrets. A cluster of three nodes survives the loss of one.</Note>}
+          {all.length === 1 && (
+            <Note>This cluster has one node. If that node stops, clients cannot read secrets. A cluster of three nodes survives the loss of one.</Note>
+          )}
           <div className="card">
             <div className="card-head">
               <h2>Nodes</h2>

@@ -9,5 +9,11 @@ export default function Database({ mount }: { mount: string }) {
   if (id === connections.id) return <Connection key={path} mount={mount} name={name} />
   if (id === roles.id) return <Role key={path} mount={mount} name={name} />
   if (id === staticRoles.id) return <StaticRole key={path} mount={mount} name={name} />
-  return <Overview mount={mount} about="This engine creates database users on demand, and rotates the passwords of existing users." collections={[connections, roles, staticRoles]} />
+  return (
+    <Overview
+      mount={mount}
+      about="This engine creates database users on demand, and rotates the passwords of existing users."
+      collections={[connections, roles, staticRoles]}
+    />
+  )
 }

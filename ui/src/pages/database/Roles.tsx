@@ -46,7 +46,11 @@ export function Role({ mount, name }: { mount: string; name: string }) {
       toFields={toFields}
       form={{
         above: !name && (
-          <TypeSelect type={example} onChange={type ? undefined : choose} hint="Determines which example statements this form shows. If you choose a connection, its database type is used." />
+          <TypeSelect
+            type={example}
+            onChange={type ? undefined : choose}
+            hint="Determines which example statements this form shows. If you choose a connection, its database type is used."
+          />
         ),
         first: ['db_name', 'creation_statements', 'default_ttl', 'max_ttl'],
         needs: ['db_name', 'creation_statements'],

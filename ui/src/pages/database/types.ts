@@ -70,7 +70,8 @@ export const databaseTypes: DatabaseType[] = [
     connection: { port: 6379 },
     creation: '["~app:*", "+@read"]',
     roleHints: {
-      creation_statements: 'ACL rules of the user: a JSON list, or one rule per line. If this is empty, the user can read every key. Enter [] to grant nothing.',
+      creation_statements:
+        'ACL rules of the user: a JSON list, or one rule per line. If this is empty, the user can read every key. Enter [] to grant nothing.',
     },
   },
 ]

@@ -29,7 +29,10 @@ export default function Identity() {
   )
 }
 
-const texts = { entity: ['entities', 'An entity is created when a user or application first signs in.'], group: ['groups', 'A group assigns policies to its members.'] } as const
+const texts = {
+  entity: ['entities', 'An entity is created when a user or application first signs in.'],
+  group: ['groups', 'A group assigns policies to its members.'],
+} as const
 
 function List({ of }: { of: Of }) {
   const found = useQuery(named(of))

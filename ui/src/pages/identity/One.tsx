@@ -127,7 +127,14 @@ function Form({ of, it, may, onDone }: { of: Of; it: Entity | Group; may: boolea
       >
         <div className="form-grid">
           <TextField label="Name" value={name} onChange={setName} />
-          <TextArea label="Policies" hint="One per line. These policies apply in addition to a token’s own policies." value={policies} onChange={setPolicies} rows={2} code />
+          <TextArea
+            label="Policies"
+            hint="One per line. These policies apply in addition to a token’s own policies."
+            value={policies}
+            onChange={setPolicies}
+            rows={2}
+            code
+          />
           <TextArea label="Metadata" hint="key=value, one per line." value={metadata} onChange={setMetadata} rows={2} code />
           {internal && <Pick label="Member entities" of="entity" value={entities} onChange={setEntities} disabled={!may} />}
           {internal && <Pick label="Member groups" of="group" value={groups} onChange={setGroups} without={it.id} disabled={!may} />}
@@ -199,7 +206,14 @@ function AliasForm({
           code
         />
         {of === 'entity' && (
-          <TextArea label="Alias metadata" hint="key=value, one per line. Policy templates can use this metadata." value={metadata} onChange={setMetadata} rows={2} code />
+          <TextArea
+            label="Alias metadata"
+            hint="key=value, one per line. Policy templates can use this metadata."
+            value={metadata}
+            onChange={setMetadata}
+            rows={2}
+            code
+          />
         )}
       </ActForm>
     </Dialog>
@@ -364,7 +378,9 @@ function Merge({ into, onClose, onDone }: { into: Entity; onClose: () => void; o
           onClose()
         }}
       >
-        <p className="muted">The selected entities are deleted, and their aliases and group memberships move to this entity. The policies of the deleted entities are not copied.</p>
+        <p className="muted">
+          The selected entities are deleted, and their aliases and group memberships move to this entity. The policies of the deleted entities are not copied.
+        </p>
         <Pick label="Entities to merge" of="entity" value={from} onChange={setFrom} without={into.id} />
       </ActForm>
     </Dialog>

@@ -91,7 +91,8 @@ function Recent({ since }: { since: string }) {
   if (now() - Date.parse(since) > settles) return null
   return (
     <Note>
-      The active node took over <When at={since} />. Operator reports are kept only in memory, so this node may not have all of them yet. Each Kubernetes operator sends a new report within five minutes.
+      The active node took over <When at={since} />. Operator reports are kept only in memory, so this node may not have all of them yet. Each Kubernetes
+      operator sends a new report within five minutes.
     </Note>
   )
 }
@@ -110,7 +111,10 @@ function TurnOn({ since }: { since: string }) {
       <Recent since={since} />
       <div className="card">
         <Empty icon="wheel" title="No operator reports to this server">
-          <p>If you set a cluster name, the operator reports which resources use secrets. A report contains kinds, names, paths, versions and states, but never secret values.</p>
+          <p>
+            If you set a cluster name, the operator reports which resources use secrets. A report contains kinds, names, paths, versions and states, but never
+            secret values.
+          </p>
         </Empty>
         <div className="card-body">
           <Snippet

@@ -22,7 +22,11 @@ export default function Ldap({ mount }: { mount: string }) {
   if (id === staticRoles.id) return <StaticRole key={path} mount={mount} name={name} />
   return (
     <Overview mount={mount} about="This engine rotates the passwords of directory accounts." collections={[staticRoles]}>
-      <ConfigSummary mount={mount} fields={['url', 'binddn', 'userdn', 'schema']} unset="Not configured yet. Enter the directory’s address and the bind account first." />
+      <ConfigSummary
+        mount={mount}
+        fields={['url', 'binddn', 'userdn', 'schema']}
+        unset="Not configured yet. Enter the directory’s address and the bind account first."
+      />
     </Overview>
   )
 }
@@ -50,7 +54,11 @@ function StaticRole({ mount, name }: { mount: string; name: string }) {
       of={staticRoles}
       name={name}
       form={{
-        above: !name && <Note kind="warn">Creating the role changes the account’s password immediately, unless “Skip import rotation” is on, here or as the engine’s default.</Note>,
+        above: !name && (
+          <Note kind="warn">
+            Creating the role changes the account’s password immediately, unless “Skip import rotation” is on, here or as the engine’s default.
+          </Note>
+        ),
         first: ['username', 'dn', 'rotation_period', 'skip_import_rotation'],
         needs: ['username', 'rotation_period'],
         skip: name ? ['name', 'skip_import_rotation'] : ['name'],
@@ -58,7 +66,10 @@ function StaticRole({ mount, name }: { mount: string; name: string }) {
         begin: { rotation_period: '24h', skip_import_rotation: config?.skip_static_role_import_rotation },
         hints: config
           ? undefined
-          : { skip_import_rotation: 'Keep the current password until the first rotation. If you do not touch this checkbox, the default from the engine’s configuration applies.' },
+          : {
+              skip_import_rotation:
+                'Keep the current password until the first rotation. If you do not touch this checkbox, the default from the engine’s configuration applies.',
+            },
       }}
       actions={
         <RotateButton mount={mount} path={`rotate-role/${name}`} account={name} rotate={(ok) => writeIn('ldap', mount, `rotate-role/${name}`, {}, ok)}>

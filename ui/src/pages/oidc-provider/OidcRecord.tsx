@@ -48,7 +48,8 @@ function Client({ name }: { name: string }) {
   const stored = useQuery(record(mount, clients.id, name)).data as OidcapiClient | undefined
   const above = stored && (
     <p className="muted break">
-      This client is {stored.client_type}, and the key <Link {...linksOf(mount, keys).page(stored.key)}>{stored.key}</Link> signs its tokens. You cannot change the client’s type or its key.
+      This client is {stored.client_type}, and the key <Link {...linksOf(mount, keys).page(stored.key)}>{stored.key}</Link> signs its tokens. You cannot change
+      the client’s type or its key.
     </p>
   )
   return (

@@ -15,7 +15,9 @@ import { EabKeys } from './EabKeys'
 import { EnableAcme } from './EnableAcme'
 import { settings, useRefresh } from './pki'
 
-const loopbackWarning = <Note kind="warn">To validate an ACME challenge, this server may connect to its own loopback addresses. To prevent that, exclude 127.0.0.0/8 and ::1.</Note>
+const loopbackWarning = (
+  <Note kind="warn">To validate an ACME challenge, this server may connect to its own loopback addresses. To prevent that, exclude 127.0.0.0/8 and ::1.</Note>
+)
 
 export function AcmeTab({ mount, may }: { mount: string; may: May }) {
   const status = useQuery({ ...acmeStatus(mount), enabled: may('config/acme', 'read') })

@@ -31,7 +31,9 @@ export function EabKeys({ mount, directory }: { mount: string; directory: string
   return (
     <Card title="Unused EAB keys" actions={button} flush>
       <div className="card-body">
-        <p className="muted">An external account binding (EAB) key registers one ACME account. A key that you create here is valid for the ACME directory shown above.</p>
+        <p className="muted">
+          An external account binding (EAB) key registers one ACME account. A key that you create here is valid for the ACME directory shown above.
+        </p>
         {act.problem !== undefined && <Problem error={act.problem} />}
       </div>
       {may('eab/', 'list') && <UnusedKeys mount={mount} mayDelete={may('eab/any', 'delete')} />}

@@ -16,7 +16,8 @@ import { acmeHeaders, allowAcmeHeaders } from './acme'
 import { acmeHints } from './configHints'
 import { issuers, useRefresh } from './pki'
 
-const about = 'certbot, Caddy, Traefik and cert-manager can get and renew certificates without a token. These ACME clients prove instead that they control the requested names.'
+const about =
+  'certbot, Caddy, Traefik and cert-manager can get and renew certificates without a token. These ACME clients prove instead that they control the requested names.'
 const policies = { properties: { eab_policy: { default: 'not-required' }, default_directory_policy: { default: 'sign-verbatim' } } }
 const loopback = ['127.0.0.0/8', '::1']
 

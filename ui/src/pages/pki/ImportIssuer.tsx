@@ -8,7 +8,11 @@ export function ImportIssuer({ mount }: { mount: string }) {
   const [bundle, setBundle] = useState('')
   return (
     <div>
-      <PageHead above={<Back mount={mount} />} title="Import a CA" about="Use an existing CA as an issuer. The issuer can sign only if you include the CA’s private key." />
+      <PageHead
+        above={<Back mount={mount} />}
+        title="Import a CA"
+        about="Use an existing CA as an issuer. The issuer can sign only if you include the CA’s private key."
+      />
       <Allowed path={`${mount}issuers/import/bundle`} what="update" to="not import a CA here">
         <div className="card pad">
           <ImportForm

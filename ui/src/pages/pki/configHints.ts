@@ -12,7 +12,10 @@ export const urlHints: Hints = {
 
 export const clusterHints: Hints = {
   path: { title: 'Engine URL', description: 'The URL at which clients reach this engine. ACME uses this URL, and it is also the value of {{cluster_path}}.' },
-  aia_path: { title: 'Public URL', description: 'Where you publish issuer certificates and CRLs, often over plain HTTP. This URL is the value of {{cluster_aia_path}}.' },
+  aia_path: {
+    title: 'Public URL',
+    description: 'Where you publish issuer certificates and CRLs, often over plain HTTP. This URL is the value of {{cluster_aia_path}}.',
+  },
 }
 
 const outliving = { err: 'Refuse, except for CAs', always_enforce_err: 'Refuse, also for CAs', truncate: 'Shorten', permit: 'Issue anyway' }
@@ -27,12 +30,19 @@ export const issuerHints: Hints = {
     labels: outliving,
   },
   manual_chain: 'The names of the issuers in the chain, starting with “self” for this issuer. Leave empty to build the chain automatically.',
-  revocation_signature_algorithm: { title: 'CRL signature algorithm', description: 'Leave empty to use an algorithm that matches the issuer’s key.', example: 'SHA256WithRSA' },
+  revocation_signature_algorithm: {
+    title: 'CRL signature algorithm',
+    description: 'Leave empty to use an algorithm that matches the issuer’s key.',
+    example: 'SHA256WithRSA',
+  },
 }
 
 export const crlHints: Hints = {
   expiry: { title: 'CRL lifetime', description: 'How long clients may cache a CRL, such as 72h.' },
-  auto_rebuild: { title: 'Rebuild only on a schedule', description: 'A revocation appears in the next scheduled CRL, not immediately. Use this for CAs with many certificates.' },
+  auto_rebuild: {
+    title: 'Rebuild only on a schedule',
+    description: 'A revocation appears in the next scheduled CRL, not immediately. Use this for CAs with many certificates.',
+  },
   auto_rebuild_grace_period: { title: 'Rebuild before expiry', description: 'The engine rebuilds a CRL this long before the CRL expires. For example, 12h.' },
   enable_delta: { title: 'Publish delta CRLs', description: 'A delta CRL lists only the latest revocations. Requires “Rebuild only on a schedule”.' },
   delta_rebuild_interval: { title: 'Delta CRL interval', description: 'The maximum delay before a revocation appears in a delta CRL, such as 15m.' },
@@ -83,12 +93,21 @@ export function acmeHints(roles: string[]): Hints {
     allowed_issuers: 'Names of the issuers that may sign. Enter * to allow all issuers.',
     profiles: 'The roles that a client of the default directory may select as an ACME profile.',
     max_ttl: { description: 'Maximum lifetime of a certificate.', example: '90d' },
-    allow_role_ext_key_usage: { title: 'Use the role’s extended key usages', description: 'If this is off, certificates are valid only for TLS server authentication.' },
-    dns_resolver: { description: 'The DNS server that is used to validate ACME challenges. Leave empty to use the system’s resolver.', example: '10.0.0.53:53' },
+    allow_role_ext_key_usage: {
+      title: 'Use the role’s extended key usages',
+      description: 'If this is off, certificates are valid only for TLS server authentication.',
+    },
+    dns_resolver: {
+      description: 'The DNS server that is used to validate ACME challenges. Leave empty to use the system’s resolver.',
+      example: '10.0.0.53:53',
+    },
     challenge_permitted_ip_ranges: {
       title: 'Permitted challenge targets',
       description: 'To validate a challenge, the server connects only to these CIDR ranges. Leave empty to permit all addresses.',
     },
-    challenge_excluded_ip_ranges: { title: 'Excluded challenge targets', description: 'The server never connects to these CIDR ranges to validate a challenge.' },
+    challenge_excluded_ip_ranges: {
+      title: 'Excluded challenge targets',
+      description: 'The server never connects to these CIDR ranges to validate a challenge.',
+    },
   }
 }

@@ -29,12 +29,19 @@ export const leafHints: Hints = {
   ip_sans: { title: 'IP addresses', description: 'Addresses that the certificate is valid for.' },
   uri_sans: { title: 'URIs', description: 'URIs that the certificate is valid for, such as SPIFFE IDs.' },
   other_sans: 'Custom subject alternative names, in the form OID;UTF8:value.',
-  serial_number: { title: 'Subject serial number', description: 'The serialNumber attribute in the subject. This is not the certificate’s serial number, which is always random.' },
+  serial_number: {
+    title: 'Subject serial number',
+    description: 'The serialNumber attribute in the subject. This is not the certificate’s serial number, which is always random.',
+  },
   user_ids: 'UID attributes of the subject.',
   exclude_cn_from_sans: { title: 'Omit the common name from the SANs', description: 'Use this if the common name is not a host name or an email address.' },
   remove_roots_from_chain: { title: 'Omit the root from the chain', description: 'Clients that trust the root do not need it in the chain.' },
   ttl: { description: 'Certificate lifetime. Leave empty to use the role’s default.', example: '24h or 30d' },
-  not_after: { title: 'Expiry date', description: 'Enter a date in UTC to expire the certificate at a fixed time instead of after a TTL.', example: '2035-12-31T23:59:59Z' },
+  not_after: {
+    title: 'Expiry date',
+    description: 'Enter a date in UTC to expire the certificate at a fixed time instead of after a TTL.',
+    example: '2035-12-31T23:59:59Z',
+  },
 }
 
 const constraints = Object.entries({ dns_domains: 'domains', ip_ranges: 'CIDR ranges', email_addresses: 'email addresses', uri_domains: 'URI domains' })

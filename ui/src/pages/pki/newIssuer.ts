@@ -46,7 +46,11 @@ export function useImport(mount: string) {
       const { data, warnings } = await writeIn('pki', mount, 'intermediate/set-signed', { certificate })
       warn(warnings)
       const id = data.imported_issuers.find((imported) => data.mapping[imported])
-      await finish(id, name, 'The input contains no new certificate that matches a key in this engine. Paste the certificate that the CA issued from this engine’s CSR.')
+      await finish(
+        id,
+        name,
+        'The input contains no new certificate that matches a key in this engine. Paste the certificate that the CA issued from this engine’s CSR.',
+      )
     },
     /** Imports certificates and keys. The name goes to the issuer that has a key, or else to the first. */
     bundle: async (bundle: string, name: string) => {

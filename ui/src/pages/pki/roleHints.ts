@@ -37,15 +37,25 @@ const usageHints: Hints = {
   ext_key_usage: { title: 'Extended key usages', description: 'Such as TimeStamping or OCSPSigning.' },
   ext_key_usage_oids: { title: 'Extended key usage OIDs', description: 'For usages that you cannot enter by name under “Extended key usages”.' },
   policy_identifiers: 'Certificate policies: one OID per line, or a JSON list of objects with oid, cps and notice.',
-  basic_constraints_valid_for_non_ca: { title: 'Add basic constraints', description: 'Adds the basic constraints extension, with CA:FALSE, to each certificate.' },
+  basic_constraints_valid_for_non_ca: {
+    title: 'Add basic constraints',
+    description: 'Adds the basic constraints extension, with CA:FALSE, to each certificate.',
+  },
 }
 
 const otherHints: Hints = {
   ttl: { description: 'Default lifetime. Leave empty or enter 0 to use the engine’s default.', example: '24h or 30d' },
   max_ttl: { description: 'Maximum lifetime that can be requested. Leave empty or enter 0 to use the engine’s maximum.', example: '90d' },
-  not_after: { title: 'Latest expiry date', description: 'A date in UTC. No certificate from this role is valid after that date.', example: '2035-12-31T23:59:59Z' },
+  not_after: {
+    title: 'Latest expiry date',
+    description: 'A date in UTC. No certificate from this role is valid after that date.',
+    example: '2035-12-31T23:59:59Z',
+  },
   not_before_duration: { title: 'Backdate by', description: 'Backdates certificates to allow for clock skew.', example: '30s or 5m' },
-  key_type: { description: 'With “Any”, the role can sign CSRs but cannot generate private keys.', labels: { rsa: 'RSA', ec: 'EC', ed25519: 'Ed25519', any: 'Any' } },
+  key_type: {
+    description: 'With “Any”, the role can sign CSRs but cannot generate private keys.',
+    labels: { rsa: 'RSA', ec: 'EC', ed25519: 'Ed25519', any: 'Any' },
+  },
   no_store: { title: 'Do not store certificates', description: 'Saves space, but you cannot list the certificates or revoke them by serial number.' },
   generate_lease: 'Each certificate gets a lease. Revoking the lease revokes the certificate.',
 }

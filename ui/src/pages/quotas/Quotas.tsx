@@ -40,7 +40,10 @@ export default function Quotas() {
   const mayConfig = useMay('sys/quotas/config', 'read')
   return (
     <div>
-      <PageHead title="Quotas" about="Quotas limit the request rate and the number of leases. If several quotas of one type match a request, the most specific one applies." />
+      <PageHead
+        title="Quotas"
+        about="Quotas limit the request rate and the number of leases. If several quotas of one type match a request, the most specific one applies."
+      />
       <Tabs
         label="About quotas"
         tabs={[

@@ -96,7 +96,8 @@ export function InSnapshot({ children }: { children: (place: Place) => ReactNode
                   children({ snapshot, source, path })
                 ) : (
                   <Unavailable title="This path is not mounted">
-                    To recover from <code className="break">{mount}</code>, first enable a mount at that path. The mount must have the same type as in the snapshot.
+                    To recover from <code className="break">{mount}</code>, first enable a mount at that path. The mount must have the same type as in the
+                    snapshot.
                   </Unavailable>
                 )
               }

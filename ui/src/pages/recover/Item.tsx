@@ -170,7 +170,8 @@ function Effect(props: { source: Source; data: Data; version?: number; live?: Se
         </p>
       ) : source.v2 ? (
         <p>
-          The value in the snapshot from {time} is saved as version {result.version}. That version becomes current, so clients that read this secret get the recovered value.
+          The value in the snapshot from {time} is saved as version {result.version}. That version becomes current, so clients that read this secret get the
+          recovered value.
         </p>
       ) : (
         <p>

@@ -38,7 +38,8 @@ export function RecoverFolder({ snapshot, source, path }: Place) {
         text: (
           <div className="stack-s">
             <p>
-              These secrets are missing, deleted or destroyed in the live data. Recovery restores the values that they had on <Moment at={snapshot.taken_at ?? ''} />:
+              These secrets are missing, deleted or destroyed in the live data. Recovery restores the values that they had on{' '}
+              <Moment at={snapshot.taken_at ?? ''} />:
             </p>
             <Lines label="Secrets to recover" lines={plan.recovered} />
             <Rest tally={plan} />

@@ -69,7 +69,8 @@ function Writer({ kv, path: fixed, folder = '', base, version }: { kv: Kv; path?
       <div className="stack">
         {version < 0 && (
           <Note kind="warn">
-            You can write this secret but not read it. {kv.v2 ? 'If the secret already exists, you must confirm before it is replaced.' : 'If the secret already exists, saving replaces it.'}
+            You can write this secret but not read it.{' '}
+            {kv.v2 ? 'If the secret already exists, you must confirm before it is replaced.' : 'If the secret already exists, saving replaces it.'}
           </Note>
         )}
         {isNew && (

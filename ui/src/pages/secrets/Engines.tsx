@@ -114,7 +114,8 @@ export default function Engines() {
               .then(() => toast(`${ask.path}/ disabled.`))
           }
         >
-          All of the engine’s data is deleted: secrets, keys, roles and configuration. The engine’s leases are revoked, including leases for database credentials. This cannot be undone.
+          All of the engine’s data is deleted: secrets, keys, roles and configuration. The engine’s leases are revoked, including leases for database
+          credentials. This cannot be undone.
         </Confirm>
       )}
     </div>

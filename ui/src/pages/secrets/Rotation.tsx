@@ -73,7 +73,13 @@ function RotationForm({ kv, path, meta, onDone }: Props & { onDone: () => void }
   return (
     <ActForm action="Save" label="Due dates" onSubmit={save} cancel={onDone} disabled={!dirty} unsaved={dirty}>
       <div className="columns">
-        <TextField label="Rotate after" hint="The secret is due for rotation when its current version reaches this age, such as 90d." {...bind('rotate_after')} code autoFocus />
+        <TextField
+          label="Rotate after"
+          hint="The secret is due for rotation when its current version reaches this age, such as 90d."
+          {...bind('rotate_after')}
+          code
+          autoFocus
+        />
         <TextField label="Expires at" hint="A date in UTC, such as 2030-01-31, or an RFC 3339 time." {...bind('expires_at')} code />
       </div>
       <p className="muted">After its due date, a secret is reported as stale, but it can still be read. To remove a setting, leave its field empty.</p>

@@ -144,7 +144,9 @@ function Shown({ kv, path }: { kv: Kv; path: string }) {
                     <div className="card">
                       <Empty icon="trash" title={data.destroyed ? 'This version was destroyed' : 'This version was deleted'}>
                         <p>
-                          {data.destroyed ? 'You can recover this version’s data only from a snapshot.' : 'The data stays in storage until the version is destroyed.'}{' '}
+                          {data.destroyed
+                            ? 'You can recover this version’s data only from a snapshot.'
+                            : 'The data stays in storage until the version is destroyed.'}{' '}
                           <Badge kind={data.destroyed ? 'bad' : 'warn'}>{data.destroyed ? 'destroyed' : 'deleted'}</Badge>
                         </p>
                         {data.destroyed && <RecoverLink kv={kv} path={path} />}

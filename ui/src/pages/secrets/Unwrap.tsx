@@ -28,7 +28,9 @@ export default function Unwrap() {
     } catch (e) {
       setProblem(
         e instanceof ApiError && (e.status === 400 || e.status === 403)
-          ? new Error('This link no longer works: it was already opened, or it has expired. If you have not opened the link before, tell the sender immediately.')
+          ? new Error(
+              'This link no longer works: it was already opened, or it has expired. If you have not opened the link before, tell the sender immediately.',
+            )
           : e,
       )
     }

@@ -37,7 +37,10 @@ export function parseEnv(file: string): Parsed {
     const [, name, gap = ''] = take(assignment) ?? []
     if (!name) throw new Error(`${where} is not in the form NAME=value.`)
     const read = /['"]/.test(text[at] ?? '') ? readQuoted(take) : readBare(gap + (take(restOfLine)?.[1] ?? ''))
-    if (!read) throw new Error(`${where}: the quotes around the value of ${name} do not match. End the value with a matching quote. Only a comment can follow that quote.`)
+    if (!read)
+      throw new Error(
+        `${where}: the quotes around the value of ${name} do not match. End the value with a matching quote. Only a comment can follow that quote.`,
+      )
     if (read.warning) warnings.push(`${where}, ${name}: ${read.warning}`)
     if (values.has(name)) warnings.push(`${where}, ${name}: this key is set more than once. The last value is used.`)
     values.set(name, read.value)
@@ -66,8 +69,10 @@ function readQuoted(take: Take): Value | undefined {
 function readBare(rest: string): Value {
   const value = rest.replace(/[ \t]#[\s\S]*/, '').replace(/^[ \t]+|[ \t\r]+$/g, '')
   if (value.includes('#')) return { value, warning: '“#” was kept as part of the value. To start a comment, put a space before the “#”.' }
-  if (/^`.*`$|^[“”„‘’].*[“”‘’]$/.test(value)) return { value, warning: 'the quotes were kept as part of the value. To quote a value, use straight single quotes.' }
-  if (value !== value.trim()) return { value, warning: 'the value begins or ends with an invisible character, such as a no-break space. That character was kept in the value.' }
+  if (/^`.*`$|^[“”„‘’].*[“”‘’]$/.test(value))
+    return { value, warning: 'the quotes were kept as part of the value. To quote a value, use straight single quotes.' }
+  if (value !== value.trim())
+    return { value, warning: 'the value begins or ends with an invisible character, such as a no-break space. That character was kept in the value.' }
   return { value }
 }
 

@@ -53,7 +53,10 @@ export function dataOf(draft: Draft): { data?: Data; problem?: string } {
   if (unnamed) return { problem: 'A row has a value but no key. Enter a key or remove the row.' }
   // The audit log hashes values but not keys, so PASSWORD=… must not be saved as a key.
   const line = draft.rows.findIndex((r) => r.key !== r.loadedKey && r.key.includes('=') && r.value === '')
-  if (line >= 0) return { problem: `Key ${line + 1} contains “=” and has no value. Move the text after “=” to the value field, because key names appear unhashed in the audit log.` }
+  if (line >= 0)
+    return {
+      problem: `Key ${line + 1} contains “=” and has no value. Move the text after “=” to the value field, because key names appear unhashed in the audit log.`,
+    }
   const twice = used.find((r, i) => used.findIndex((o) => o.key === r.key) !== i)
   if (twice) return { problem: `The key “${twice.key}” exists twice.` }
   try {

@@ -18,7 +18,8 @@ export interface Steps {
 export async function transferFolder(kv: Kv, from: string, to: string, move: Confirmed | undefined, { signal, tell, only }: Steps) {
   const names = only ?? (await below(kv, from, '', signal))
   const sources = new Set(names.map((n) => from + n))
-  if (names.some((n) => sources.has(to + n))) throw new Error('The destination overlaps the source: a copy would get the path of another secret that is being copied. Choose another folder.')
+  if (names.some((n) => sources.has(to + n)))
+    throw new Error('The destination overlaps the source: a copy would get the path of another secret that is being copied. Choose another folder.')
   const each = async (step: Parameters<Steps['tell']>[0], run: (source: string, target: string) => Promise<unknown>) => {
     for (const [i, name] of names.entries()) {
       signal.throwIfAborted()

@@ -101,6 +101,8 @@ async function newer(kv: Kv, path: string): Promise<Seen> {
     const now = await readSecret(kv, path)
     return { data: now.data ?? {}, version: now.version }
   } catch (e) {
-    throw isForbidden(e) ? new Error('There is a secret at this path already, and your policies do not let you read it. The existing secret was not overwritten.') : e
+    throw isForbidden(e)
+      ? new Error('There is a secret at this path already, and your policies do not let you read it. The existing secret was not overwritten.')
+      : e
   }
 }

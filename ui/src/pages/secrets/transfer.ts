@@ -22,7 +22,8 @@ export async function copySecret(kv: Kv, from: string, to: string) {
 export async function moveSecret(kv: Kv, from: string, to: string, confirmed: Confirmed) {
   await checkMovable(kv, from)
   await copySecret(kv, from, to)
-  if (!(await isCopy(kv, from, to))) throw new Error(`${from} changed while it was being copied, so the original and the copy were both kept. Compare the two secrets and delete one of them.`)
+  if (!(await isCopy(kv, from, to)))
+    throw new Error(`${from} changed while it was being copied, so the original and the copy were both kept. Compare the two secrets and delete one of them.`)
   await removeAll(kv, from, confirmed)
 }
 

@@ -36,8 +36,8 @@ function MayWrite({ path, children }: { path: string; children: ReactNode }) {
           children
         ) : (
           <Note>
-            Your token is not allowed to create or change this schedule. Saving a schedule requires “update” and “sudo” at <code>{path}</code>. Ask an administrator for access, or sign
-            in with another token.
+            Your token is not allowed to create or change this schedule. Saving a schedule requires “update” and “sudo” at <code>{path}</code>. Ask an
+            administrator for access, or sign in with another token.
           </Note>
         )
       }

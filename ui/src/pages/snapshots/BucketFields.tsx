@@ -128,7 +128,12 @@ function Timing(props: Props) {
       </Check>
       {draft.onChange && (
         <div className="form-grid">
-          <TextField {...field('delay')} label="Delay after a change" hint="In a large or busy cluster, the actual delay can be longer than this value." required />
+          <TextField
+            {...field('delay')}
+            label="Delay after a change"
+            hint="In a large or busy cluster, the actual delay can be longer than this value."
+            required
+          />
         </div>
       )}
     </Card>

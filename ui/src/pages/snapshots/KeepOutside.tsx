@@ -38,7 +38,10 @@ export function KeepOutside({ name, warnings }: { name: string; warnings: string
           {text}
         </Note>
       ))}
-      <Card title="Keep these outside the cluster" about="A restore needs all three items below. Store them in a password manager or on paper, not only as secrets in this cluster.">
+      <Card
+        title="Keep these outside the cluster"
+        about="A restore needs all three items below. Store them in a password manager or on paper, not only as secrets in this cluster."
+      >
         <Facts
           of={[
             [

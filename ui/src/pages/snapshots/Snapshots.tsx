@@ -45,7 +45,10 @@ function Take() {
         </Button>
       }
     >
-      <p className="muted">A snapshot contains all of the cluster’s data in encrypted form. Restoring a snapshot requires the unseal keys: store the keys separately from the snapshot.</p>
+      <p className="muted">
+        A snapshot contains all of the cluster’s data in encrypted form. Restoring a snapshot requires the unseal keys: store the keys separately from the
+        snapshot.
+      </p>
       {act.problem !== undefined && <Problem error={act.problem} />}
     </Card>
   )
@@ -60,8 +63,8 @@ function Restore() {
   return (
     <Card title="Restore a snapshot">
       <p className="muted">
-        A restore discards all changes made after the snapshot was taken, including new tokens and leases. The nodes may seal, and you may have to sign in again. To restore a single secret,{' '}
-        <Link to="/recover">recover it</Link> instead.
+        A restore discards all changes made after the snapshot was taken, including new tokens and leases. The nodes may seal, and you may have to sign in
+        again. To restore a single secret, <Link to="/recover">recover it</Link> instead.
       </p>
       <div className="field">
         <label htmlFor="snapshot-file">Snapshot file</label>

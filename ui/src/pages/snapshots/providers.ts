@@ -14,7 +14,10 @@ export interface Provider {
 export const providers = {
   r2: {
     label: 'Cloudflare R2',
-    endpoint: { label: 'Account ID or S3 endpoint', hint: 'Copy the account ID from R2’s overview page. If the bucket is restricted to a jurisdiction, such as the EU, paste the bucket’s S3 endpoint instead.' },
+    endpoint: {
+      label: 'Account ID or S3 endpoint',
+      hint: 'Copy the account ID from R2’s overview page. If the bucket is restricted to a jurisdiction, such as the EU, paste the bucket’s S3 endpoint instead.',
+    },
     region: 'auto',
     pathStyle: true,
     keyHint: 'Create an R2 API token with “Object Read & Write” for this bucket only.',

@@ -13,7 +13,11 @@ import { newKeyFields } from './IssueKey'
 const importSchema: Schema = {
   required: ['private_key'],
   properties: {
-    private_key: { type: 'string', description: 'Use the format that ssh-keygen writes. The key must not have a passphrase.', example: '-----BEGIN OPENSSH PRIVATE KEY-----' },
+    private_key: {
+      type: 'string',
+      description: 'Use the format that ssh-keygen writes. The key must not have a passphrase.',
+      example: '-----BEGIN OPENSSH PRIVATE KEY-----',
+    },
   },
 }
 

@@ -71,7 +71,14 @@ function LoginCommand({ keyFile, isNewKey, user }: Files & { user?: string }) {
         Save {isNewKey ? 'both files' : 'the certificate'} in <code>~/.ssh/</code>. SSH finds <code>{keyFile}-cert.pub</code> next to the private key.
       </p>
       <div className="form-grid">
-        <TextField label="Host" hint="This host name is only inserted into the command below." placeholder="host.example.com" value={host} onChange={setHost} code />
+        <TextField
+          label="Host"
+          hint="This host name is only inserted into the command below."
+          placeholder="host.example.com"
+          value={host}
+          onChange={setHost}
+          code
+        />
       </div>
       <Snippet title="Log in" text={isNewKey ? `chmod 600 ${key}\n${login}` : login} />
     </>
@@ -84,7 +91,8 @@ function HostSetup({ keyFile, isNewKey }: Files) {
   return (
     <>
       <p>
-        Save {isNewKey ? 'both files, with mode 600,' : 'the certificate'} in <code>/etc/ssh/</code> on the host. Then add the lines below to sshd_config, and reload sshd.
+        Save {isNewKey ? 'both files, with mode 600,' : 'the certificate'} in <code>/etc/ssh/</code> on the host. Then add the lines below to sshd_config, and
+        reload sshd.
       </p>
       <Snippet title="sshd_config" text={lines.join('\n')} />
     </>

@@ -28,7 +28,10 @@ const common: Hints = {
 const ofCertificates: Hints = {
   allow_user_certificates: 'Sign user keys, so that hosts accept those users.',
   allow_host_certificates: 'Sign host keys, so that clients recognize those hosts.',
-  allowed_domains: { description: 'The domains that host certificates can be issued for, separated by commas. A single * allows any domain.', example: 'example.com' },
+  allowed_domains: {
+    description: 'The domains that host certificates can be issued for, separated by commas. A single * allows any domain.',
+    example: 'example.com',
+  },
   allow_subdomains: 'Allow host names that are subdomains of an allowed domain.',
   allow_bare_domains: 'Allow a host name that exactly matches an allowed domain.',
   allowed_domains_template: { title: 'Templates in allowed domains', description: template },

@@ -23,7 +23,14 @@ export default function StalePage() {
           <ActForm action="Apply" onSubmit={submit}>
             <div className="columns">
               <TextField label="Path" hint="A mount or folder. Leave empty for all." {...bind('path')} code data-search />
-              <TextField label="Days without a read" hint="Enter 0 to skip the check for unread secrets." type="number" min={0} required {...bind('unread_days')} />
+              <TextField
+                label="Days without a read"
+                hint="Enter 0 to skip the check for unread secrets."
+                type="number"
+                min={0}
+                required
+                {...bind('unread_days')}
+              />
               <TextField label="Certificates that expire within" hint="For example 30d." required {...bind('expires_within')} code />
             </div>
           </ActForm>

@@ -94,8 +94,8 @@ export default function Init({ onFounding }: { onFounding: (on: boolean) => void
             </>
           ) : (
             <>
-              All data is encrypted with a key that is split into shares. The threshold is the number of shares needed to unseal a server after each restart. Give each
-              share to a different person.
+              All data is encrypted with a key that is split into shares. The threshold is the number of shares needed to unseal a server after each restart.
+              Give each share to a different person.
             </>
           )}
         </p>

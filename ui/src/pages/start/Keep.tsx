@@ -73,8 +73,8 @@ export function Keep({ founded, onKept }: { founded: Founded; onKept: () => void
         ))}
       </ul>
       <p className="small muted">
-        {founded.recovery ? 'The server is unsealed. The next step is to sign in.' : `Next, enter ${founded.threshold} of the shares to unseal the server.`} Revoke the root
-        token once another way to sign in is set up.
+        {founded.recovery ? 'The server is unsealed. The next step is to sign in.' : `Next, enter ${founded.threshold} of the shares to unseal the server.`}{' '}
+        Revoke the root token once another way to sign in is set up.
       </p>
       <Button look="primary" wide isDisabled={left > 0} onPress={onKept}>
         {left > 0 ? `${left} left to save` : 'Continue'}

@@ -36,9 +36,9 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
   const stop = useRef<AbortController>(undefined)
   const [factor, setFactor] = useState<{ needs: Needs; namespace: string; done: (token: string) => void; cancel: () => void }>()
   const prove: Prove = (needs, namespace) =>
-    new Promise<string>((done, fail) => setFactor({ needs, namespace, done, cancel: () => fail(new Error('Multi-factor authentication was not completed.')) })).finally(() =>
-      setFactor(undefined),
-    )
+    new Promise<string>((done, fail) =>
+      setFactor({ needs, namespace, done, cancel: () => fail(new Error('Multi-factor authentication was not completed.')) }),
+    ).finally(() => setFactor(undefined))
 
   const ways = offered?.length
     ? [...offered, token, { value: other, label: 'Another method', kind, mount: usual.find((w) => w.kind === kind)?.mount ?? kind }]
@@ -145,7 +145,16 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
         />
       )}
       <Credentials way={way} field={field} />
-      {way.value === other && <TextField label="Mount path" hint="The path of the auth method, without the “auth/” prefix." value={mount ?? way.mount} onChange={setMount} code required />}
+      {way.value === other && (
+        <TextField
+          label="Mount path"
+          hint="The path of the auth method, without the “auth/” prefix."
+          value={mount ?? way.mount}
+          onChange={setMount}
+          code
+          required
+        />
+      )}
       <details>
         <summary className="small muted">More options</summary>
         <div className="stack more">
@@ -160,7 +169,11 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
           )}
           <TextField
             label="Namespace"
-            hint={locked ? 'The namespace of your token. Signing in does not change the namespace of the page that you have open.' : 'Leave empty for the root namespace.'}
+            hint={
+              locked
+                ? 'The namespace of your token. Signing in does not change the namespace of the page that you have open.'
+                : 'Leave empty for the root namespace.'
+            }
             value={typed}
             onChange={setTyped}
             onBlur={() => setNamespace(trim(typed))}
@@ -262,11 +275,14 @@ function Credentials({
 function refused(e: unknown, kind: Kind) {
   if (!(e instanceof ApiError)) return e
   if (kind === 'token' && e.status === 403)
-    return new Error('Invalid token. The token may have expired or been revoked. It may also belong to another server or namespace: check the namespace under "More options".')
+    return new Error(
+      'Invalid token. The token may have expired or been revoked. It may also belong to another server or namespace: check the namespace under "More options".',
+    )
   if (kind === 'cert' && e.status === 400)
     return new Error(
       'No role accepts your browser’s certificate, or the browser sent none. Import a certificate that a role accepts, restart the browser, and choose that certificate when asked.',
     )
-  if (e.status === 403 || e.status === 404) return new Error('Sign-in failed. Check your credentials and the mount path. Also check the namespace under "More options".')
+  if (e.status === 403 || e.status === 404)
+    return new Error('Sign-in failed. Check your credentials and the mount path. Also check the namespace under "More options".')
   return e
 }

@@ -39,8 +39,8 @@ export default function Unseal({ status }: { status: SysSealStatus }) {
       <div className="front-card stack">
         <h1>This node was removed</h1>
         <Note kind="bad">
-          This node is no longer part of its cluster and cannot be unsealed. To rejoin, stop the node, delete its data and start the node again. The data is in the subdirectory
-          “strongroom” of the storage directory. If there is no such subdirectory, delete everything in the storage directory.
+          This node is no longer part of its cluster and cannot be unsealed. To rejoin, stop the node, delete its data and start the node again. The data is in
+          the subdirectory “strongroom” of the storage directory. If there is no such subdirectory, delete everything in the storage directory.
         </Note>
       </div>
     )
@@ -62,8 +62,9 @@ export default function Unseal({ status }: { status: SysSealStatus }) {
         <Restoring status={status} />
         {status.migration && (
           <Note kind="warn">
-            The seal in this node’s configuration differs from the cluster’s current seal (<b>{status.type}</b>). Enter the current {auto ? 'recovery' : 'unseal'} key shares
-            to migrate. Do this on every standby first, then step down the active node. The cluster’s seal changes when a migrated node takes over.
+            The seal in this node’s configuration differs from the cluster’s current seal (<b>{status.type}</b>). Enter the current{' '}
+            {auto ? 'recovery' : 'unseal'} key shares to migrate. Do this on every standby first, then step down the active node. The cluster’s seal changes
+            when a migrated node takes over.
           </Note>
         )}
         {auto && !status.migration && !status.restore && !status.warnings?.length && status.progress === 0 && (

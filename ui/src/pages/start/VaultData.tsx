@@ -18,8 +18,8 @@ export default function VaultData({ status }: { status: SysSealStatus }) {
         <>
           <Snippet title="Run on one node" text="vault operator import -in-place" plain />
           <p className="muted">
-            The command asks for {status.t} of the {status.n} {status.recovery_seal ? 'recovery' : 'unseal'} keys and imports from the node with the latest data. Add{' '}
-            <code>-dry-run</code> to see the import report without importing anything.
+            The command asks for {status.t} of the {status.n} {status.recovery_seal ? 'recovery' : 'unseal'} keys and imports from the node with the latest
+            data. Add <code>-dry-run</code> to see the import report without importing anything.
           </p>
           <p className="muted">Your existing keys and tokens keep working after the import. Vault’s files are not changed, so you can roll back.</p>
         </>

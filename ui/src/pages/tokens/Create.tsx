@@ -24,7 +24,9 @@ export function Create() {
           setMade(auth ?? undefined)
         }}
       >
-        <p className="muted">The new token is a child of your token, so revoking your token also revokes the new token. Without “sudo”, you can grant only policies that you have.</p>
+        <p className="muted">
+          The new token is a child of your token, so revoking your token also revokes the new token. Without “sudo”, you can grant only policies that you have.
+        </p>
         <div className="form-grid">
           <TextField label="Name" hint="Shown in the audit log." value={values.name} onChange={set('name')} />
           <TextArea

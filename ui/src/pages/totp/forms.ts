@@ -17,7 +17,12 @@ const generate: Schema = {
   properties: {
     ...common,
     key_size: { type: 'integer', default: 20, description: 'Length of the generated secret, from 16 to 512 bytes.' },
-    exported: { type: 'boolean', title: 'Show the QR code', default: true, description: 'If this is off, the secret is never shown, so only this server can generate the codes.' },
+    exported: {
+      type: 'boolean',
+      title: 'Show the QR code',
+      default: true,
+      description: 'If this is off, the secret is never shown, so only this server can generate the codes.',
+    },
   },
 }
 
@@ -27,7 +32,8 @@ const imported: Schema = {
     key: {
       type: 'string',
       title: 'URL or secret',
-      description: 'An otpauth:// URL, or the Base32 secret from the service that issued the key. If you enter a URL, its parameters override the other fields in this form.',
+      description:
+        'An otpauth:// URL, or the Base32 secret from the service that issued the key. If you enter a URL, its parameters override the other fields in this form.',
       input: SecretField,
     },
     ...common,

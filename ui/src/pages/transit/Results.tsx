@@ -10,7 +10,11 @@ export function Results({ result, isDataKey, base64 }: { result: TransitResult; 
   const name = isDataKey ? 'Key, in base64' : decoded === undefined ? 'Plaintext, in base64' : 'Plaintext'
   return (
     <div className="stack" role="status">
-      {valid !== undefined && <Note kind={valid ? 'good' : 'bad'}>{valid ? 'The signature or HMAC is valid for this input and key.' : 'The signature or HMAC is not valid for this input and key.'}</Note>}
+      {valid !== undefined && (
+        <Note kind={valid ? 'good' : 'bad'}>
+          {valid ? 'The signature or HMAC is valid for this input and key.' : 'The signature or HMAC is not valid for this input and key.'}
+        </Note>
+      )}
       {ciphertext && <Result name="Ciphertext" text={ciphertext} />}
       {plaintext !== undefined && <Result key={plaintext} secret name={name} text={decoded ?? plaintext} />}
       {signature && <Result name="Signature" text={signature} />}

@@ -29,7 +29,9 @@ export default function Health() {
   const tooOld = isMissing(history.error)
   return (
     <div className="stack health">
-      {tooOld && <Note kind="warn">The node that responded runs an older release, which keeps no metrics history. Upgrade all nodes to keep the charts current.</Note>}
+      {tooOld && (
+        <Note kind="warn">The node that responded runs an older release, which keeps no metrics history. Upgrade all nodes to keep the charts current.</Note>
+      )}
       {tooOld ? history.data && <Dashboard history={history.data} /> : <Loaded of={history}>{(data) => <Dashboard history={data} />}</Loaded>}
     </div>
   )
