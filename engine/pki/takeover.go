@@ -325,7 +325,7 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 
 // importRevocation adds a revoked certificate to the CRL, even if this server cannot parse or verify the certificate (for example,
 // because of a SHA-1 signature). If the revocation record is unreadable, the whole mount is left out of the import. If the mount were
-// imported, its next CRL would omit the certificate, and clients would accept it again.
+// imported, its next CRL would omit the certificate, and clients would accept that certificate again.
 func (all importedCAs) importRevocation(ctx context.Context, from takeover.Source, into takeover.Target, key string, crlNumber int64) error {
 	value, err := from.Get(key)
 	if err != nil {

@@ -206,8 +206,8 @@ func unescapeNewlines(text string) string {
 	return strings.ReplaceAll(text, `\n`, "\n")
 }
 
-// setKey sets r's key pair. The caller's public key is in public. If that is empty, setKey derives the public
-// key from signer.
+// setKey sets r's key pair. The "public" argument is the public key that the client sent. If that argument is empty, setKey derives
+// the public key from signer.
 func (r *caRecord) setKey(signer crypto.Signer, public string) error {
 	derived, err := ssh.NewPublicKey(signer.Public())
 	if err != nil {

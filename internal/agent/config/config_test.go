@@ -189,7 +189,7 @@ func TestNamespaces(t *testing.T) {
 	}
 }
 
-// Different auth settings have different fingerprints, so they do not share a disk cache.
+// Different auth method settings have different fingerprints, so they do not share a disk cache.
 func TestLogin(t *testing.T) {
 	seen := map[string]string{}
 	for _, text := range []string{"role = \"a\"", "role = \"b\"", "role = \"a\"\ntoken_path = \"p\""} {

@@ -18,7 +18,7 @@ import (
 type Options struct {
 	Mode         os.FileMode // 0 keeps the existing file's mode; a new file gets 0644
 	NoAccess     bool        // makes a Mode of 0 mean "no permissions" instead of the default
-	Owner, Group int         // -1 keeps the existing file's ID; a new file gets the agent's UID or GID
+	Owner, Group int         // -1 keeps the existing file's UID or GID; a new file gets the agent's UID or GID
 	CreateDirs   bool        // create missing directories
 	Backup       bool        // keep the previous file as PATH.bak
 }

@@ -272,9 +272,9 @@ func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer 
 	return false
 }
 
-// Wake rereads the secrets at eventPath, except for leased secrets. It refreshes the lists of eventPath's parents. An empty
-// eventPath matches every path. Every call also retries missing or denied secrets that have never been read, because their event
-// paths may still be unknown.
+// Wake rereads the secrets at eventPath, except for leased secrets. It also repeats the list requests for eventPath's parents.
+// An empty eventPath matches every path. Every call also retries missing or denied secrets that have never been read successfully,
+// because their event paths may still be unknown.
 func (s *Store) Wake(eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

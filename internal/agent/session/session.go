@@ -253,8 +253,8 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 // loginGrace is how long a login in flight may continue after a reload or an exit was requested.
 const loginGrace = 2 * time.Second
 
-// attemptLogin logs in once. If ctx is canceled, the request continues for up to loginGrace. A second attempt could fail, because
-// the server may already have consumed the secret ID.
+// attemptLogin logs in once. If ctx is canceled, the request continues for up to loginGrace. The server may already have consumed
+// the secret ID, so an aborted login might be impossible to repeat.
 func (s *Session) attemptLogin(ctx context.Context) (*api.Secret, error) {
 	request, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()

@@ -167,7 +167,7 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 		return false, err
 	}
 	m.prune(ctx, listedAll, m.path+name, names)
-	if m.qualifiedType() != m.mountType && name != "crls/" { // in auth methods only, report objects that the old server lacks; CRLs grant no access
+	if m.qualifiedType() != m.mountType && name != "crls/" { // in auth methods, report objects that the old server lacks; skip CRLs, which grant no access
 		reportTargetOnly(ctx, m.namespaceCopy, listedAll, m.path+name, names)
 	}
 	return listedAll && !failed.Load(), nil

@@ -178,8 +178,8 @@ func (v *Volume) Notice() *Notice {
 		"When every node runs Strongroom, run \"vault operator import -in-place\" on one node, with Vault's %s keys.", v.root, v.data.storage, v.data.keyType())}
 }
 
-// CheckJoin returns an error if this node has Vault data that the cluster to join did not import. The origin argument identifies
-// the imported data. If the node joined, that data would not be served.
+// CheckJoin returns an error if this node has Vault data that the inviting cluster did not import. If the node joined, its Vault data
+// would not be served. The origin argument identifies the data that the cluster imported.
 func (v *Volume) CheckJoin(origin *member.Origin) error {
 	var text string
 	switch {

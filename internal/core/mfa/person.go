@@ -69,7 +69,7 @@ func (f *factor) mergedFlag() *bool {
 	return &f.secret.Merged
 }
 
-// factor returns the user's factor for m, or nil. A factor from an entity that was merged into the user's is valid
+// factor returns the user's factor for m, or nil. If another entity was merged into the user's entity, that entity's factor is valid
 // only if the factor's Merged flag is set. Earlier releases left unflagged factors in storage, even after an administrator had reset
 // the user's factors.
 func (p Person) factor(ctx context.Context, m Method) (*factor, error) {

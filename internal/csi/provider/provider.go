@@ -214,7 +214,8 @@ func (p *Provider) closeVolume(v *cachedVolume, revoke bool) {
 	}
 }
 
-// Until ctx is done, Run revokes the leases of deleted pods. When Run stops, it does not revoke the leases of pods that still exist.
+// Run revokes the leases of deleted pods, and returns when ctx is done. When Run stops, it does not revoke the leases of pods that
+// still exist.
 func (p *Provider) Run(ctx context.Context) {
 	ticker := time.NewTicker(sweepInterval)
 	defer ticker.Stop()

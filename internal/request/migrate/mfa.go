@@ -160,7 +160,7 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 	for id, settings := range e.secrets {
 		m, ok := r.mfaMethods[id]
 		if !ok {
-			continue // the method was deleted, or is already reported as skipped
+			continue // the method was deleted, or is already reported as not imported
 		}
 		var stored struct{ Key string }
 		for _, n := range r.namespaces { // the key is stored in the entity's namespace or in an ancestor

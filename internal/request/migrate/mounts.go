@@ -62,8 +62,8 @@ func unknownTuningReason(m *oldMount) string {
 	return fmt.Sprintf("it has tuning settings that this server does not support: %s. These settings may restrict access. Reset them on the old server, and import again", strings.Join(m.Config.unknown, ", "))
 }
 
-// tuneBuiltin applies the settings of m to one of the server's built-in mounts. That mount does not need m's UUID,
-// because no engine imports data into it.
+// tuneBuiltin applies the settings of m to one of the server's built-in mounts. The built-in mount keeps its own UUID,
+// because its data is not imported through a takeover.Importer.
 func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) error {
 	if len(m.Config.unknown) > 0 { // a built-in mount cannot be left out of the import
 		return engine.Invalidf("nothing was imported: the built-in mount %s%s cannot be skipped, and %s", ns.path, e.Path, unknownTuningReason(m))

@@ -106,8 +106,8 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 	return nil
 }
 
-// storePolicy stores a policy. It fails the import if this cluster has a different policy with that name. Otherwise, existing
-// or imported tokens would get the wrong rules. But if this cluster's default policy is unmodified, storePolicy replaces it.
+// storePolicy stores a policy. It fails the import if this cluster has a different policy with that name. Keeping either policy
+// would give some tokens the wrong rules. But if this cluster's default policy is unmodified, storePolicy replaces it.
 func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Store, name, text string) error {
 	existing, found, err := acls.Text(ctx, tx, name)
 	if err != nil {

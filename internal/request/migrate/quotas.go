@@ -48,7 +48,7 @@ func (q *oldQuota) rule() quota.Rule {
 	return rule
 }
 
-// reportQuotas reports the quotas as skipped. Quotas apply to the whole cluster, so an import into a non-root namespace skips them.
+// reportQuotas reports the quotas as not imported. Quotas apply to the whole cluster, so an import into a non-root namespace skips them.
 func (r *importRun) reportQuotas() error {
 	for key, err := range r.snapshot.ListKeys("sys/quotas/") {
 		if err != nil {
