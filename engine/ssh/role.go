@@ -210,7 +210,7 @@ var listTemplate = regexp.MustCompile(`^\{\{\s*identity\.(entity|groups\.(ids|na
 	`^\{\{\s*identity\.entity\.aliases\.[^.{}]+\.custom_metadata\.[^{}]+\}\}$`)
 
 // splitValue returns the names in value, which is the result of expanding the templates in entry. It splits value at commas only
-// if the entry matches listTemplate. Otherwise a user who registers as "eve,root" with an identity provider would get a
+// if the entry matches listTemplate. Without that rule, a user who registers as "eve,root" with an identity provider would get a
 // certificate for root.
 func splitValue(entry, value string) []string {
 	if listTemplate.MatchString(entry) {

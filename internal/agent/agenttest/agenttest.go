@@ -19,7 +19,7 @@ import (
 	"time"
 )
 
-// Duration is how long a test should run a client against a Fault. The Fault's request limits are totals for this period.
+// Duration is how long a test should run a client while the server injects a Fault. The Fault's request limits are totals for this period.
 const Duration = 10 * time.Minute
 
 // Response returns the status and body for one request. A string is sent as it is, anything else as JSON.
@@ -178,8 +178,8 @@ func (s *Server) Counts() (logins, secrets, renewals int) {
 	return s.logins, s.secrets, s.renewals
 }
 
-// Check fails the test if the client exceeded the limits of the Fault. It also fails the test if the client gave up: if the Fault
-// allows retries, the client must retry.
+// Check fails the test if the client exceeded the limits of the Fault. If the Fault allows retries, Check also requires the
+// client to retry.
 func (s *Server) Check(t testing.TB) {
 	t.Helper()
 	logins, secrets, renewals := s.Counts()

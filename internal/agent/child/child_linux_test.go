@@ -81,7 +81,7 @@ func TestForwardToAShellLine(t *testing.T) {
 }
 
 // A forwarded signal kills a wrapper process and orphans its children. Stop finds those children even if the wrapper has no
-// process group of its own. The wrapper has none when the agent runs in a terminal.
+// process group of its own. That is the case when the agent runs in a terminal.
 func TestStopAfterAForwardedSignal(t *testing.T) {
 	p, workerRuns := startScript(t, "sh app; true", Options{})
 	before := workerRuns()

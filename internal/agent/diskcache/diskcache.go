@@ -28,7 +28,7 @@ const (
 	fileName          = "agent-cache" // name of the cache file in the configured directory
 	minSaveDelay      = 200 * time.Millisecond
 	tokenPollInterval = 5 * time.Second // how often to check whether Kubernetes has rotated the token
-	claimWindow       = time.Minute     // how long the previous agent's records are kept, unless they are replaced earlier
+	claimWindow       = time.Minute     // how long after a restart the records from before the restart are kept
 )
 
 // File stores records by name. A nil File stores nothing.

@@ -49,8 +49,8 @@ type Session struct {
 	sinksWritten chan struct{} // closed once a token has been written to every sink
 }
 
-// New returns a session for the auth method of c. previous is the session from before a reload, or nil. If the auth method
-// settings have not changed, the new session keeps the previous token and credentials, because a new login might fail. For
+// New returns a session for the configured auth method. After a reload, previous is the old session; otherwise it is nil. If the auth
+// method settings have not changed, the new session keeps the previous token and credentials, because a new login might fail. For
 // example, a secret ID may be single-use, and its file may have been deleted. Metrics are registered in r, with name as their
 // prefix.
 func New(c *config.Config, previous *Session, r *metrics.Registry, name string, logger hclog.Logger) (*Session, error) {

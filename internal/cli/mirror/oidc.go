@@ -5,7 +5,7 @@ import (
 	"net/url"
 )
 
-// oidcCopy copies a namespace's objects below identity/oidc.
+// oidcCopy copies the identity/oidc objects of one namespace.
 type oidcCopy struct{ *namespaceCopy }
 
 // copyOIDC copies the settings of identity tokens and OIDC providers. It does not copy private signing keys or client secrets,

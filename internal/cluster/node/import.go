@@ -37,8 +37,8 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 	return report, lost(asRequestError(err))
 }
 
-// checkMembersCanMerge returns an error if a member runs an earlier release. That member would halt at the Raft entry that commits
-// the import. Members that are down cannot be checked. If an unchecked member runs an earlier release, it halts at that entry until
+// checkMembersCanMerge returns an error if a member runs a release without atomic imports. That member would halt at the Raft entry that commits
+// the import. Members that are down cannot be checked. If an unchecked member runs such a release, it halts at that entry until
 // it is upgraded.
 func (s *Snapshots) checkMembersCanMerge(ctx context.Context) error {
 	m := s.node.Member()

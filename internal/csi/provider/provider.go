@@ -27,7 +27,7 @@ import (
 const (
 	// mountTimeout limits the duration of one Mount request. After a timeout, the driver retries.
 	mountTimeout = 20 * time.Second
-	// eventTimeout bounds how long a mount waits for its Kubernetes event to be recorded.
+	// eventTimeout bounds how long a Mount call waits while it records a Kubernetes Event.
 	eventTimeout = 5 * time.Second
 	// sweepInterval is how often to check for deleted pods.
 	sweepInterval = 30 * time.Second

@@ -24,7 +24,7 @@ type Spec struct {
 	Audience  string      // audience of the service account token; empty means the API server's audience
 	Mode      os.FileMode // for files without filePermission; 0 means DefaultMode
 	Objects   []Object
-	CertStamp string // set by Pool.Join
+	CertStamp string // version of the certificate files; set by Pool.Join
 
 	slots chan struct{} // set by Pool.Join
 }

@@ -155,7 +155,7 @@ func (r tokenImporter) importProof(ctx context.Context, tx *storage.Tx, ns *oldN
 // maxTTL returns the maximum lifetime, in seconds, of a token or lease that the mount e issued. ownLimit is the maximum that is set
 // on the token or lease itself, or 0 if none is set.
 //
-// A mount without its own max_lease_ttl used the limit in the old server's configuration file. That file is not imported, so we
+// On the old server, the configuration file supplied the default max_lease_ttl of each mount. That file is not imported, so we
 // know only that the old limit was at least as long as the granted lifetime. maxTTL therefore uses this server's limit or the
 // granted lifetime, whichever is longer. This keeps a renewal from shortening the lifetime.
 func (r tokenImporter) maxTTL(e *mount.Entry, granted, ownLimit int64) int64 {

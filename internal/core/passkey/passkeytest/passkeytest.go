@@ -28,7 +28,7 @@ type Device struct {
 
 var encode = base64.RawURLEncoding.EncodeToString
 
-// Make creates a passkey, and returns the response to the registration options.
+// Make creates a passkey from the registration options, and returns the authenticator's response.
 func (d *Device) Make(t testing.TB, options map[string]any) string {
 	t.Helper()
 	var err error
