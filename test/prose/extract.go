@@ -66,7 +66,7 @@ func docs(file string, content []byte) ([]passage, error) {
 // messages extracts the strings that the product shows: errors, warnings, log lines, help texts and the web UI's text.
 func messages(file string, content []byte) ([]passage, error) {
 	switch {
-	case strings.Contains(file, "test/"), strings.HasSuffix(file, "_test.go"), strings.Contains(file, ".test."):
+	case strings.Contains(file, "test/"), strings.HasSuffix(file, "_test.go"), strings.Contains(file, ".test."), strings.HasSuffix(file, ".check.ts"):
 		return nil, nil
 	case strings.HasPrefix(file, "ui/src/") && strings.Contains(path.Ext(file), ".ts") && path.Base(file) != "generated.ts":
 		return uiMessages(file, string(content)), nil
