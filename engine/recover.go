@@ -54,7 +54,7 @@ const (
 func (r Recovered) Writes() bool { return r.Outcome == Created || r.Outcome == Updated }
 
 // ErrNothingToRecover: the snapshot has no value at the path. The command line matches the words before the colon.
-var ErrNothingToRecover = Invalidf("nothing to recover: the snapshot has no value at this path. List the folder in the snapshot, or load an earlier snapshot")
+var ErrNothingToRecover = Invalidf("nothing to recover: the snapshot has no value at this path. Check the path by listing its folder in the snapshot, or load an earlier snapshot")
 
 // Compare returns the result of replacing live with old, by their JSON forms. live is ignored unless it exists.
 func (s Source) Compare(exists bool, live, old any) (Recovered, error) {

@@ -242,7 +242,7 @@ func (w configWorld) testRefusals(t *testing.T) {
 	w.server.write(t, "refused/keys/k", nil)
 	for i, c := range [][3]string{
 		{"path: auth/kubernetes/role/typo, data: {bound_service_account_names: a, bound_service_account_namespaces: a, token_bound_cidr: 10.0.0.0/8}", "InvalidSpec", "no parameter token_bound_cidr"},
-		{"path: refused/keys/k/rotate", "InvalidSpec", "does not support both writes and reads"},
+		{"path: refused/keys/k/rotate", "InvalidSpec", "the path must support both writes and reads"},
 		{"path: secret/data/a, data: {data: {a: b}}", "InvalidSpec", "VaultPushSecret"},
 		{"path: refused/../sys/seal", "InvalidSpec", "has an invalid segment"},
 		{"path: sys/mounts/refused/tune", "InvalidSpec", "use the mount's own path"},

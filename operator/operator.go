@@ -242,7 +242,7 @@ func share(mgr manager.Manager, hub *instant.Hub, options Options) error {
 	if identity == "" {
 		host, err := os.Hostname()
 		if err != nil {
-			return fmt.Errorf("choose a name for this replica: %w", err)
+			return fmt.Errorf("cannot get the host name to identify this replica: %w", err)
 		}
 		identity = host + "_" + rand.Text()
 	}

@@ -23,7 +23,7 @@ func testRollouts(t *testing.T, w *world) {
 	w.status(t, vss, namespace, "target", "Valid", "holds version 1")
 	w.vault.KV.Put("secret/rollouts", map[string]any{"A": canary + "2"})
 	w.holds(t, namespace, "target", map[string]string{"A": canary + "2"})
-	w.status(t, vss, namespace, "target", v1beta1.ReasonRestartFailed, "cannot restart argo.Rollout one: the cluster has no workloads of this kind")
+	w.status(t, vss, namespace, "target", v1beta1.ReasonRestartFailed, "cannot restart argo.Rollout one: the cluster does not recognize this workload kind")
 
 	w.kubectl(t, "", "apply", "-f", "testdata/rollouts.yaml")
 	w.kubectl(t, "", "wait", "--for=condition=Established", "crd/rollouts.argoproj.io")

@@ -208,7 +208,7 @@ func Folders(to *[]string) Setter {
 		}
 		for _, path := range list {
 			if !filepath.IsAbs(path) || filepath.Clean(path) == "/" {
-				return f.Errorf("%q is not an absolute directory path", path)
+				return f.Errorf("%q must be the absolute path of a directory other than /", path)
 			}
 		}
 		*to = append([]string{}, list...)

@@ -32,7 +32,7 @@ func (d *Decoder) Mode(to *fs.FileMode) Setter {
 			if guessed {
 				d.Warnf("%s at %s is written as a decimal number, but is read as octal: write \"0%s\"", f.Name, f.At, text)
 			} else if f.Number && mode&0o022 != 0 && text[0] != '0' {
-				d.Warnf("%s at %s is a decimal number, and the resulting mode gives other users write access: if that is intended, write \"%04o\"", f.Name, f.At, uint32(mode))
+				d.Warnf("%s at %s is read as decimal, not octal, and so gives other users write access: if that is intended, write \"%04o\"", f.Name, f.At, uint32(mode))
 			}
 			return mode, err
 		})(f)

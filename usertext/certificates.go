@@ -151,7 +151,7 @@ func CRLs(text string) ([]*x509.RevocationList, error) {
 func parseCRL(der []byte) (*x509.RevocationList, error) {
 	var signed struct{ Body, Algorithm, Signature asn1.RawValue }
 	if rest, err := asn1.Unmarshal(der, &signed); err != nil || len(rest) > 0 || len(signed.Body.Bytes) == 0 {
-		return nil, errors.New("the CRL is not exactly one signed ASN.1 structure")
+		return nil, errors.New("the CRL is malformed or has trailing data")
 	}
 	if signed.Body.Bytes[0] == asn1.TagInteger {
 		return x509.ParseRevocationList(der)

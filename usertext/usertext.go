@@ -71,7 +71,7 @@ func notUTF8(content []byte) error {
 	if bytes.IndexByte(content, 0) >= 0 {
 		return errors.New("the input is binary, not text")
 	}
-	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8 (it may be Windows-1252 or Latin-1)", line(string(content[:at])))
+	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8 (its current encoding may be Windows-1252 or Latin-1)", line(string(content[:at])))
 }
 
 // line is the number of the line that follows text, from 1.

@@ -14,7 +14,7 @@ type Destination struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	Name string `json:"name"`
-	// Create makes the operator create and own the Secret. By default, deleting the resource then deletes the Secret too. If
+	// Create makes the operator create and own the Secret. By default, an owned Secret is deleted with the resource. If
 	// create is false, the Secret must already exist, and only its data is written.
 	// +optional
 	// +kubebuilder:default=false
@@ -94,7 +94,7 @@ type Template struct {
 // TransformationRef names a SecretTransformation.
 type TransformationRef struct {
 	// Namespace of the SecretTransformation. Default: the namespace of this resource. A SecretTransformation in another
-	// namespace must list this namespace in its spec.allowedNamespaces.
+	// namespace must list this resource's namespace in its spec.allowedNamespaces.
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
 	// Name of the SecretTransformation.
@@ -117,7 +117,7 @@ type TemplateRef struct {
 	// template's name field.
 	// +kubebuilder:validation:MinLength=1
 	Name string `json:"name"`
-	// KeyOverride is the Secret key under which the rendered template is stored. Default: the key that the template has in the
+	// KeyOverride is the Secret key under which the rendered template is stored. Default: the template's key in the
 	// SecretTransformation's spec.templates.
 	// +optional
 	KeyOverride string `json:"keyOverride,omitempty"`
@@ -157,8 +157,8 @@ type RestartPolicy struct {
 
 // SyncConfig is accepted so that existing manifests can be applied. It has no effect.
 type SyncConfig struct {
-	// InstantUpdates is accepted but has no effect. The operator always subscribes to the server's events if it can, in addition
-	// to polling.
+	// InstantUpdates is accepted but has no effect. In addition to polling, the operator always subscribes to the server's events
+	// if it can.
 	// +optional
 	InstantUpdates bool `json:"instantUpdates,omitempty"`
 }
@@ -173,8 +173,8 @@ type SyncStatus struct {
 	// NextSyncTime is when the source will be checked next. It is set only if the next check is more than a minute away.
 	// +optional
 	NextSyncTime *metav1.Time `json:"nextSyncTime,omitempty"`
-	// Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token may not subscribe
-	// to events, or if the server does not support events.
+	// Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token is not allowed to
+	// subscribe to events, or if the server does not support events.
 	// +optional
 	Updates string `json:"updates,omitempty"`
 	// SecretVersion shows which version of the server's secret the target contains. It is empty if the engine has no versions.
@@ -199,16 +199,16 @@ type SyncStatus struct {
 	// contacting the server. The HMAC key is stored in an annotation on the target.
 	// +optional
 	SecretMAC string `json:"secretMAC,omitempty"`
-	// LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now annotation that the operator acted on.
+	// LastSyncRequest is the value that the secrets.hashicorp.com/sync-now annotation had when the operator last acted on it.
 	// +optional
 	LastSyncRequest string `json:"lastSyncRequest,omitempty"`
 	// RestartedMAC is an HMAC-SHA-256 of the data that the Secret had when the workloads in rolloutRestartTargets were last
-	// restarted. Before the first restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a
-	// restart.
+	// restarted. Before the first restart, it is the HMAC of the initial data. The HMAC covers only the Secret's keys that
+	// trigger a restart (see restartPolicy.keys).
 	// +optional
 	RestartedMAC string `json:"restartedMAC,omitempty"`
-	// RestartingMAC is the HMAC of the Secret's data for a restart in progress, in which some workloads have not been restarted
-	// yet. The restart is retried with the same lastRestartTime, so that no workload restarts twice.
+	// RestartingMAC is the HMAC of the Secret's data that triggered the current restart. It is set until all workloads have been
+	// restarted. A retry patches the workloads with the same timestamp (lastRestartTime), so that no workload restarts twice.
 	// +optional
 	RestartingMAC string `json:"restartingMAC,omitempty"`
 	// RestartedVersion is the value that secretVersion had when the workloads were last restarted.
@@ -230,7 +230,7 @@ const (
 	// DryRunAnnotation turns on a dry run when set to "true" on a resource. The operator then reports changes instead of making
 	// them.
 	DryRunAnnotation = Group + "/dry-run"
-	// SyncNowAnnotation on a resource triggers an immediate sync whenever its value changes. The operator then copies the value
+	// SyncNowAnnotation syncs a resource immediately whenever the annotation's value changes. The operator then copies the value
 	// to status.lastSyncRequest.
 	SyncNowAnnotation = Group + "/sync-now"
 	// AcceptAnnotation on a Namespace lets resources in other namespaces write Secrets to the annotated Namespace. The value
@@ -240,7 +240,7 @@ const (
 	SourceAnnotation = Group + "/source"
 	// MACKeyAnnotation on a target holds the HMAC key for status.secretMAC.
 	MACKeyAnnotation = Group + "/mac-key"
-	// OwnerLabel on a target holds the UID of the resource that wrote the target.
+	// OwnerLabel holds the UID of the resource that wrote the labeled object.
 	OwnerLabel = Group + "/vso-ownerRefUID"
 	// RestartedAtAnnotation on a workload's pod template holds the time of the workload's last restart.
 	RestartedAtAnnotation = "vso." + Group + "/restartedAt"

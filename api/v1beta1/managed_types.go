@@ -14,7 +14,7 @@ const (
 // +kubebuilder:validation:XValidation:rule="has(self.__namespace__) ? has(oldSelf.__namespace__) && self.__namespace__ == oldSelf.__namespace__ : !has(oldSelf.__namespace__)",message="namespace cannot be changed: create another resource instead"
 type ManagedSpec struct {
 	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
-	// must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
+	// must allow this namespace. Default: the VaultAuth named "default" in the operator's namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
@@ -62,18 +62,18 @@ type SecretKeyRef struct {
 	Key string `json:"key"`
 }
 
-// ManagedStatus reports whether the server matches a VaultPolicy, VaultAuthRole or VaultConfig.
+// ManagedStatus reports whether the server is in sync with the spec of a VaultPolicy, VaultAuthRole or VaultConfig.
 type ManagedStatus struct {
 	Status `json:",inline"`
-	// LastSyncTime is when the server was last known to match the spec. The operator updates this field after a write, and
-	// otherwise every five minutes.
+	// LastSyncTime is when the server was last known to match the spec. The operator updates this field when it writes to
+	// the server, and otherwise every five minutes.
 	// +optional
 	LastSyncTime *metav1.Time `json:"lastSyncTime,omitempty"`
-	// LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now annotation that the operator acted on.
+	// LastSyncRequest is the value that the secrets.hashicorp.com/sync-now annotation had when the operator last acted on it.
 	// +optional
 	LastSyncRequest string `json:"lastSyncRequest,omitempty"`
-	// Claim is the path on the server that this resource manages or wants to manage. Claim is set only if the token that the
-	// operator obtains for this resource may write to that path.
+	// Claim is the path on the server that this resource manages or wants to manage. The operator logs in for this resource,
+	// and sets Claim only if the resulting token is allowed to write to that path.
 	// +optional
 	Claim *PathClaim `json:"claim,omitempty"`
 	// Applied describes the last successful write.
@@ -119,8 +119,8 @@ type AppliedWrite struct {
 	// change on the server.
 	// +optional
 	WriteOnlyFields []string `json:"writeOnlyFields,omitempty"`
-	// ServerFields tracks fields that the spec omits, by storing a hash of each field's value on the server. Fields that have
-	// their default value are left out.
+	// ServerFields tracks fields that the spec omits. It holds a hash of the server's value for each field. No hash is stored
+	// for a field that has its default value.
 	// +optional
 	ServerFields map[string]string `json:"serverFields,omitempty"`
 }

@@ -16,11 +16,11 @@ const (
 	ReasonServerSealed           = "ServerSealed"           // sealed or not yet initialised
 	ReasonServerUnreachable      = "ServerUnreachable"      // the server did not respond, or does not speak Vault's API
 	ReasonTemplateError          = "TemplateError"          // the data of the Secret cannot be rendered
-	ReasonTargetConflict         = "TargetConflict"         // the target Secret belongs to someone else
+	ReasonTargetConflict         = "TargetConflict"         // this resource does not own the target Secret
 	ReasonTargetRefused          = "TargetRefused"          // the API server rejects the rendered Secret
 	ReasonInvalidSpec            = "InvalidSpec"            // the resource's spec is invalid
 	ReasonServiceAccountNotFound = "ServiceAccountNotFound" // no such service account in the namespace
-	ReasonNamespaceNotAllowed    = "NamespaceNotAllowed"    // a reference or copy across namespaces is not allowed
+	ReasonNamespaceNotAllowed    = "NamespaceNotAllowed"    // the resource is not allowed to refer to, or copy into, the other namespace
 	ReasonConnectionNotFound     = "ConnectionNotFound"     // vaultConnectionRef refers to a missing resource
 	ReasonAuthNotFound           = "AuthNotFound"           // vaultAuthRef refers to a missing resource
 	ReasonAuthGlobalNotFound     = "AuthGlobalNotFound"     // vaultAuthGlobalRef refers to a missing resource
@@ -47,7 +47,7 @@ type Status struct {
 
 // Values of SyncStatus.Updates. That field shows how the operator detects changes on the server.
 const (
-	UpdatesEvents  = "Events"  // the server's events report changes immediately; occasional polls are a fallback
+	UpdatesEvents  = "Events"  // the server reports changes immediately through events; occasional polls are a fallback
 	UpdatesPolling = "Polling" // the operator reads the source once per refreshAfter interval
 )
 

@@ -15,8 +15,8 @@ const (
 // VaultAuthGlobal.
 type VaultAuthSpec struct {
 	// VaultConnectionRef names a VaultConnection in this namespace. Use NAMESPACE/NAME for a VaultConnection in another
-	// namespace; that VaultConnection must allow this namespace. Default: the VaultAuthGlobal's connection, or else the
-	// VaultConnection named default in the operator's namespace.
+	// namespace; that VaultConnection must allow this VaultAuth's namespace. Default: the VaultAuthGlobal's connection, or
+	// else the VaultConnection named "default" in the operator's namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	VaultConnectionRef string `json:"vaultConnectionRef,omitempty"`
@@ -49,19 +49,19 @@ type VaultAuthSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxItems=256
 	AllowedNamespaces []string `json:"allowedNamespaces,omitempty"`
-	// Kubernetes holds the settings of method kubernetes.
+	// Kubernetes holds the settings for the kubernetes auth method.
 	// +optional
 	Kubernetes *KubernetesAuth `json:"kubernetes,omitempty"`
-	// JWT holds the settings of method jwt.
+	// JWT holds the settings for the jwt auth method.
 	// +optional
 	JWT *JWTAuth `json:"jwt,omitempty"`
-	// AppRole holds the settings of method appRole.
+	// AppRole holds the settings for the appRole auth method.
 	// +optional
 	AppRole *AppRoleAuth `json:"appRole,omitempty"`
-	// AWS holds the settings of method aws, which this operator does not support.
+	// AWS holds the settings for the aws auth method, which this operator does not support.
 	// +optional
 	AWS *AWSAuth `json:"aws,omitempty"`
-	// GCP holds the settings of method gcp, which this operator does not support.
+	// GCP holds the settings for the gcp auth method, which this operator does not support.
 	// +optional
 	GCP *GCPAuth `json:"gcp,omitempty"`
 	// StorageEncryption is accepted but has no effect, because this operator keeps tokens only in memory.
@@ -69,7 +69,7 @@ type VaultAuthSpec struct {
 	StorageEncryption *StorageEncryption `json:"storageEncryption,omitempty"`
 }
 
-// KubernetesAuth logs in with a short-lived token of a service account.
+// KubernetesAuth logs in with a short-lived service account token.
 type KubernetesAuth struct {
 	// Role is the auth method's role to log in with.
 	// +optional
@@ -122,12 +122,12 @@ type AppRoleAuth struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	RoleID string `json:"roleId,omitempty"`
-	// SecretIDPath is not supported, and setting it causes an error in the status. This operator does not read files from paths
+	// SecretIDPath is not supported, and the status reports an error if it is set. This operator does not read files from paths
 	// given in a resource. Store the secret ID in a Secret and set secretRef instead.
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	SecretIDPath string `json:"secretIDPath,omitempty"`
-	// SecretRef names a Secret that contains the secret ID under the key id. The Secret must be in the namespace of the resource
+	// SecretRef names a Secret that contains the secret ID under the key "id". The Secret must be in the namespace of the resource
 	// that uses this VaultAuth. If secretRef is empty, no secret ID is sent.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253

@@ -6,7 +6,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 const (
 	MergeNone    = "none"    // use only the VaultAuth's values (the default)
 	MergeUnion   = "union"   // use both; the VaultAuth's values take precedence
-	MergeReplace = "replace" // use the VaultAuth's values; if it has none, the VaultAuthGlobal's values for the method, or else its defaults
+	MergeReplace = "replace" // use the first non-empty map: the VaultAuth's, the inherited auth method's, or the global defaults
 )
 
 // VaultAuthGlobalRef names the VaultAuthGlobal that a VaultAuth inherits from.
@@ -23,7 +23,7 @@ type VaultAuthGlobalRef struct {
 	// MergeStrategy specifies how headers and params are merged.
 	// +optional
 	MergeStrategy *MergeStrategy `json:"mergeStrategy,omitempty"`
-	// AllowDefault applies if the name field is empty. It makes the VaultAuth inherit from the VaultAuthGlobal named "default".
+	// AllowDefault makes the VaultAuth inherit from the VaultAuthGlobal named "default" when the name field is empty.
 	// If the namespace field is set, the operator looks for that VaultAuthGlobal only in that namespace. Otherwise the operator
 	// looks in the VaultAuth's namespace and then in the operator's namespace. Requires the operator option
 	// --global-vault-auth-options=allow-default-globals.
@@ -83,10 +83,10 @@ type VaultAuthGlobalSpec struct {
 	JWT *GlobalJWTAuth `json:"jwt,omitempty"`
 	// +optional
 	AppRole *GlobalAppRoleAuth `json:"appRole,omitempty"`
-	// AWS is accepted, but this operator does not support the method.
+	// AWS is accepted, but this operator does not support the aws auth method.
 	// +optional
 	AWS *GlobalAWSAuth `json:"aws,omitempty"`
-	// GCP is accepted, but this operator does not support the method.
+	// GCP is accepted, but this operator does not support the gcp auth method.
 	// +optional
 	GCP *GlobalGCPAuth `json:"gcp,omitempty"`
 }

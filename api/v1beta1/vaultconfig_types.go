@@ -8,7 +8,7 @@ import (
 // VaultConfigSpec describes one API path on the server. The path must support both writes and reads.
 type VaultConfigSpec struct {
 	ManagedSpec `json:",inline"`
-	// Path is the API path on the server, without the /v1/ prefix, such as sys/mounts/secret or pki/roles/web. This field cannot
+	// Path is the API path on the server, such as sys/mounts/secret or pki/roles/web. Omit the /v1/ prefix. This field cannot
 	// be changed.
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024

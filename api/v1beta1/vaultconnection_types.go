@@ -17,7 +17,7 @@ type VaultConnectionSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	CACertSecretRef string `json:"caCertSecretRef,omitempty"`
-	// CACertPath is not supported, and setting it causes an error in the status. This operator does not read files from paths
+	// CACertPath is not supported, and the status reports an error if it is set. This operator does not read files from paths
 	// given in a resource. Store the certificates in a Secret and set caCertSecretRef instead.
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096

@@ -5,10 +5,10 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // VaultDynamicSecretSpec specifies which dynamic credentials to request and which Secret to write them to.
 type VaultDynamicSecretSpec struct {
 	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
-	// must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
+	// must allow this namespace. Default: the VaultAuth named "default" in the operator's namespace.
 	// +optional
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// Namespace of the engine on the server. Default: the namespace set in the VaultAuth.
+	// Namespace in which the engine is mounted on the server. Default: the namespace set in the VaultAuth.
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
 	// Mount of the engine.
@@ -79,7 +79,7 @@ type VaultClientMeta struct {
 	// soon.
 	// +optional
 	ID string `json:"id,omitempty"`
-	// Accessor is the token accessor. After the operator restarts, it uses the accessor to renew the token. The accessor by
+	// Accessor is the token accessor. After a restart, the operator uses the accessor to renew the token. The accessor by
 	// itself grants no access.
 	// +optional
 	Accessor string `json:"accessor,omitempty"`

@@ -5,10 +5,10 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // VaultPKISecretSpec specifies which certificate to request from a PKI engine and which Secret to write it to.
 type VaultPKISecretSpec struct {
 	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
-	// must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
+	// must allow this namespace. Default: the VaultAuth named "default" in the operator's namespace.
 	// +optional
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// Namespace of the engine on the server. Default: the namespace set in the VaultAuth.
+	// Namespace in which the engine is mounted on the server. Default: the namespace set in the VaultAuth.
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
 	// Mount of the engine.

@@ -7,7 +7,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:validation:XValidation:rule="self.type != 'kv-v1' || (has(self.overwrite) && self.overwrite)",message="KV v1 cannot record who owns a path: set overwrite: true to confirm that only this resource writes it"
 type VaultPushSecretSpec struct {
 	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
-	// must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
+	// must allow this namespace. Default: the VaultAuth named "default" in the operator's namespace.
 	// +optional
 	// +kubebuilder:validation:MaxLength=317
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
@@ -21,7 +21,7 @@ type VaultPushSecretSpec struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	Namespace string `json:"namespace,omitempty"`
-	// SecretRef names the Secret to push, in this namespace.
+	// SecretRef names the Secret to push. The Secret must be in the same Kubernetes namespace as this resource.
 	SecretRef PushedSecretRef `json:"secretRef"`
 	// Mount of the KV engine.
 	// +kubebuilder:validation:MinLength=1
@@ -69,13 +69,13 @@ type VaultPushSecretSpec struct {
 	// +optional
 	// +kubebuilder:validation:Enum=Restore;Report
 	DriftPolicy string `json:"driftPolicy,omitempty"`
-	// DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete only
-	// soft-deletes the latest version, which you can undelete. Default: Retain.
+	// DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete
+	// soft-deletes only the latest version, which you can undelete. Default: Retain.
 	// +optional
 	DeletionPolicy DeletionPolicy `json:"deletionPolicy,omitempty"`
 }
 
-// PushedSecretRef names a Secret of the resource's namespace.
+// PushedSecretRef names a Secret in the resource's namespace.
 type PushedSecretRef struct {
 	// Name of the Secret.
 	// +kubebuilder:validation:MinLength=1
@@ -128,8 +128,8 @@ type PushedPlace struct {
 	// +optional
 	Type string `json:"type,omitempty"`
 	Path string `json:"path"`
-	// Claim is set just before the operator's first write to this location. It is an HMAC-SHA-256 of the data to be written. The
-	// HMAC key is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
+	// Claim is set just before the operator's first write to this location. Its value is an HMAC-SHA-256 of the data to be written.
+	// The HMAC key is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
 	// +optional
 	Claim string `json:"claim,omitempty"`
 }

@@ -10,7 +10,7 @@ import (
 // +kubebuilder:validation:XValidation:rule="has(self.vault) != has(self.vaultAuthRef)",message="set exactly one of spec.vault (server and login inline) and spec.vaultAuthRef (the name of a VaultAuth)"
 // +kubebuilder:validation:XValidation:rule="has(self.source) != has(self.sources)",message="set exactly one of spec.source and spec.sources"
 type VaultSecretSpec struct {
-	// Vault specifies the server and the login settings in this resource, as an alternative to vaultAuthRef.
+	// Vault specifies the server and the login settings inline, as an alternative to vaultAuthRef.
 	// +optional
 	Vault *VaultSecretServer `json:"vault,omitempty"`
 	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
@@ -72,7 +72,7 @@ type VaultSecretServer struct {
 
 // VaultSecretAuth specifies how the operator logs in for a VaultSecret.
 type VaultSecretAuth struct {
-	// Kubernetes logs in with a short-lived token of a service account.
+	// Kubernetes configures login with a short-lived service account token.
 	Kubernetes VaultSecretKubernetesAuth `json:"kubernetes"`
 }
 
@@ -100,7 +100,7 @@ type VaultSecretKubernetesAuth struct {
 
 // VaultSecretSource is the secret to read.
 type VaultSecretSource struct {
-	// KV is a secret of a KV engine.
+	// KV identifies a secret in a KV engine.
 	KV KVSource `json:"kv"`
 	// Generate lists the keys to generate in the secret at kv.path. The operator writes a random value to a listed key only if
 	// that key has never had a value. Generate requires KV version 2.
@@ -111,7 +111,7 @@ type VaultSecretSource struct {
 	Generate []GeneratedKey `json:"generate,omitempty"`
 }
 
-// GeneratedKey is a key of a KV secret. The key's first value is generated from a password policy. An existing value is
+// GeneratedKey is a key of a KV secret. The key's initial value is generated from a password policy. An existing value is
 // never replaced.
 type GeneratedKey struct {
 	// Key is the key's name on the server, before any rewrite rule or template is applied.
@@ -124,7 +124,7 @@ type GeneratedKey struct {
 	PasswordPolicy string `json:"passwordPolicy"`
 }
 
-// KVSource is a secret of a KV engine.
+// KVSource refers to a secret in a KV engine.
 type KVSource struct {
 	// Path of the secret, including the mount, such as secret/longhorn-r2. Use the same path as for `vault kv get`. The operator
 	// asks the server which part of the path is the mount.
@@ -147,7 +147,7 @@ type VaultSecretPart struct {
 	// +kubebuilder:validation:Pattern=`^[A-Za-z_][A-Za-z0-9_]*$`
 	// +kubebuilder:validation:MaxLength=63
 	Name string `json:"name,omitempty"`
-	// KV is a secret of a KV engine.
+	// KV identifies a secret in a KV engine.
 	// +optional
 	KV *KVSource `json:"kv,omitempty"`
 	// Generate lists the keys to generate in the secret at kv.path. The operator writes a random value to a listed key only if
@@ -284,17 +284,17 @@ type VaultSecretStatus struct {
 	// Copies lists the namespaces that the target has been copied to, or is about to be copied to.
 	// +optional
 	Copies []string `json:"copies,omitempty"`
-	// Generated records which of the keys listed in generate have had a value. The operator never generates a new value for a
-	// key that is recorded here.
+	// Generated is a record of the keys in the generate field that have had a value. The operator never generates a new value
+	// for a key that is recorded here.
 	// +optional
 	Generated []GeneratedStatus `json:"generated,omitempty"`
-	// StaticRoles holds the rotation details of each source that is a static role, keyed by the source's path. The target's ttl
-	// key does not count down: its value stays the same until the next rotation.
+	// StaticRoles holds the rotation details of each source that is a static role, keyed by the source's path. In the target
+	// Secret, a static role's ttl does not count down: the value stays the same until the next rotation.
 	// +optional
 	StaticRoles map[string]VaultStaticCredsMetaData `json:"staticRoles,omitempty"`
 }
 
-// GeneratedStatus records which version of a secret last supplied the keys listed in generate. It contains no secret values.
+// GeneratedStatus records the secret version from which the keys in the generate field were last synced. It contains no secret values.
 type GeneratedStatus struct {
 	// Path of the secret, as in `vault kv get`.
 	Path string `json:"path"`
@@ -310,8 +310,8 @@ type GeneratedStatus struct {
 
 // Reasons for the Ready condition of a VaultSecret that sets the generate field.
 const (
-	ReasonGenerateRefused = "GenerateRefused" // a missing key is not generated, because it may have had a value before
-	ReasonValueConflict   = "ValueConflict"   // a sync would replace a password that may exist only in the target
+	ReasonGenerateRefused = "GenerateRefused" // a key is missing, but may once have had a value, so no new value is generated
+	ReasonValueConflict   = "ValueConflict"   // a sync would overwrite a password in the target that might be the only copy
 )
 
 // VaultSecret copies a secret from the server into a Kubernetes Secret, and keeps the Kubernetes Secret in sync.

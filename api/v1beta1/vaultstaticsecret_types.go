@@ -5,10 +5,10 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // VaultStaticSecretSpec specifies which KV secret to read and which Secret to write it to.
 type VaultStaticSecretSpec struct {
 	// VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
-	// must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
+	// must allow this namespace. Default: the VaultAuth named "default" in the operator's namespace.
 	// +optional
 	VaultAuthRef string `json:"vaultAuthRef,omitempty"`
-	// Namespace of the engine on the server. Default: the namespace set in the VaultAuth.
+	// Namespace in which the engine is mounted on the server. Default: the namespace set in the VaultAuth.
 	// +optional
 	Namespace string `json:"namespace,omitempty"`
 	// Mount of the engine.
@@ -29,8 +29,8 @@ type VaultStaticSecretSpec struct {
 	// +optional
 	// +kubebuilder:validation:Pattern=`^([0-9]+(\.[0-9]+)?(s|m|h))$`
 	RefreshAfter string `json:"refreshAfter,omitempty"`
-	// HMACSecretData stores an HMAC of the data in the status, to detect drift and changes. If hmacSecretData is false,
-	// workloads are not restarted.
+	// HMACSecretData stores an HMAC of the data in the status, to detect changes on the server and drift in the destination
+	// Secret. If hmacSecretData is false, workloads are not restarted.
 	// +optional
 	// +kubebuilder:default=true
 	HMACSecretData *bool `json:"hmacSecretData,omitempty"`

@@ -36,7 +36,7 @@ type secretInfo struct {
 	NumUses    int64             `json:"secret_id_num_uses" help:"Remaining uses. 0 is unlimited."`
 	Created    string            `json:"creation_time"`
 	Updated    string            `json:"last_updated_time"`
-	Expires    string            `json:"expiration_time" help:"Expiry time. A date in the year 1 means that the secret ID never expires."`
+	Expires    string            `json:"expiration_time" help:"Expiry time. 0001-01-01T00:00:00Z means that the secret ID never expires."`
 	Metadata   map[string]string `json:"metadata"`
 	CIDRs      []string          `json:"cidr_list"`
 	TokenCIDRs []string          `json:"token_bound_cidrs"`

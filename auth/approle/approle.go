@@ -58,7 +58,7 @@ func (m *Method) Routes() []engine.Route {
 			Login: func(req *engine.Request) string { return strings.TrimSpace(req.Data.String("role_id")) },
 			Role:  m.loginRole,
 		},
-		{Path: "tidy/secret-id", Help: "Does nothing, because expired secret IDs are deleted together with their accessors.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: tidy},
+		{Path: "tidy/secret-id", Help: "Does nothing, because expired secret IDs and their accessors are deleted automatically.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: tidy},
 	}
 	routes = append(routes, m.secrets.routes()...)
 	return append(routes, m.propertyRoutes()...)

@@ -105,7 +105,7 @@ func (m *Method) saveRole(ctx context.Context, req *engine.Request, old, r *role
 			return nil, err
 		}
 		if owner.Exists() {
-			return nil, engine.Invalidf("this role_id is already in use by another role; choose another")
+			return nil, engine.Invalidf("this role_id is already in use by another role; choose a different role_id")
 		}
 		req.Storage.Put(at, []byte(name))
 	}
@@ -138,7 +138,7 @@ func (r *role) validate() error {
 	case r.SecretIDNumUses < 0:
 		return engine.Invalidf("secret_id_num_uses cannot be negative; 0 sets no limit")
 	case !r.BindSecretID && len(r.SecretIDCIDRs) == 0 && len(r.Token.BoundCIDRs) == 0:
-		return engine.Invalidf("with these settings, anyone who knows the role ID could log in: set bind_secret_id=true, secret_id_bound_cidrs or token_bound_cidrs")
+		return engine.Invalidf("with these settings, anyone who knows the role ID could log in: set bind_secret_id=true, or set secret_id_bound_cidrs or token_bound_cidrs")
 	}
 	return auth.CheckCIDRs("secret_id_bound_cidrs", r.SecretIDCIDRs)
 }

@@ -57,7 +57,7 @@ type secretIDs struct {
 
 // wanted is what the caller wants of a new secret id.
 type wanted struct {
-	Metadata   json.RawMessage `param:"metadata" help:"Metadata for the tokens issued with this secret ID: an object of strings, or that object as a JSON string. The audit log does not hash the metadata."`
+	Metadata   json.RawMessage `param:"metadata" help:"Metadata for the tokens issued with this secret ID: a map of strings, sent as an object or as a JSON-encoded string. The audit log does not hash the metadata."`
 	CIDRs      []string        `param:"cidr_list" help:"Networks from which clients may use the secret ID. These networks must be within the role's secret_id_bound_cidrs."`
 	TokenCIDRs []string        `param:"token_bound_cidrs" help:"Networks from which clients may use the tokens issued with this secret ID. These networks must be within the role's token_bound_cidrs."`
 	Uses       *int64          `param:"num_uses" help:"Number of logins that the secret ID allows. The role's secret_id_num_uses is the default and the maximum."`
@@ -163,13 +163,13 @@ func (r *role) newSecretID(d engine.Data, mount engine.Mount) (*secretID, error)
 			return nil, engine.Invalidf("num_uses cannot be negative")
 		}
 		if r.SecretIDNumUses > 0 && (s.Uses == 0 || s.Uses > r.SecretIDNumUses) {
-			return nil, engine.Invalidf("num_uses must be from 1 to %d, the role's secret_id_num_uses", r.SecretIDNumUses)
+			return nil, engine.Invalidf("num_uses must be from 1 to %d (the role's secret_id_num_uses)", r.SecretIDNumUses)
 		}
 	}
 	if w.TTL != nil {
 		s.TTL = *w.TTL
 		if r.SecretIDTTL > 0 && (s.TTL == 0 || s.TTL > r.SecretIDTTL) {
-			return nil, engine.Invalidf("ttl must be from 1s to %v, the role's secret_id_ttl", time.Duration(r.SecretIDTTL)*time.Second)
+			return nil, engine.Invalidf("ttl must be from 1s to %v (the role's secret_id_ttl)", time.Duration(r.SecretIDTTL)*time.Second)
 		}
 	}
 	if limit := int64(mount.MaxTTL / time.Second); limit > 0 {
@@ -307,7 +307,7 @@ func (ids *secretIDs) byAccessor(ctx context.Context, req *engine.Request) (foun
 	}
 	f, err := loadSecretID(ctx, req, r.UID, string(e.Value))
 	if err == nil && f.secretID == nil {
-		err = engine.Errorf(engine.NotFound, "failed to find accessor entry for secret_id_accessor: it has expired, was destroyed, or belongs to another role") // clients match the first part
+		err = engine.Errorf(engine.NotFound, "failed to find accessor entry for secret_id_accessor: the secret ID has expired, was destroyed, or belongs to another role") // clients match the first part
 	}
 	return f, err
 }

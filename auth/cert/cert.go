@@ -40,7 +40,7 @@ func (m *Method) Routes() []engine.Route {
 		{Path: "config", Help: "Configure the certificate auth method.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
 		{Path: "certs", Help: "List the roles.", List: m.roles.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "certs/{name}", Help: "Manage a role, which defines the certificates that can log in and the settings of the resulting token.",
+			Path: "certs/{name}", Help: "Manage a role. A role defines which certificates can log in, and the settings of the resulting token.",
 			Answers: engine.Answers{engine.Read: param.Answer[roleInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields:  m.roles.Fields("Name of the role."), Exists: m.roles.Exists, Read: m.roles.Read, Write: m.writeRole, Delete: m.roles.Delete,
 		},

@@ -83,7 +83,7 @@ func (m *Method) readCRL(ctx context.Context, req *engine.Request) (*engine.Resp
 func (m *Method) writeCRL(_ context.Context, req *engine.Request) (*engine.Response, error) {
 	text := req.Data.String("crl")
 	if text == "" && req.Data.String("url") != "" {
-		return nil, engine.Invalidf("url is not supported: this server does not fetch CRLs; write the CRL in the crl parameter whenever it changes")
+		return nil, engine.Invalidf("url is not supported: this server does not fetch CRLs; whenever the CRL changes, send it in the crl parameter")
 	}
 	if text == "" {
 		return nil, engine.Invalidf("missing crl: provide the CRL in PEM format")

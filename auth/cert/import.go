@@ -29,7 +29,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	}
 	return takeover.EachRecord(ctx, from, "cert/", func(name string, r takeover.Record) error {
 		if !complete { // every CRL applies to every role
-			into.Alert("certs/"+name, "not imported: a CRL of this auth method cannot be fully imported, so the role would accept revoked certificates. Write the CRL, then write the role")
+			into.Alert("certs/"+name, "not imported: this role would accept revoked certificates, because one of the auth method's CRLs cannot be fully imported. Write the CRL, then write the role")
 			return nil
 		}
 		return into.Write(ctx, "certs/"+name, convertRole(r))

@@ -99,7 +99,7 @@ func (m *Method) match(ctx context.Context, req *engine.Request, only string) (s
 		return "", nil, refusal
 	}
 	if trusted {
-		return "", nil, engine.Invalidf("no role accepts this certificate: its CA is trusted, but the certificate is revoked or does not satisfy the role's allowed_* and required_extensions parameters")
+		return "", nil, engine.Invalidf("no role accepts this certificate: a role trusts its CA, but the certificate is revoked or does not satisfy that role's allowed_* and required_extensions parameters")
 	}
 	return "", nil, engine.Invalidf("invalid certificate or no client certificate supplied")
 }
@@ -123,7 +123,7 @@ func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant
 		return r.Token.Renewed(g)
 	}
 	if len(req.Peer) == 0 || !issuedFor(g, req.Peer[0]) {
-		return nil, engine.Invalidf("this token was issued for another client certificate: renew with the same certificate, or log in again")
+		return nil, engine.Invalidf("this token was issued for another client certificate: renew with the same certificate that you logged in with, or log in again")
 	}
 	if _, _, err := m.match(ctx, req, name); err != nil {
 		return nil, err

@@ -31,7 +31,7 @@ const (
 // ocspConfig holds a role's settings for checking certificate revocation with OCSP.
 type ocspConfig struct {
 	Enabled  bool     `json:"ocsp_enabled,omitempty" help:"Ask an OCSP server whether the client's certificate has been revoked."`
-	CAs      string   `json:"ocsp_ca_certificates,omitempty" answer:"In PEM." help:"Additional CAs that may sign OCSP responses, in PEM."`
+	CAs      string   `json:"ocsp_ca_certificates,omitempty" answer:"In PEM." help:"PEM certificates of additional CAs that may sign OCSP responses."`
 	Servers  []string `json:"ocsp_servers_override,omitempty" help:"URLs of OCSP servers to use instead of those in the certificate."`
 	FailOpen bool     `json:"ocsp_fail_open,omitempty" help:"Allow the login if no OCSP server responds, or if the certificate's status is unknown."`
 	QueryAll bool     `json:"ocsp_query_all_servers,omitempty" help:"Query all OCSP servers, and require each to report the certificate as good."`

@@ -22,9 +22,9 @@ const (
 
 // role says whose certificates may log in, as it is stored. All lists of what is allowed hold patterns; an empty one allows any.
 type role struct {
-	Certificate        string   `json:"certificate" answer:"In PEM." help:"The CA that signs the client certificates, or the client certificates themselves, in PEM."`
+	Certificate        string   `json:"certificate" answer:"In PEM." help:"Certificates to trust, in PEM: either the clients' CA or the client certificates themselves."`
 	DisplayName        string   `json:"display_name" help:"Display name of the tokens. The default is the role's name."`
-	Names              []string `json:"allowed_names" help:"Deprecated: the certificate must have one of these names as its common name, a DNS name or an email address. * is a wildcard."`
+	Names              []string `json:"allowed_names" help:"Deprecated: one of these names must match the certificate's common name, one of its DNS names or one of its email addresses. * is a wildcard."`
 	CommonNames        []string `json:"allowed_common_names" help:"The certificate must have one of these common names. * is a wildcard."`
 	DNSNames           []string `json:"allowed_dns_sans" help:"The certificate must have one of these DNS names."`
 	Emails             []string `json:"allowed_email_sans" help:"The certificate must have one of these email addresses."`
@@ -88,7 +88,7 @@ func parseCertificates(text string, purpose usertext.Purpose) ([]*x509.Certifica
 		return nil, fmt.Errorf("failed to parse certificate: %w", err)
 	}
 	if len(certs) > maxCertificates {
-		return nil, fmt.Errorf("more than %d certificates: use several roles", maxCertificates)
+		return nil, fmt.Errorf("more than %d certificates were given: use several roles", maxCertificates)
 	}
 	return certs, nil
 }

@@ -26,7 +26,7 @@ func (m *Method) bindAccount(ctx context.Context, req *engine.Request, c *config
 	}
 	// User IDs of another server mean nothing here. A new URL alone is the same server under a new name.
 	if bound != nil && bound.UserID != user.ID && (bound.API == now.API || bound.OrganizationID == now.OrganizationID) {
-		return engine.Invalidf("another GitHub account has logged in as %q before: an administrator must review the entity alias and the policies of that user name, then delete %saccounts/%s",
+		return engine.Invalidf("another GitHub account has logged in as %q before: an administrator must review that user name's entity alias and policies, then delete %saccounts/%s",
 			user.Login, req.Mount.Path, name)
 	}
 	return m.accounts.Put(req, name, &now)

@@ -96,7 +96,7 @@ func (a *apiClient) get(ctx context.Context, target string, out any) (http.Heade
 }
 
 func (a *apiClient) unreachable(cause error) error {
-	err := a.upstream("is unreachable: check base_url, its certificate and the network, then try again")
+	err := a.upstream("is unreachable: check base_url, the GitHub server's TLS certificate and the network, then try again")
 	if errors.Is(cause, context.DeadlineExceeded) {
 		err = a.upstream("did not respond in time: try again")
 	}

@@ -41,7 +41,7 @@ func (m *Method) loadConfig(ctx context.Context, req *engine.Request) (*config, 
 func (m *Method) requireConfig(ctx context.Context, req *engine.Request) (*config, error) {
 	c, err := m.loadConfig(ctx, req)
 	if err == nil && c == nil {
-		err = engine.Invalidf("the GitHub auth method is not configured: write its organization to %sconfig", req.Mount.Path)
+		err = engine.Invalidf("the GitHub auth method is not configured: set organization at %sconfig", req.Mount.Path)
 	}
 	return c, err
 }
@@ -104,7 +104,7 @@ func (c *config) complete() error {
 func (c *config) warnings(mount engine.Mount, old *config) []string {
 	warnings := c.Token.Warnings(mount, old.Token)
 	if c.OrganizationID == old.OrganizationID && !strings.EqualFold(c.Organization, old.Organization) { // a private server cannot confirm a rename
-		warnings = append(warnings, "You changed organization but not organization_id, so logins are still checked against the same organization as before. Unless that organization was only renamed, set organization_id to the new organization's ID.")
+		warnings = append(warnings, "You changed the organization parameter but not organization_id, so logins are still checked against the same organization as before. If you meant to switch to a different organization, set organization_id to its ID. A renamed organization keeps its ID.")
 	}
 	if u, err := url.Parse(c.BaseURL); err == nil && u.Scheme == "http" && u.Hostname() != "127.0.0.1" && u.Hostname() != "localhost" {
 		warnings = append(warnings, "base_url is not https: GitHub tokens cross the network unencrypted.")

@@ -35,9 +35,9 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	case err != nil:
 		return err
 	case !complete: // the missing policies might contain deny rules
-		into.Alert("config", "not imported, so nobody can log in: the policy mapping of a team or user could not be imported, and tokens would lack the mapped policies. Write the mapping first, then write the configuration")
+		into.Alert("config", "not imported, so nobody can log in. A team's or user's policy mapping failed to import, so tokens would be issued without the mapped policies. Write the mapping first, then write the configuration")
 	case r.IsBlank("organization_id"):
-		into.Alert("config", "not imported, so nobody can log in: the configuration has no organization_id, and someone else may have registered the organization's name on GitHub. Check that the name is still yours, then write the configuration")
+		into.Alert("config", "not imported, so nobody can log in: the configuration has no organization_id, so it identifies the organization only by name. Someone else may have since registered that name on GitHub. Check that the name is still yours, then write the configuration")
 	default:
 		return into.Write(ctx, "config", auth.ImportToken(r, "ttl", "ttl", "max_ttl", "max_ttl"))
 	}

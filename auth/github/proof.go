@@ -35,7 +35,7 @@ func proofCipher(ctx context.Context, req *engine.Request) (cipher.AEAD, error) 
 	}
 	block, err := aes.NewCipher(key.Value)
 	if err != nil {
-		return nil, fmt.Errorf("github: load the proof key: %w", err)
+		return nil, fmt.Errorf("github: load the key that encrypts stored GitHub tokens: %w", err)
 	}
 	return cipher.NewGCMWithRandomNonce(block)
 }
@@ -58,7 +58,7 @@ func decryptProof(ctx context.Context, req *engine.Request, c *config, proof str
 		token, err = aead.Open(nil, nil, token, []byte(c.api()))
 	}
 	if err != nil {
-		return "", engine.Invalidf("cannot renew the token because no GitHub token is stored for this login, or base_url has changed since the login: log in again")
+		return "", engine.Invalidf("cannot renew the token because either base_url has changed since the login or no GitHub token was stored: log in again")
 	}
 	return auth.Secret(token), nil
 }

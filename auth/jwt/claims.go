@@ -112,7 +112,7 @@ func (c claims) seconds(name string) (float64, error) {
 			return f, nil
 		}
 	}
-	return 0, denied("claim %q is not a time", name)
+	return 0, denied("claim %q is not a time in Unix seconds", name)
 }
 
 // denied refuses a token for what it says, without repeating it.
@@ -133,7 +133,7 @@ func (r *role) checkTimes(c claims, now time.Time) error {
 	}
 	exp, nbf, iat := at[0], at[1], at[2]
 	if exp == 0 && nbf == 0 && iat == 0 {
-		return denied("the token must have an issued at (iat), not before (nbf) or expiration time (exp) claim")
+		return denied("the token must have at least one of these claims: iat (issued at), nbf (not before) or exp (expiration time)")
 	}
 	if exp == 0 {
 		exp = max(nbf, iat) + r.ExpiryLeeway.or(150)
@@ -194,7 +194,7 @@ func (r *role) grant(name string, c claims) (*engine.Grant, error) {
 	}
 	user, text := v.(string)
 	if !ok || !text || user == "" {
-		return nil, denied("claim %q, the role's user_claim, is missing or not a string", r.UserClaim)
+		return nil, denied("claim %q (the role's user_claim) is missing or not a string", r.UserClaim)
 	}
 	g := r.Token.Grant()
 	g.Role, g.Alias, g.DisplayName, g.Metadata = name, user, user, map[string]string{"role": name}
@@ -216,7 +216,7 @@ func (r *role) grant(name string, c claims) (*engine.Grant, error) {
 			"configure the app registration to emit only the groups assigned to the app, or use app roles with groups_claim=roles", r.GroupsClaim)
 	}
 	if !ok {
-		return nil, denied("claim %q, the role's groups_claim, is missing", r.GroupsClaim)
+		return nil, denied("claim %q (the role's groups_claim) is missing", r.GroupsClaim)
 	}
 	list, ok := v.([]any)
 	if _, one := v.(string); one {
@@ -228,7 +228,7 @@ func (r *role) grant(name string, c claims) (*engine.Grant, error) {
 		g.Groups = append(g.Groups, group)
 	}
 	if !ok {
-		return nil, denied("claim %q, the role's groups_claim, is not a list of strings", r.GroupsClaim)
+		return nil, denied("claim %q (the role's groups_claim) is not a list of strings", r.GroupsClaim)
 	}
 	return g, nil
 }

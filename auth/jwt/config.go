@@ -34,7 +34,7 @@ type jwks struct {
 // config says who signs tokens, as it is stored.
 type config struct {
 	DiscoveryURL string      `json:"oidc_discovery_url,omitempty" param:",trim" help:"URL of an OIDC provider, without the /.well-known/openid-configuration suffix."`
-	DiscoveryCA  string      `json:"oidc_discovery_ca_pem,omitempty" help:"CA of the provider, in PEM. The default is the system's CAs."`
+	DiscoveryCA  string      `json:"oidc_discovery_ca_pem,omitempty" help:"CA of the provider's TLS certificate, in PEM. The default is the system's CAs."`
 	ClientID     string      `json:"oidc_client_id,omitempty" help:"Client ID that the provider gave you."`
 	ClientSecret auth.Secret `json:"oidc_client_secret,omitempty" param:",writeonly" help:"Client secret that the provider gave you."`
 	JWKS         []jwks      `json:"jwks,omitempty" param:"-"`  // of jwks_url, or of jwks_pairs

@@ -49,7 +49,7 @@ func (m *Method) Routes() []engine.Route {
 		{Path: "config", Help: "Configure the token issuer and the source of its public keys.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
 		{Path: "role", Help: "List the roles.", List: m.roles.List, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
-			Path: "role/{name}", Help: "Manage a role, which defines the JWTs that are accepted for login and the settings of the resulting token.",
+			Path: "role/{name}", Help: "Manage a role. A role defines which JWTs are accepted for login, and configures the resulting token.",
 			Answers: engine.Answers{engine.Read: param.Answer[roleInfo]{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
 			Fields:  m.roles.Fields("Name of the role."), Exists: m.roles.Exists, Read: m.readRole, Write: m.writeRole, Delete: m.roles.Delete,
 		},
@@ -72,7 +72,7 @@ func (m *Method) Routes() []engine.Route {
 		},
 		{Path: "oidc/callback", Help: "Complete a browser login.", Public: true, External: true, Fields: callback, Answers: engine.Answers{engine.Read: nil, engine.Update: nil}, Read: m.callback, Write: m.callback},
 		{
-			Path: "oidc/poll", Help: "Check whether a browser login has completed, for a role with callback_mode=direct.", Public: true, External: true,
+			Path: "oidc/poll", Help: "For a role with callback_mode=direct, check whether a browser login has completed.", Public: true, External: true,
 			Answers: engine.Answers{engine.Read: engine.Envelope{}, engine.Update: engine.Envelope{}},
 			Fields:  []engine.Field{{Name: "state", Help: "The state that oidc/auth_url returned."}, {Name: "client_nonce", Help: "The client_nonce that was sent to oidc/auth_url."}},
 			Read:    m.poll, Write: m.poll,

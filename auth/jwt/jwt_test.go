@@ -150,7 +150,7 @@ func TestLogin(t *testing.T) {
 			{"expired without skew", object{"clock_skew_leeway": -1}, object{"exp": now - 1}, "token is expired"},
 			{"not yet", nil, object{"nbf": now + 61}, "start time is in the future"},
 			{"from the future", nil, object{"iat": now + 61, "nbf": now}, "issued in the future"},
-			{"no times", nil, object{"exp": nil}, "must have an issued at (iat)"},
+			{"no times", nil, object{"exp": nil}, "must have at least one of these claims: iat (issued at)"},
 			{"issue alone, young", nil, object{"exp": nil, "iat": now - 200}, ""}, // 150 s and the skew of 60
 			{"issue alone, old", nil, object{"exp": nil, "iat": now - 211}, "token is expired"},
 			{"issue alone, no leeway", object{"expiration_leeway": -1}, object{"exp": nil, "iat": now - 61}, "token is expired"},

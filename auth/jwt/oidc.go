@@ -231,7 +231,7 @@ func (m *Method) finish(ctx context.Context, c *config, p *provider, r *role, fl
 	g, err := r.admit(fl.role, cl)
 	if err != nil {
 		if more != nil { // the claim may be one that the provider did not tell
-			err = engine.Invalidf("%v; the provider's user info was also unavailable, so only the ID token was used: %v", err, more)
+			err = engine.Invalidf("%v; only the ID token's claims were checked, because the provider's user info was unavailable: %v", err, more)
 		}
 		return nil, err
 	}

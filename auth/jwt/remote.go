@@ -211,7 +211,7 @@ func (r *remote) discover(ctx context.Context, c *config) (*provider, error) {
 	}
 	for name, u := range map[string]string{"authorization_endpoint": p.AuthURL, "token_endpoint": p.TokenURL, "jwks_uri": p.JWKSURL} {
 		if u != "" && strings.HasPrefix(c.DiscoveryURL, "https:") && !strings.HasPrefix(u, "https:") {
-			return nil, engine.Errorf(engine.Upstream, "the provider's %s does not use https, which is required because oidc_discovery_url uses https", name)
+			return nil, engine.Errorf(engine.Upstream, "the provider's %s must use https, because oidc_discovery_url uses https", name)
 		}
 	}
 	if p.JWKSURL == "" {

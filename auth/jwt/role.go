@@ -26,11 +26,11 @@ type role struct {
 	ClaimsGlob   globbed           `json:"bound_claims_glob" param:"bound_claims_type" enum:"string,glob" help:"How the values in bound_claims are matched: \"string\" (the default) requires an exact match, and \"glob\" allows * as a wildcard."`
 	UserClaim    string            `json:"user_claim" help:"The claim that contains the user's name."`
 	UserPointer  bool              `json:"user_claim_json_pointer" help:"Interpret user_claim as a JSON pointer."`
-	GroupsClaim  string            `json:"groups_claim" help:"The claim that lists the user's groups, given as a name or a JSON pointer."`
+	GroupsClaim  string            `json:"groups_claim" help:"The claim that lists the user's groups. The claim's name may be a JSON pointer."`
 	Mappings     map[string]string `json:"claim_mappings" api:"null" help:"Claims to copy into the token's metadata, as a map from claim name to metadata key. A claim's name may be a JSON pointer."`
 	Leeway       leeway            `json:"clock_skew_leeway" param:",any" help:"Allowed clock skew, for JWT roles. 0 means 60s, and -1 allows no skew."`
-	ExpiryLeeway leeway            `json:"expiration_leeway" param:",any" help:"For JWT roles: how long a JWT without an exp claim is valid. 0 means 150s, and -1 means no leeway."`
-	NotBefore    leeway            `json:"not_before_leeway" param:",any" help:"For JWT roles: how long before its expiry a JWT becomes valid. This applies only to a JWT that has no nbf or iat claim. 0 means 150s, and -1 means no leeway."`
+	ExpiryLeeway leeway            `json:"expiration_leeway" param:",any" help:"For JWT roles: how long a JWT without an exp claim stays valid after the later of its iat and nbf times. 0 means 150s, and -1 means 0s."`
+	NotBefore    leeway            `json:"not_before_leeway" param:",any" help:"For JWT roles: a JWT without an nbf or iat claim becomes valid this long before it expires. 0 means 150s, and -1 means 0s."`
 	Scopes       []string          `json:"oidc_scopes" help:"Scopes to request in addition to openid."`
 	RedirectURIs []string          `json:"allowed_redirect_uris" help:"Callback URLs that the provider may redirect to."`
 	Direct       directMode        `json:"direct,omitempty" param:"callback_mode" enum:"client,direct" help:"In client mode (the default), the browser returns to the client application after the login. In direct mode, the browser returns to this server. Direct mode has a risk: an attacker who persuades a user to open a login link can log in as that user."`

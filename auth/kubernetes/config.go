@@ -26,12 +26,12 @@ const (
 type config struct {
 	Host             string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. If this server runs in a pod, the default is the API server of that pod's cluster."`
 	CACert           string      `json:"kubernetes_ca_cert" help:"CA of the API server, in PEM. The default is the ca.crt of this server's pod or, if there is none, the system's CAs."`
-	ReviewerJWT      auth.Secret `json:"token_reviewer_jwt" param:",trim,writeonly" help:"Token that this server uses to create TokenReviews. The default is the token of this server's pod or, if there is none, the caller's token. If you set an expiring token of the pod's own service account, the pod's token is used instead."`
+	ReviewerJWT      auth.Secret `json:"token_reviewer_jwt" param:",trim,writeonly" help:"Token that this server uses to create TokenReviews. The default is the token of this server's pod. Without a pod token, the default is the JWT that the caller logs in with. If the token that you set has an expiry and belongs to the pod's service account, this server uses the pod's token instead."`
 	PEMKeys          []string    `json:"pem_keys" help:"Public keys or certificates in PEM. One of them must have signed the caller's token. If empty, only the API server checks the signature."`
 	Issuer           string      `json:"issuer" help:"Deprecated: the issuer that tokens must have if disable_iss_validation is false."`
 	DisableIssuer    bool        `json:"disable_iss_validation" default:"true" help:"Deprecated: do not check the token's issuer. The API server already checks the issuer."`
 	DisableLocal     bool        `json:"disable_local_ca_jwt" help:"Do not use the ca.crt and service account token of this server's pod."`
-	AliasAnnotations bool        `json:"use_annotations_as_alias_metadata" help:"Store the service account's annotations as alias metadata."`
+	AliasAnnotations bool        `json:"use_annotations_as_alias_metadata" help:"Without effect: the service account's annotations are not stored as alias metadata."`
 	// Local is shown where it is set: clients that compare what they wrote know nothing of it.
 	Local bool `json:"local_token_verification,omitempty" param:",omitempty" help:"Verify tokens with the cluster's public keys, without a TokenReview. This avoids calls to a busy or distant API server, but a deleted service account can log in until its token expires."`
 

@@ -41,7 +41,7 @@ func (m *Method) verify(ctx context.Context, conf *config, version uint64, c *cl
 	}
 	// The API server's own audience is its issuer, unless it was told otherwise (--api-audiences).
 	if r.Audience == "" && !slices.Contains(c.Audience, c.Issuer) {
-		return account{}, engine.Errorf(engine.Denied, "invalid audience (aud) claim: the role has no audience, so the jwt's aud claim must include the value of its iss claim; to accept another audience, set audience on the role")
+		return account{}, engine.Errorf(engine.Denied, "invalid audience (aud) claim: the jwt's aud claim must include the value of its iss claim, unless you set audience on the role")
 	}
 	if a, err := kube.ParseUsername(c.Subject); err != nil || a.Namespace != c.Namespace || a.Name != c.Name || c.UID == "" {
 		return account{}, engine.Errorf(engine.Denied, "permission denied: the jwt is not a service account token")

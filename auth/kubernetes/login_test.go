@@ -204,7 +204,7 @@ func TestLoginUnreachable(t *testing.T) {
 		{"expired, hint", expired.URL, expiredCA, "check kubernetes_ca_cert"},
 		{"another CA", other.URL, otherCA, "unknown authority; check kubernetes_ca_cert"},
 		{"another CA, after a restore", other.URL, otherCA, "on a new Kubernetes cluster, write this mount's config again"},
-		{"name not in the certificate", strings.Replace(other.URL, "127.0.0.1", "localhost", 1), other.ca(), "check kubernetes_ca_cert. Also check that the API server's certificate lists the host in kubernetes_host"},
+		{"name not in the certificate", strings.Replace(other.URL, "127.0.0.1", "localhost", 1), other.ca(), "check kubernetes_ca_cert. Also check that kubernetes_host matches a name or address in the API server's certificate"},
 	} {
 		f, _ := ready(t, other, object{"kubernetes_host": c.host, "kubernetes_ca_cert": c.ca}, nil)
 		_, err := f.login(roleName, jwt)

@@ -190,7 +190,7 @@ func (m *Method) explain(host string, w whose, err error) error {
 	}
 	switch {
 	case errors.Is(err, kube.ErrURL):
-		return engine.Errorf(engine.Upstream, "lookup failed: kubernetes_host is not a URL; write the config again")
+		return engine.Errorf(engine.Upstream, "lookup failed: kubernetes_host is not a URL; correct it in the auth method's config")
 	case errors.Is(err, kube.ErrNoCA):
 		return engine.Errorf(engine.Upstream, "lookup failed: the pod's CA file %s contains no certificate; set kubernetes_ca_cert", m.pod.CAFile)
 	case errors.Is(err, kube.ErrNotKube):
@@ -210,7 +210,7 @@ func judgeStatus(host string, status int, w whose) error {
 	case status == http.StatusUnauthorized && w == callers:
 		return engine.Errorf(kind, "permission denied: %s does not accept %s; the token may be invalid, expired, or for another audience", host, subject)
 	case status == http.StatusUnauthorized:
-		return engine.Errorf(kind, "lookup failed: %s does not accept %s; the token may have expired or belong to another cluster: write the config with a valid token_reviewer_jwt, or omit that field to use the token of this server's pod", host, subject)
+		return engine.Errorf(kind, "lookup failed: %s does not accept %s; the token may have expired or belong to another cluster. Write the config with a valid token_reviewer_jwt, or omit that field to use the token of this server's pod", host, subject)
 	case status == http.StatusForbidden:
 		return engine.Errorf(kind, "lookup failed: %s does not let %s create TokenReviews; bind the cluster role system:auth-delegator to that token's service account", host, subject)
 	case status/100 == 3:

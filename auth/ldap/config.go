@@ -31,7 +31,7 @@ type config struct {
 	UsernameAlias bool       `json:"username_as_alias" help:"Name the entity alias after the login name. Otherwise, the alias is named after the value of the userattr attribute."`
 	CaseSensitive bool       `json:"case_sensitive_names" help:"Treat the names of users and groups as case-sensitive."`
 	DenyNullBind  bool       `json:"deny_null_bind" default:"true" answer:"Without effect: an empty password is always refused." help:"Kept for compatibility: an empty password is always refused."`
-	Schema        string     `json:"schema,omitempty" default:"openldap" enum:"openldap" help:"Only openldap is supported, because config/rotate-root uses LDAP's password change operation."`
+	Schema        string     `json:"schema,omitempty" default:"openldap" enum:"openldap" help:"How config/rotate-root changes the password. The only supported value is openldap, which uses LDAP's Password Modify operation."`
 	Rotation      rotation   `json:"-"`
 	Token         auth.Token `json:"token" old:"-"`
 }
@@ -108,7 +108,7 @@ func (m *Method) needConfig(ctx context.Context, req *engine.Request) (*config, 
 		err = engine.Invalidf("ldap backend not configured: write %sconfig first", m.mount.Path)
 	}
 	if err == nil && c.UserDN == "" {
-		err = engine.Invalidf("%sconfig has no userdn: set it to the base DN of your users first", m.mount.Path)
+		err = engine.Invalidf("%sconfig has no userdn: first set userdn to the base DN of your users", m.mount.Path)
 	}
 	return c, err
 }
@@ -161,7 +161,7 @@ func (c *config) update(d engine.Data) error {
 		return err
 	}
 	if c.Schema != "" && c.Schema != openLDAP { // "operator import -from" recognizes this wording
-		return engine.Invalidf("schema is not supported here, so leave it out: config/rotate-root uses LDAP's password change operation")
+		return engine.Invalidf("schema is not supported here, so leave it out: config/rotate-root supports only openldap (the default), because it uses LDAP's password change operation")
 	}
 	initial := fresh()
 	c.UserAttr, c.Dereference = cmp.Or(c.UserAttr, initial.UserAttr), cmp.Or(c.Dereference, initial.Dereference)

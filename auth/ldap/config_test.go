@@ -49,7 +49,7 @@ func TestConfig(t *testing.T) {
 		{object{"tls_min_version": "ssl3"}, "tls10, tls11, tls12 or tls13"},
 		{object{"tls_min_version": "tls13"}, "cannot be tls12"},
 		{object{"certificate": "x"}, "certificate: no PEM certificate"},
-		{object{"client_tls_cert": "x"}, "not a PEM certificate and its key"},
+		{object{"client_tls_cert": "x"}, "must be a matching pair in PEM format"},
 		{object{"userdn": "people"}, "userdn must be a DN"},
 		{object{"userattr": "a=b"}, "userattr must be the name"},
 		{object{"userfilter": "(uid=ada)"}, "the same user for every name"},

@@ -34,7 +34,7 @@ func upstream(text string, cause error) error {
 // declined is upstream with text if the directory has answered, and says so if it has not.
 func declined(text string, cause error) error {
 	if _, ok := ldapconn.ResultCode(cause); !ok {
-		text = "the LDAP server closed the connection or exceeded request_timeout: check its health, and try again"
+		text = "the LDAP server closed the connection or exceeded request_timeout: check the LDAP server's health, and try again"
 	}
 	return upstream(text, cause)
 }
@@ -48,7 +48,7 @@ func (d *directory) as(who, password string) (bool, error) {
 	if err == nil || ldapconn.BindRefused(err) {
 		return err == nil, nil
 	}
-	return false, declined("the LDAP server rejected the bind request: if it requires TLS, use ldaps:// or starttls in the auth method's config; this server's log has the LDAP response", err)
+	return false, declined("the LDAP server rejected the bind request: if the LDAP server requires TLS, use ldaps:// or starttls in the auth method's config; the LDAP response is in Strongroom's log", err)
 }
 
 // searches says whether the configuration names who may search for users.

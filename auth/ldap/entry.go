@@ -118,7 +118,7 @@ func (f folder) write(ctx context.Context, req *engine.Request) (*engine.Respons
 		return nil, engine.Invalidf("a name must be at most %d bytes long, must be in Unicode form NFKC, and must not have leading, trailing or repeated spaces", maxName)
 	}
 	if strings.HasSuffix(name, "/") {
-		return nil, engine.Invalidf("a name cannot end with a slash: remove it from the path")
+		return nil, engine.Invalidf("a name cannot end with a slash: remove the trailing slash from the path")
 	}
 	e := &entry{Policies: []string{}}
 	if old != nil {

@@ -36,7 +36,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 		return nil
 	}
 	// A group or user was not imported, and its policies might contain deny rules. Remove the configuration to block all logins.
-	into.Alert("config", "not imported, so nobody can log in. A group or user failed to import, so tokens would be issued without that group's or user's policies. Write the group or user first, then write the configuration")
+	into.Alert("config", "not imported, so nobody can log in. A group or user failed to import. If logins were allowed, tokens would lack that group's or user's policies. Write the group or user first, then write the configuration")
 	return into.Do(ctx, func(_ context.Context, req *engine.Request) error {
 		req.Storage.Delete(configKey)
 		return nil

@@ -54,12 +54,12 @@ func (m *Method) Routes() []engine.Route {
 	alias := rotate
 	alias.Path = "rotate-root"
 	return []engine.Route{
-		{Path: "config", Help: "Configure the connection to the directory, and the user and group searches.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
+		{Path: "config", Help: "Configure how to connect to the directory and how to search for users and groups.", Fields: param.Fields[config](), Answers: engine.Answers{engine.Read: param.Answer[configInfo]{}, engine.Update: engine.Nothing{}}, Read: m.readConfig, Write: m.writeConfig},
 		rotate, alias,
 		{Path: "groups", Help: "List the groups that have policies.", List: groups.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},
 		{
 			Path: "groups/{name...}", Help: "Manage the policies of an LDAP group.", Answers: engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Nothing{}, engine.Delete: engine.Nothing{}},
-			Fields: []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the LDAP group, as given by the attribute that groupattr names."}, policies},
+			Fields: []engine.Field{{Name: "name", Type: engine.Name, Help: "Name of the LDAP group. The groupattr setting selects the attribute that contains this name."}, policies},
 			Exists: groups.exists, Read: groups.read, Write: groups.write, Delete: groups.delete,
 		},
 		{Path: "users", Help: "List the users that have policies or groups assigned here.", List: users.list, Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}},

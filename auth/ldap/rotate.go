@@ -104,7 +104,7 @@ func (c *config) change(ctx context.Context) (auth.Secret, error) {
 	}
 	if _, ok := ldapconn.ResultCode(err); ok {
 		return right, upstream("the LDAP server refused to change the binddn password, so the password is unchanged: allow that account to change its own password (RFC 3062). "+
-			"Active Directory does not support this operation: change the password in Active Directory, then set bindpass to the new password", fmt.Errorf("modify password: %w", err))
+			"Active Directory does not support RFC 3062: change the password in Active Directory, then set bindpass to the new password", fmt.Errorf("modify password: %w", err))
 	}
-	return "", upstream("the binddn password may or may not have been changed; logins work with either password: repeat this request", err)
+	return "", upstream("the binddn password may or may not have been changed; users can still log in, because this auth method tries both the new and the old password: repeat this request", err)
 }

@@ -111,7 +111,7 @@ func (d *directory) find(base string, scope int, name string) (*person, string, 
 		}
 	}
 	if p.name == "" {
-		return nil, "a user matched the login name, but none of the user's readable attributes contains that name. The searching account (binddn or the user) must be able to read the attributes used in userfilter and userattr", nil
+		return nil, "a user matched the login name, but none of the user's readable attributes contains that name. The account that runs the search (binddn or the user) must be able to read the attributes used in userfilter and userattr", nil
 	}
 	for _, v := range found[0].GetEqualFoldAttributeValues(c.UserAttr) {
 		if p.alias == "" || fold(v) == fold(name) {

@@ -49,7 +49,7 @@ func render(template string, values map[string]string) (string, error) {
 		return "", fmt.Errorf("unknown variable {{.%s}}", unknown)
 	}
 	if strings.Contains(variable.ReplaceAllString(template, ""), "{{") {
-		return "", fmt.Errorf("the template may contain only variables, such as {{.Username}}")
+		return "", fmt.Errorf("the template supports only variables between {{ and }}, such as {{.Username}}")
 	}
 	return filter, nil
 }

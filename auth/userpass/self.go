@@ -16,11 +16,11 @@ type ownUser struct {
 // the token may be stolen, and the password alone must not get around a second factor.
 func (m *Method) selfRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "self", Help: "Read the user who logged in to get the calling token.", Self: true, Answers: engine.Answers{engine.Read: ownUser{}}, Read: m.readSelf},
+		{Path: "self", Help: "Read the calling user's name.", Self: true, Answers: engine.Answers{engine.Read: ownUser{}}, Read: m.readSelf},
 		{
 			Path: "self/password", Help: "Change the calling user's password.", Self: true, Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Fields: []engine.Field{
-				{Name: "current_password", Help: "The current password. A wrong password counts as a failed login for user lockout."},
+				{Name: "current_password", Help: "The current password. A wrong password counts toward user lockout, as a failed login does."},
 				{Name: "password", Help: "The new password, of at most 72 bytes."},
 			},
 			Write: m.changeOwnPassword, Login: callerName,
@@ -36,7 +36,7 @@ func (m *Method) loadCaller(ctx context.Context, req *engine.Request) (u *user, 
 		u, err = m.users.Load(ctx, req, name)
 	}
 	if u == nil && err == nil {
-		err = engine.Errorf(engine.Denied, "this token was not issued by the auth method at %s, or its user was deleted: log in with that auth method first", req.Mount.Path)
+		err = engine.Errorf(engine.Denied, "this token was not issued by the auth method at %s, or the token's user was deleted: log in with that auth method first", req.Mount.Path)
 	}
 	return u, err
 }

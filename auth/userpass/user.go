@@ -143,7 +143,7 @@ func checkHash(hash string) (warnings []string, err error) {
 		return nil, engine.Invalidf("password_hash has cost %d; the maximum is %d, because every login must compute the hash", cost, maxCost)
 	}
 	if cost != bcrypt.DefaultCost {
-		return []string{fmt.Sprintf("password_hash has cost %d, not %d. Login attempts therefore take a different amount of time for this user than for unknown users. The timing reveals that the user exists. "+
+		return []string{fmt.Sprintf("password_hash has bcrypt cost %d instead of the default %d. Login attempts therefore take a different amount of time for this user than for unknown users. The timing reveals that the user exists. "+
 			"Set password instead, so that this server generates the hash.", cost, bcrypt.DefaultCost)}, nil
 	}
 	return nil, nil

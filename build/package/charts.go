@@ -98,7 +98,7 @@ func chart(root, name, version string) ([]file, error) {
 	}
 	app := appVersion.FindSubmatch(description)
 	if app == nil || !chartVersion.Match(description) {
-		return nil, errors.New(dir + "/Chart.yaml has no version and appVersion")
+		return nil, errors.New(dir + "/Chart.yaml must set both version and appVersion")
 	}
 	description = chartVersion.ReplaceAll(description, []byte("version: "+chartVersionOf(version)))
 	description = appVersion.ReplaceAll(description, []byte("appVersion: "+version))

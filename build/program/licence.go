@@ -29,7 +29,7 @@ func Licence(dir string) (string, error) {
 			return name, nil
 		}
 	}
-	return "", fmt.Errorf("found no licence that this project accepts in %s: check whether the module may be used", dir)
+	return "", fmt.Errorf("%s contains no licence that this project accepts: check whether the module may be used", dir)
 }
 
 // identify is the SPDX name of the licence with that text; "" if it is none that this project takes.

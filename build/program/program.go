@@ -168,7 +168,7 @@ func addLicences(text *bytes.Buffer, module, dir string) error {
 		fmt.Fprintf(text, "==== %s, %s\n\n%s\n\n", module, entry.Name(), bytes.TrimSpace(content))
 	}
 	if !found {
-		return fmt.Errorf("found no licence file for %s in %s: check whether it may be redistributed, and add the location of its licence to build/program", module, dir)
+		return fmt.Errorf("found no licence file for %s in %s: check whether the module may be redistributed, and add the location of its licence to build/program", module, dir)
 	}
 	return nil
 }

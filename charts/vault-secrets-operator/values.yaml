@@ -197,7 +197,7 @@ defaultAuthMethod:
     secretRef: ""
     serviceAccount: default
     tokenAudiences: []
-  # secretRef names a Secret that holds the secret ID under the key id. The Secret must be in the namespace of each resource that logs in.
+  # secretRef names a Secret that holds the secret ID under the key "id". The Secret must be in the namespace of each resource that logs in.
   appRole:
     roleId: ""
     secretRef: ""

@@ -45,7 +45,7 @@ func (s *session) findKey(name hsmconfig.KeyName, mechanism hsmconfig.Mechanism)
 			return key{name, kind.mechanism, handle}, err
 		}
 	}
-	return key{}, status.Errorf(codeNoKey, "the token has no %s key with %s: create or restore it, or correct key_label and key_id", mechanism.KeyType(), name.Describe())
+	return key{}, status.Errorf(codeNoKey, "the token has no %s key with %s: create or restore the key, or correct key_label and key_id", mechanism.KeyType(), name.Describe())
 }
 
 func (s *session) findObject(name hsmconfig.KeyName, class, keyType uint) (pkcs11.ObjectHandle, bool, error) {
@@ -192,7 +192,7 @@ func (s *session) decrypt(k key, blob *wrapping.BlobInfo, aad []byte) ([]byte, e
 	if plaintext, err := s.decryptWithHash(k, blob, aad, s.config.OAEPHash); err == nil {
 		return plaintext, nil
 	}
-	return nil, status.Errorf(codeOtherKey, "the key with %s works, but did not encrypt this data: restore the original key, or use the token that has the original key", k.name.Describe())
+	return nil, status.Errorf(codeOtherKey, "the key with %s did not encrypt this data, although it works: restore the original key, or use the PKCS#11 token that holds it", k.name.Describe())
 }
 
 func (s *session) decryptWithHash(k key, blob *wrapping.BlobInfo, aad []byte, hash crypto.Hash) ([]byte, error) {

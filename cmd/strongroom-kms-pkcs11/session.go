@@ -62,7 +62,7 @@ func (w *wrapper) withSession(use func(*session) error) error {
 		return err
 	}
 	if err := lib.Initialize(); err != nil && !is(err, pkcs11.CKR_CRYPTOKI_ALREADY_INITIALIZED) {
-		return status.Errorf(codeUnreachable, "initialize the library: %v; check the library's own configuration, and use env in the plugin block to set the library's environment variables", err)
+		return status.Errorf(codeUnreachable, "cannot initialize the library: %v; check the library's own configuration, and use env in the plugin block to set the library's environment variables", err)
 	}
 	defer lib.Finalize()
 	slot, token, err := findToken(lib, w.config)
@@ -95,7 +95,7 @@ func checkPINCounter(token pkcs11.TokenInfo) error {
 		return status.Errorf(codeRefused, "the PIN of the token %q is locked: unlock it with the security officer's PIN", token.Label)
 	case token.Flags&pkcs11.CKF_USER_PIN_FINAL_TRY != 0:
 		return status.Errorf(codeRefused, "one more wrong PIN would lock the token %q, so the plugin did not try to log in: "+
-			"check the configured PIN, then reset the counter by logging in once with \"pkcs11-tool --login\"", token.Label)
+			"check the configured PIN, then reset the PIN retry counter by logging in once with \"pkcs11-tool --login\"", token.Label)
 	}
 	return nil
 }

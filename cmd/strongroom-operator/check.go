@@ -36,7 +36,7 @@ func runCheck(ctx context.Context, args []string, stdout, stderr io.Writer) erro
 	if err := checker.require(ctx); err != nil {
 		return err
 	}
-	fmt.Fprintf(stdout, "the cluster serves all %d kinds\n", len(checker.want))
+	fmt.Fprintf(stdout, "the cluster serves all %d of the operator's CRDs\n", len(checker.want))
 	if *operator == "" {
 		return nil
 	}

@@ -54,7 +54,7 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 	flags.SetOutput(stderr)
 	flags.Usage = func() {
 		fmt.Fprint(stderr, "Usage: strongroom-operator [options]        sync secrets into Kubernetes until stopped\n"+
-			"       strongroom-operator crds apply      install or upgrade the cluster's CRDs (crds --help)\n"+
+			"       strongroom-operator crds apply      install or upgrade the cluster's CRDs (see crds --help)\n"+
 			"       strongroom-operator check           check that the CRDs are served and the operator responds\n\n")
 		flags.PrintDefaults()
 	}
@@ -67,8 +67,8 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 	flags.DurationVar(&s.LeaseDuration, "leader-election-lease-duration", 0, "a replica is considered dead if it has not renewed its Lease for this `time` (default 8s)")
 	flags.IntVar(&s.Shards, "shards", 1, "`number` of shards to divide the namespaces into; with more than one shard, all replicas are active")
 	flags.IntVar(&s.Replicas, "replicas", 1, "expected `number` of replicas, used to distribute the shards evenly")
-	flags.StringVar(&s.OperatorNamespace, "operator-namespace", ownNamespace(), "the operator's `namespace`. Resources named \"default\" in this namespace serve as defaults for all other namespaces (default the pod's namespace)")
-	flags.Func("global-vault-auth-options", "comma-separated `options` for VaultAuths: with allow-default-globals, a VaultAuth that names no VaultAuthGlobal can inherit from the default one", func(value string) error {
+	flags.StringVar(&s.OperatorNamespace, "operator-namespace", ownNamespace(), "the operator's `namespace` (default the pod's namespace). Resources named \"default\" in this namespace serve as defaults for all other namespaces")
+	flags.Func("global-vault-auth-options", "comma-separated `options` for VaultAuths: with allow-default-globals, a VaultAuth that names no VaultAuthGlobal can inherit from the default VaultAuthGlobal", func(value string) error {
 		for option := range strings.SplitSeq(value, ",") {
 			if option != "allow-default-globals" {
 				return fmt.Errorf("unknown option %q: only allow-default-globals is supported", option)
@@ -87,8 +87,8 @@ func parse(args []string, stderr io.Writer) (*settings, error) {
 		return nil
 	})
 	flags.BoolVar(&s.ConfigResources, "config-resources", false, "manage policies, roles and mounts with VaultPolicy, VaultAuthRole and VaultConfig")
-	flags.StringVar(&s.ReportAs, "report-as", "", "send reports to each Strongroom server under this cluster `name`. A report gives the name and status of each resource that uses the server's secrets. Reports contain no secret values (default: no reports)")
-	flags.Float64Var(&s.QPS, "kube-client-qps", 0, "average `requests` per second to the API server (default 500)")
+	flags.StringVar(&s.ReportAs, "report-as", "", "send reports to each Strongroom server, using this `name` for the Kubernetes cluster. A report gives the name and status of each resource that uses the server's secrets. Reports contain no secret values. By default, no reports are sent")
+	flags.Float64Var(&s.QPS, "kube-client-qps", 0, "limit on average `requests` per second to the API server (default 500)")
 	flags.IntVar(&s.Burst, "kube-client-burst", 0, "maximum burst of `requests` to the API server (default 1000)")
 	flags.IntVar(&s.Concurrency, "concurrency", 0, "`number` of resources of each kind to reconcile concurrently (default 16)")
 	flags.StringVar(&s.logLevel, "log-level", "info", "minimum `level` to log: debug, info, warn or error")
@@ -201,7 +201,7 @@ func clusterConfig(file string) (*rest.Config, error) {
 	rules.ExplicitPath = file
 	cluster, err := clientcmd.NewNonInteractiveDeferredLoadingClientConfig(rules, nil).ClientConfig()
 	if err != nil {
-		return nil, fmt.Errorf("find the cluster: %w; pass --kubeconfig", err)
+		return nil, fmt.Errorf("cannot find the cluster: %w; pass --kubeconfig", err)
 	}
 	return cluster, nil
 }

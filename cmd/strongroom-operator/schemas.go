@@ -78,8 +78,8 @@ func (d schemaDiff) err() error {
 	if len(missing) > named {
 		text += fmt.Sprintf(" and %d more", len(missing)-named)
 	}
-	return fmt.Errorf("the cluster's CustomResourceDefinitions lack %s; stop any other operator that installs these CRDs, "+
-		"then upgrade the Helm release with hooks enabled, or run: strongroom-operator crds apply", text)
+	return fmt.Errorf("the cluster's CustomResourceDefinitions lack %s; stop any other operator that installs these CRDs. "+
+		"Then either upgrade the Helm release with hooks enabled, or run: strongroom-operator crds apply", text)
 }
 
 // schemaChecker compares the schemas that a cluster serves with this version's. It is not safe for concurrent use.
@@ -149,7 +149,7 @@ func (c *schemaChecker) diff(ctx context.Context) (schemaDiff, error) {
 	}
 	response, err := c.client.Do(request)
 	if err != nil {
-		return schemaDiff{}, fmt.Errorf("check the cluster's definitions: %w", err)
+		return schemaDiff{}, fmt.Errorf("cannot check the cluster's CRDs: %w", err)
 	}
 	defer response.Body.Close()
 	var document struct {
@@ -161,10 +161,10 @@ func (c *schemaChecker) diff(ctx context.Context) (schemaDiff, error) {
 	case http.StatusNotFound: // no kind is served
 	case http.StatusOK:
 		if err := json.NewDecoder(response.Body).Decode(&document); err != nil {
-			return schemaDiff{}, fmt.Errorf("check the cluster's definitions: read %s: %w", schemasPath, err)
+			return schemaDiff{}, fmt.Errorf("cannot check the cluster's CRDs: read %s: %w", schemasPath, err)
 		}
 	default:
-		return schemaDiff{}, fmt.Errorf("check the cluster's definitions: GET %s: %s; the ClusterRole system:discovery must allow this request", schemasPath, response.Status)
+		return schemaDiff{}, fmt.Errorf("cannot check the cluster's CRDs: GET %s: %s; the ClusterRole system:discovery must allow this request", schemasPath, response.Status)
 	}
 	c.etag, c.last = response.Header.Get("Etag"), compareSchemas(c.want, document.Components.Schemas)
 	return c.last, nil

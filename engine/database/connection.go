@@ -239,7 +239,7 @@ func (c *connection) cancelRotation(req *engine.Request) (warnings []string) {
 	}
 	sameUser := !d.Has("username") || d.String("username") == c.Username
 	if sameUser && isStoredPassword(c, d) {
-		return []string{"an unfinished rotate-root request will replace this password. To cancel the rotation, set a different password in the database, then write that password to this connection"}
+		return []string{"an earlier rotate-root is still pending and will replace this password. To cancel the rotation, set a different password in the database, then write that password to this connection"}
 	}
 	req.Work.Remove(c.Root.Next, rootWork+c.name)
 	c.Root = root{}

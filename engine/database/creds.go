@@ -140,7 +140,7 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 		found, err = engine.Once(req, "drop", func() (bool, error) { return srv.Drop(ctx, statements, l.Name) }) // a plugin may fail for a user that is gone
 	}
 	if err == nil && !found && b.mayBegin(l) {
-		return engine.Errorf(engine.Unavailable, "the user %q does not exist, but another node may still be creating it: the lease will be revoked within a minute", l.Name)
+		return engine.Errorf(engine.Unavailable, "the user %q does not exist, but another node may still be creating it: revoking the lease is postponed for up to a minute", l.Name)
 	}
 	return upstream(fmt.Sprintf("the user %q was not deleted", l.Name), err)
 }

@@ -50,7 +50,7 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 			into.ReportLoss(path, "not imported, because the role is self-managed or its credential is not a password"+advice)
 			return nil
 		case c != nil:
-			into.Alert(path, "imported with its password. The password is not rotated until you write the role's connection again")
+			into.Alert(path, "imported with its password. The role's connection was not imported, so the password is not rotated until you write that connection")
 		}
 		if c != nil {
 			old.plugin = c.Plugin
@@ -78,7 +78,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	s.Schedule = schedule{Period: int64(a.Period / time.Second), Cron: a.Cron, Window: int64(a.Window / time.Second)}
 	if _, err := parseCron(a.Cron); err != nil && (a.Cron != "" || a.Period < rotation.MinPeriod) {
 		s.Schedule = schedule{Period: int64(max(a.Next.Sub(a.Last), 24*time.Hour) / time.Second)}
-		into.ReportLoss("static-roles/"+old.name, "imported with a rotation_period, because its rotation_schedule is not supported: write a new rotation_schedule to the role")
+		into.ReportLoss("static-roles/"+old.name, "the value of rotation_schedule is not supported, so the role was imported with a rotation_period instead: write a new rotation_schedule to the role")
 	}
 	var statements struct {
 		Rotation []string `json:"rotation"`

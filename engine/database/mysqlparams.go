@@ -71,7 +71,7 @@ func (p mysqlParams) take(c *connection, d engine.Data) error {
 	takeStrings(d, map[string]*string{"tls_certificate_key": &c.Key, "tls_server_name": &c.MySQL.ServerName})
 	takeBools(d, map[string]*bool{"tls_skip_verify": &c.MySQL.SkipVerify})
 	if c.URL == "" {
-		return engine.Invalidf("connection_url is required, such as %s", mysql.Example)
+		return engine.Invalidf("connection_url is required: use a value such as %s", mysql.Example)
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func commonFields() []engine.Field {
 	return []engine.Field{
 		{Name: "plugin_name", Help: "Database plugin: " + pluginNames(kinds()) + ", or a registered plugin."},
 		{Name: "plugin_version", Help: "Version of a registered plugin."},
-		{Name: "username", Help: "Database user that this server logs in as to manage other users."},
+		{Name: "username", Help: "Database user that this server uses to log in and manage other users."},
 		{Name: "password", Help: "Password of the connection's database user. It is never returned."},
 		{Name: "verify_connection", Type: engine.Bool, Default: true, Help: "Verify the connection before storing it."},
 		{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that may use the connection; * is a wildcard."},

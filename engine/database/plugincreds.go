@@ -69,7 +69,7 @@ func (u *pluginUser) undo(ctx context.Context) {
 		_, err = srv.Drop(ctx, u.role.Revocation, u.record.Name)
 	}
 	if err != nil {
-		u.backend.logger.Error("a database user has no lease and could not be deleted: delete it in the database",
+		u.backend.logger.Error("cannot delete a database user that was left without a lease: delete the user in the database",
 			"connection", u.record.Connection, "role", u.record.Role, "username", u.record.Name, "error", err)
 	}
 }
@@ -77,6 +77,6 @@ func (u *pluginUser) undo(ctx context.Context) {
 // logUnknown reports that a plugin may have created the user of l, whose name the server never stored.
 func (l lent) logUnknown(b *backend, details ...any) {
 	requested := time.Unix(l.Until, 0).Add(-newUserTimeout).UTC().Format(time.RFC3339)
-	b.logger.Error("a plugin may have created a database user that has no lease: find that user in the database and delete it. It would have been created for this role at about the time in the 'requested' field",
+	b.logger.Error("a plugin may have created a database user that has no lease: find that user in the database and delete it. The 'role' and 'requested' fields show the user's role and approximate creation time",
 		append([]any{"connection", l.Connection, "role", l.Role, "requested", requested}, details...)...)
 }

@@ -103,7 +103,7 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request, repea
 		return nil, err
 	}
 	if repeatsPassword && !isStoredPassword(c, req.Data) {
-		return nil, engine.Invalidf("the connection's password has just been changed, so nothing was written: repeat the request without the password parameter")
+		return nil, engine.Invalidf("the connection's password has just been changed by a rotation or another request, so nothing was written: repeat the request without the password parameter")
 	}
 	warnings := c.cancelRotation(req)
 	req.Data.FreeForm = true
@@ -160,7 +160,7 @@ func (c *connection) takePlugin(ctx context.Context, plugins engine.DatabasePlug
 	takeStrings(d, map[string]*string{"plugin_version": &c.External.Version})
 	if c.External.Version, err = plugins.Find(ctx, c.Plugin, c.External.Version); err != nil {
 		if e, ok := errors.AsType[*engine.Error](err); ok && e.Kind == engine.Invalid && c.Plugin != before {
-			return engine.Invalidf("plugin_name %q is not a built-in plugin (%s): %v", c.Plugin, pluginNames(kinds()), err)
+			return engine.Invalidf("plugin_name %q is not one of the built-in plugins (%s): %v", c.Plugin, pluginNames(kinds()), err)
 		}
 		return err
 	}

@@ -57,7 +57,7 @@ func redisFields() []engine.Field {
 		{Name: "ca_cert", Help: "Redis and Valkey: CA of the server's certificate, in PEM."},
 		{Name: "persistence_mode", Enum: []string{"auto", "aclfile", "rewrite", "none"},
 			Help: "Redis and Valkey: how users are saved to disk. With \"auto\", ACL SAVE runs if the database has an ACL file. With \"aclfile\", ACL SAVE always runs. With \"rewrite\", ACL SAVE runs if there is an ACL file, and CONFIG REWRITE runs otherwise. With \"none\", users are not saved."},
-		{Name: "single_node", Type: engine.Bool, Help: "Redis and Valkey: allow a server that has replicas or is in a cluster. Users are created only on the node that this connection points to."},
+		{Name: "single_node", Type: engine.Bool, Help: "Redis and Valkey: allow connecting to a node that has replicas or is in a cluster. Users are created only on the node that this connection points to."},
 	}
 }
 
@@ -127,7 +127,7 @@ func checkRandomNames(c *connection) error {
 			}
 		}
 		if len(varies) < minRandom || strings.Contains(first, " ") {
-			return engine.Invalidf("username_template must generate names without spaces and with at least %d random characters, even for long role names: use {{random 20}}", minRandom)
+			return engine.Invalidf("username_template must generate names with at least %d random characters and no spaces, even if the role name is long: use {{random 20}}", minRandom)
 		}
 	}
 	return nil

@@ -132,7 +132,7 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	}
 	switch {
 	case r.Connection == "":
-		return nil, engine.Invalidf("database name (db_name) is missing: specify a connection")
+		return nil, engine.Invalidf("db_name is missing: specify the name of a database connection")
 	case len(r.Creation) == 0 && !usesRules && (c == nil || c.External == nil):
 		return nil, engine.Invalidf("creation_statements is required: provide the statements that create a user, such as CREATE USER '{{name}}' IDENTIFIED BY '{{password}}' for MySQL, or CREATE ROLE \"{{name}}\" WITH LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}' for PostgreSQL")
 	case r.MaxTTL > 0 && r.DefaultTTL > r.MaxTTL:

@@ -115,7 +115,7 @@ func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name 
 	if !sure && err != nil {
 		b.servers.close(name)                                 // an open connection would hide that the old password no longer logs in
 		if lerr := postpone(ctx, committer, c); lerr != nil { // it stands in the queue as it is
-			b.logger.Warn("failed to schedule the retry of a connection's password rotation", "connection", name, "error", lerr)
+			b.logger.Warn("failed to schedule another attempt to rotate a connection's password", "connection", name, "error", lerr)
 		}
 		return upstream(fmt.Sprintf("the password of the connection %q may or may not have changed; the active node will automatically check which password works", name), err)
 	}
@@ -202,5 +202,5 @@ func (b *backend) trySetRoot(ctx context.Context, c *connection) (set, sure bool
 	if old.Run(ctx, nil, dbms.Values{}) != nil {
 		return false, false, err
 	}
-	return false, true, &dbms.Failure{Text: "root_rotation_statements did not change the password that the connection logs in with"}
+	return false, true, &dbms.Failure{Text: "root_rotation_statements did not change the password of the connection's database user"}
 }

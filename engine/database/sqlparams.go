@@ -99,7 +99,7 @@ func (p postgresParams) take(c *connection, d engine.Data) error {
 		}
 	}
 	if c.URL == "" {
-		return engine.Invalidf("connection_url is required, such as postgresql://{{username}}:{{password}}@db.example.com:5432/app")
+		return engine.Invalidf("connection_url is required: use a URL such as postgresql://{{username}}:{{password}}@db.example.com:5432/app")
 	}
 	return nil
 }

@@ -45,8 +45,8 @@ func (b *backend) staticRoutes() []engine.Route {
 		{Name: "db_name", Help: "Connection to the user's database."},
 		{Name: "username", Help: "Existing database user whose password is rotated."},
 		{Name: "rotation_period", Type: engine.Duration, Help: "Time between password rotations. The minimum is 5 seconds."},
-		{Name: "rotation_schedule", Help: "A cron schedule to use instead of a rotation period, such as 0 3 * * SAT. It is in UTC, unless it starts with CRON_TZ=ZONE."},
-		{Name: "rotation_window", Type: engine.Duration, Help: "How long after its scheduled time a rotation may still run. The minimum is an hour, and 0 is unlimited."},
+		{Name: "rotation_schedule", Help: "A cron schedule, such as 0 3 * * SAT, to use instead of rotation_period. The schedule is in UTC, unless it starts with CRON_TZ=ZONE."},
+		{Name: "rotation_window", Type: engine.Duration, Help: "How long after its scheduled time a rotation may still run. The minimum is an hour. 0 sets no limit."},
 		{Name: "rotation_statements", Type: engine.Any, Help: "Statements that change the password. They can use {{name}} and {{password}}."},
 	}, credentialFields()...)
 	return []engine.Route{
@@ -180,7 +180,7 @@ func abandon(ctx context.Context, logger hclog.Logger, committer engine.Committe
 		logger.Warn("failed to set the password of a static role; the role is kept and the rotation will be retried", "role", name, "error", err)
 	}
 	if stays && engine.KindOf(cause) == engine.Upstream {
-		return engine.Errorf(engine.Upstream, "%v. The database may have the new password, so the role is kept and the rotation is retried", cause)
+		return engine.Errorf(engine.Upstream, "%v. The database may already have the new password, so the role is kept and the rotation is retried", cause)
 	}
 	return cause
 }
@@ -203,7 +203,7 @@ func (s *static) take(ctx context.Context, req *engine.Request, d engine.Data) e
 			continue
 		}
 		if *had != "" && *had != d.String(name) {
-			return engine.Invalidf("cannot update static account %s: delete the static role and create it again", name)
+			return engine.Invalidf("cannot update static account %s: to change this field, delete the static role and create it again", name)
 		}
 		*had = d.String(name)
 	}

@@ -46,7 +46,7 @@ func (b *backend) host(c *config) (string, error) {
 		host = b.pod.Host()
 	}
 	if host == "" {
-		return "", engine.Invalidf("kubernetes_host is missing, and this server is not in a pod: write the config with the URL of the API server")
+		return "", engine.Invalidf("kubernetes_host is missing, and this server is not in a pod: set kubernetes_host in the config to the URL of the API server")
 	}
 	return host, nil
 }
@@ -76,7 +76,7 @@ func (b *backend) resolve(c *config) (endpoint, error) {
 	if e.ca == "" {
 		ca, err := os.ReadFile(b.pod.CAFile)
 		if err != nil {
-			return e, engine.Invalidf("cannot read the pod's CA (%v): write the config with kubernetes_ca_cert", err)
+			return e, engine.Invalidf("cannot read the pod's CA (%v): set kubernetes_ca_cert in the config", err)
 		}
 		e.ca = string(ca)
 	}

@@ -112,7 +112,7 @@ func (r *role) newLease(in *credsRequest, m engine.Mount) (lease *engine.Lease, 
 		ttl = limit
 	}
 	if r.ServiceAccount != "" && ttl < kube.MinTokenTTL {
-		return nil, nil, engine.Invalidf("a TTL of %s is too short: a Kubernetes token is valid for at least 10 minutes. This role uses an existing service account, so its tokens cannot be revoked early", ttl)
+		return nil, nil, engine.Invalidf("a TTL of %s is too short: a Kubernetes token is valid for at least 10 minutes. Revoking a token early requires deleting its service account, and this role uses an existing account", ttl)
 	}
 	return &engine.Lease{TTL: ttl, MaxTTL: limit, Completes: true}, warnings, nil
 }

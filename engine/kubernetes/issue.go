@@ -101,7 +101,7 @@ func (b *backend) createObjects(ctx context.Context, is *issuance) error {
 		}
 		// The wall clock, unlike the context's timer, advances while a machine is suspended.
 		if b.now().Unix() >= is.record.Deadline {
-			return engine.Errorf(engine.Unavailable, "the request took too long to create the %s: try again", ref)
+			return engine.Errorf(engine.Unavailable, "the request took too long, so the %s was not created: try again", ref)
 		}
 		b.markInFlight(&is.record)
 		uid, err := is.cluster.Create(ctx, ref, m)

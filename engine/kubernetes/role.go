@@ -28,9 +28,9 @@ type role struct {
 	Selector       string            `json:"allowed_kubernetes_namespace_selector" help:"Label selector, in JSON or YAML, for additional namespaces in which tokens may be generated."`
 	ServiceAccount string            `json:"service_account_name" help:"Existing service account to generate tokens for. These tokens cannot be revoked."`
 	RoleName       string            `json:"kubernetes_role_name" help:"Existing Role or ClusterRole to bind a generated service account to."`
-	Rules          string            `json:"generated_role_rules" help:"Rules in JSON or YAML. For each service account, the engine generates a Role or ClusterRole with these rules."`
+	Rules          string            `json:"generated_role_rules" help:"Rules in JSON or YAML. Each generated service account gets its own Role or ClusterRole with these rules."`
 	RoleType       string            `json:"kubernetes_role_type" default:"Role" enum:"Role,ClusterRole" help:"Kind of the existing or generated Kubernetes role."`
-	AllowCluster   bool              `json:"allow_cluster_role_binding,omitempty" param:",omitempty" help:"Let callers request a ClusterRoleBinding even if the role allows only some namespaces. A ClusterRoleBinding applies in every namespace."`
+	AllowCluster   bool              `json:"allow_cluster_role_binding,omitempty" param:",omitempty" help:"Let callers request a ClusterRoleBinding even if allowed_kubernetes_namespaces does not include \"*\". A ClusterRoleBinding applies in every namespace."`
 	NameTemplate   string            `json:"name_template" help:"Template for the name of the generated service account, role and binding."`
 	DefaultTTL     int64             `json:"token_default_ttl" param:",seconds" help:"Lifetime of a token. 0 uses the mount's default."`
 	MaxTTL         int64             `json:"token_max_ttl" param:",seconds" help:"Longest lifetime that a caller may request. 0 uses the mount's maximum."`
@@ -83,7 +83,7 @@ func (r *role) validate() error {
 	modes := slices.DeleteFunc([]string{r.ServiceAccount, r.RoleName, r.Rules}, func(s string) bool { return s == "" })
 	switch {
 	case len(r.Namespaces) == 0 && r.Selector == "":
-		return engine.Invalidf("the role allows no namespace: set allowed_kubernetes_namespaces or allowed_kubernetes_namespace_selector")
+		return engine.Invalidf("the role does not allow any namespace: set allowed_kubernetes_namespaces or allowed_kubernetes_namespace_selector")
 	case len(modes) != 1:
 		return engine.Invalidf(`set exactly one of service_account_name, kubernetes_role_name and generated_role_rules; to switch an existing role to another of these fields, set the previous field to ""`)
 	case r.RoleType != kube.Role && r.RoleType != kube.ClusterRole:

@@ -12,7 +12,7 @@ type Settings struct {
 // Version is a version of a secret.
 type Version struct {
 	Created   string `json:"created_time"`
-	Deleted   string `json:"deletion_time" help:"When the version was or will be deleted. Empty if no deletion is set."`
+	Deleted   string `json:"deletion_time" help:"When the version was or will be deleted. Empty if the version is neither deleted nor scheduled for deletion."`
 	Destroyed bool   `json:"destroyed"`
 }
 

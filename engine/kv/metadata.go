@@ -130,7 +130,7 @@ func (s *secret) configure(ctx context.Context, req *engine.Request, operation s
 	}
 	var warnings []string
 	if c.CASRequired && d.Has("cas_required") && !s.casRequired {
-		warnings = append(warnings, `"cas_required" is set to false, but the mount's configuration requires check-and-set and takes precedence`)
+		warnings = append(warnings, `"cas_required" is set to false, but the mount's configuration still requires check-and-set`)
 	}
 	if d.Has("delete_version_after") && c.DeleteAfter != 0 && s.deleteAfter > c.DeleteAfter {
 		warnings = append(warnings, fmt.Sprintf(`"delete_version_after" is set to %s, but the mount's value of %s takes precedence`, s.deleteAfter, c.DeleteAfter))
@@ -172,13 +172,13 @@ func (s *secret) patchCustom(raw json.RawMessage, values map[string]string) erro
 func (s *secret) setCustom(values map[string]string) error {
 	const failed = "custom_metadata: "
 	if n := len(values); n > maxCustomKeys {
-		return engine.Invalidf(failed+"%d keys exceed the limit of %d", n, maxCustomKeys)
+		return engine.Invalidf(failed+"there are %d keys, but the limit is %d", n, maxCustomKeys)
 	}
 	unprintable := func(s string) bool { return strings.ContainsFunc(s, func(r rune) bool { return !unicode.IsPrint(r) }) }
 	for k, v := range values {
 		switch {
 		case k == "" || len(k) > maxCustomKey:
-			return engine.Invalidf(failed+"the key %q has %d bytes; use 1 to %d", k, len(k), maxCustomKey)
+			return engine.Invalidf(failed+"the key %q has %d bytes; it must have 1 to %d", k, len(k), maxCustomKey)
 		case len(v) > maxCustomValue:
 			return engine.Invalidf(failed+"the value of %q has %d bytes; shorten it to %d", k, len(v), maxCustomValue)
 		case unprintable(k):

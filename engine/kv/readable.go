@@ -88,7 +88,7 @@ func (Readable) Pack(record json.RawMessage) ([]byte, error) {
 		return nil, err
 	}
 	if uint64(len(in.Versions)) > min(in.Current, math.MaxUint32) {
-		return nil, errors.New("the secret lists more versions than its current_version allows")
+		return nil, errors.New("the secret has too many versions: their number must not exceed current_version")
 	}
 	r := record2(in)
 	if in.DeleteAfter != "" {

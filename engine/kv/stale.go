@@ -26,7 +26,7 @@ const (
 // Finding is one reason why a secret is stale.
 type Finding struct {
 	Reason  Reason `json:"reason" help:"Why the secret is stale: expired, rotation_due, invalid_setting, certificate_expired, certificate_expiring or unread."`
-	Date    string `json:"date" help:"UTC date when the secret or certificate expires, or when the rotation became due. If the reason is unread, this is the day of the last read, or the day when read tracking started. If the reason is invalid_setting, the date is empty."`
+	Date    string `json:"date" help:"UTC date when the secret or certificate expires, or when the rotation became due. If the reason is 'unread', this is the day of the last read or the day when read tracking started, whichever is later. If the reason is 'invalid_setting', the date is empty."`
 	Message string `json:"message"`
 }
 

@@ -51,7 +51,7 @@ func (versioned) Routes() []engine.Route {
 		},
 		{Path: "delete/{path...}", Help: "Mark versions as deleted.", Fields: versions, Answers: nothing, Write: deleteVersions},
 		{Path: "undelete/{path...}", Help: "Restore deleted versions.", Fields: versions, Answers: nothing, Write: undeleteVersions},
-		{Path: "destroy/{path...}", Help: "Permanently remove the data of versions.", Fields: versions, Answers: nothing, Write: destroyVersions},
+		{Path: "destroy/{path...}", Help: "Permanently remove the data of the given versions.", Fields: versions, Answers: nothing, Write: destroyVersions},
 		{
 			Path: "metadata/{path...}", Help: "A secret's settings and versions. LIST returns the secrets in a folder. SCAN also returns the secrets in subfolders.",
 			Fields: []engine.Field{{Name: "path", Type: engine.String, Help: "Path of the secret, or of the folder to list."},

@@ -40,7 +40,7 @@ type config struct {
 	UserAttr       string      `json:"userattr" param:",trim" help:"LDAP attribute that is compared with a role's username to find the user's entry. The default is cn, or userPrincipalName if schema is ad."`
 	Schema         string      `json:"schema" default:"openldap" param:",trim" enum:"openldap,ad" help:"Type of directory: openldap (the default), or ad for Active Directory."`
 	CredentialType string      `json:"credential_type" default:"password" enum:"password" help:"Type of credential. The only supported type is \"password\"."`
-	PasswordPolicy string      `json:"password_policy,omitempty" param:",trim,omitempty" help:"Password policy for new passwords. The default is 64 letters and digits."`
+	PasswordPolicy string      `json:"password_policy,omitempty" param:",trim,omitempty" help:"Password policy for new passwords. By default, a password has 64 letters and digits."`
 	Length         int64       `json:"length,omitempty" param:",omitempty" help:"Deprecated: length of new passwords. Use password_policy."`
 	SkipImport     bool        `json:"skip_static_role_import_rotation,omitempty" help:"Default value of skip_import_rotation for new static roles."`
 
@@ -126,7 +126,7 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 			c.clearRoot(req)
 		}
 		if owner, err := claimOwner(ctx, req, dnClaim(c.BindDN)); err != nil || owner != "" {
-			return cmp.Or(err, engine.Invalidf("the static role %q rotates the password of binddn, which would lock the engine out: delete that role first", owner))
+			return cmp.Or(err, engine.Invalidf("the static role %q rotates this binddn's password, and a rotation would lock the engine out: delete that role first", owner))
 		}
 		c.Rejected, warnings = 0, c.Warnings()
 		return storage.PutJSON(req.Storage, configKey, c)

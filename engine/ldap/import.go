@@ -36,7 +36,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 		return err
 	}
 	if err := takeover.EachRecord(ctx, from, "library/", func(name string, _ takeover.Record) error {
-		into.ReportLoss("library/"+name, "not imported: service account libraries are not supported. Before you switch to this server, check the library's accounts back in on the old server. Then create a static role for each account")
+		into.ReportLoss("library/"+name, "not imported: service account libraries are not supported. Before you switch to this server, use the old server to check in the library's accounts. Then create a static role for each account")
 		return nil
 	}); err != nil {
 		return err
@@ -66,11 +66,11 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	old := config{Server: ldapconn.Server{URL: r.Text("url"), StartTLS: !r.IsBlank("starttls"), Certificate: r.Text("certificate"), ClientCert: r.Text("client_tls_cert")}}
 	if old.ignoresCertificates() { // fix the config instead of rejecting it, because it may hold the only copy of bindpass
 		r.Set("starttls", true)
-		into.Alert(configKey, "imported with starttls=true, because the config has a certificate and an ldap:// URL: check that the directory supports StartTLS")
+		into.Alert(configKey, "imported with starttls=true, because the config's certificate needs TLS but its URL uses ldap://; check that the directory supports StartTLS")
 	}
 	stored, err := into.TryWrite(ctx, configKey, r)
 	if err == nil && !stored {
-		into.Alert(configKey, "this mount rotates no passwords until you write its config. If the old server has rotated bindpass, you cannot read that password, so reset it in the LDAP directory")
+		into.Alert(configKey, "this mount rotates no passwords until you write its config. If the old server has rotated bindpass, reset that password in the LDAP directory, because you cannot read the rotated value")
 	}
 	return err
 }
@@ -109,7 +109,7 @@ func importRoles(ctx context.Context, from takeover.Source, into takeover.Target
 			return from.MarkUnread("static-role/" + name)
 		}
 		if len(unknown) > 0 || old.Period < rotation.MinPeriod {
-			into.ReportLoss("static-role/"+name, "not imported: a static role must have a rotation_period, and the binddn account must be the one that changes the role's password. Read the role's credentials on the old server before you switch to this server")
+			into.ReportLoss("static-role/"+name, "not imported: a static role must have a rotation_period, and its password must be rotated by the binddn account. Read the role's credentials on the old server before you switch to this server")
 			return nil
 		}
 		all = append(all, old)
@@ -147,7 +147,7 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 		return nil
 	}
 	if err := r.claim(ctx, req); engine.KindOf(err) == engine.Invalid {
-		into.ReportLoss("static-role/"+old.name, "not imported: another static role rotated the same entry's password more recently. Read that role's credentials instead")
+		into.ReportLoss("static-role/"+old.name, "not imported: another static role manages the same LDAP entry and rotated its password more recently. Read that role's credentials instead")
 		return nil
 	} else if err != nil {
 		return err

@@ -51,7 +51,7 @@ type StaticRole struct {
 type StaticCredentials struct {
 	Username     string    `json:"username"`
 	DN           string    `json:"dn"`
-	Password     string    `json:"password" help:"Empty before the first rotation of a role with skip_import_rotation."`
+	Password     string    `json:"password" help:"If the role was created with skip_import_rotation, this is empty until the first rotation."`
 	LastPassword string    `json:"last_password" help:"The previous password, which the last rotation replaced."`
 	Period       int64     `json:"rotation_period" help:"Seconds."`
 	Rotated      time.Time `json:"last_vault_rotation"`
@@ -205,7 +205,7 @@ func newRole(d engine.Data) (*role, error) {
 	case r.DN != "" && !isDN(r.DN):
 		return nil, engine.Invalidf("dn must be a DN, such as uid=app,ou=people,dc=example,dc=com")
 	case !d.Has("rotation_period"):
-		return nil, engine.Invalidf("rotation_period is required, such as 24h")
+		return nil, engine.Invalidf("rotation_period is required: set it to a duration such as 24h")
 	}
 	r.Planned = time.Now().Unix()
 	return r, r.setPeriod(d.Duration("rotation_period"))
@@ -262,5 +262,5 @@ func (b *backend) createWithoutRotation(ctx context.Context, committer engine.Co
 	if err != nil || lookupErr == nil {
 		return nil, err
 	}
-	return auth.Warn([]string{"The role is stored, but its password could not be rotated now: " + lookupErr.Error()}), nil
+	return auth.Warn([]string{"The role was saved, but its LDAP entry could not be looked up: " + lookupErr.Error()}), nil
 }

@@ -95,7 +95,7 @@ func Parse(text string) (_ *Policy, err error) {
 		p.all = append(p.all, charset...)
 	}
 	if needed > p.length {
-		return nil, fmt.Errorf("the rules require %d characters, but length is %d", needed, p.length)
+		return nil, fmt.Errorf("the rules' min-chars values add up to %d, but length is only %d", needed, p.length)
 	}
 	slices.Sort(p.all)
 	p.all = slices.Compact(p.all)

@@ -119,7 +119,7 @@ func checkContacts(list []string) error {
 	for _, s := range list {
 		address, ok := strings.CutPrefix(s, "mailto:")
 		if parsed, err := mail.ParseAddress(address); !ok || err != nil || parsed.Address != address || len(s) > 320 {
-			return problemf(invalidContact, "a contact must be mailto: followed by one e-mail address")
+			return problemf(invalidContact, "a contact must have the form mailto:ADDRESS, with one e-mail address")
 		}
 	}
 	return nil

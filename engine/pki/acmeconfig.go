@@ -70,16 +70,16 @@ func (h *acme) configRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "config/acme", Help: "Configure certificate issuance through ACME (RFC 8555).", Answers: responses, Read: h.readConfig, Write: writeACMEConfig, Fields: []engine.Field{
 			{Name: "enabled", Type: engine.Bool, Help: "Enable ACME. You must also set the \"path\" parameter at config/cluster, and tune the mount to allow the ACME response headers."},
-			{Name: "allowed_issuers", Type: engine.StringList, Help: "Names or IDs of the issuers that may sign ACME certificates. This applies to every ACME directory. * allows all issuers."},
+			{Name: "allowed_issuers", Type: engine.StringList, Help: "Names or IDs of the issuers that may sign ACME certificates. The list applies to every ACME directory. * allows all issuers."},
 			{Name: "allowed_roles", Type: engine.StringList, Help: "Roles that ACME may use. * allows all roles."},
 			{Name: "allow_role_ext_key_usage", Type: engine.Bool, Help: "Use the role's extended key usages in certificates, instead of only ServerAuth."},
-			{Name: "default_directory_policy", Help: "Policy for ACME directories whose URL names no role: sign-verbatim (allow any validated name), role:NAME or forbid."},
+			{Name: "default_directory_policy", Help: "Policy for ACME directories with no role in their URL: sign-verbatim (allow any validated name), role:NAME or forbid."},
 			{Name: "dns_resolver", Help: "DNS server used to validate challenges, as HOST or HOST:PORT. If empty, the system resolver is used."},
 			{Name: permittedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that the server may connect to for http-01 and tls-alpn-01 challenges. If empty, all addresses are permitted."},
 			{Name: excludedRanges, Type: engine.StringList, Help: "IP addresses or CIDR ranges that the server must not connect to for http-01 and tls-alpn-01 challenges. This list takes precedence over the permitted ranges."},
 			{Name: "eab_policy", Help: "External account binding: not-required, new-account-required or always-required."},
 			{Name: "max_ttl", Type: engine.Duration, Help: "Maximum lifetime of ACME certificates. 0 means 90 days."},
-			{Name: "profiles", Type: engine.StringList, Help: "Roles that clients may choose as an order's profile. Profiles apply only to ACME directories whose URL names no role."}}},
+			{Name: "profiles", Type: engine.StringList, Help: "Roles that a client may choose as the profile of its ACME order. Profiles apply only to ACME directories with no role in their URL."}}},
 		{Path: "eab", Help: "List the unused external account binding (EAB) keys.", Answers: engine.Answers{engine.List: engine.Named[bindingListed]{}}, List: listBindings},
 		{Path: "eab/{key_id}", Help: "Delete an external account binding (EAB) key.", Fields: []engine.Field{{Name: "key_id", Required: true, Help: "ID of the EAB key."}}, Answers: engine.Answers{engine.Delete: engine.Nothing{}},
 			Delete: func(_ context.Context, req *engine.Request) (*engine.Response, error) {
@@ -98,7 +98,7 @@ func (c *config) describeACME(req *engine.Request) *engine.Response {
 		resp.Warnings = []string{missing}
 	}
 	if f, err := a.addressFilter(); a.Enabled && err == nil && f.allowsLoopbackByDefault() {
-		resp.Warnings = append(resp.Warnings, "ACME challenges may connect to this server's own loopback addresses. To prevent that, set "+
+		resp.Warnings = append(resp.Warnings, "To validate an ACME challenge, this server may connect to its own loopback addresses. To prevent that, set "+
 			excludedRanges+"=127.0.0.0/8,::1, or list your networks in "+permittedRanges+".")
 	}
 	return resp
@@ -252,7 +252,7 @@ func (h *acme) directoryRole(ctx context.Context, v *acmeRequest, profile string
 	if name == "" {
 		switch a.Policy {
 		case policyForbid:
-			return nil, problemf(unauthorized, "default_directory_policy forbids ACME directories whose URL names no role: use roles/ROLE/acme/directory")
+			return nil, problemf(unauthorized, "default_directory_policy forbids ACME directories with no role in their URL: use roles/ROLE/acme/directory")
 		case policyVerbatim:
 			return &role{AnyName: true, Hostnames: true, Wildcards: true, IPs: true, KeyType: "any", Before: 30, Server: true, CNValidations: []string{"hostname"}, KeyUsage: []string{"DigitalSignature", "KeyAgreement", "KeyEncipherment"}}, nil
 		}

@@ -70,7 +70,7 @@ func (o *acmeOrder) checkCSRNames(csr *x509.CertificateRequest) (string, error) 
 		*list = slices.Compact(*list)
 	}
 	if !slices.Equal(want, got) {
-		return "", problemf(badCSR, "the CSR must contain exactly the names in the order: %s", strings.Join(want, ", "))
+		return "", problemf(badCSR, "the CSR must contain exactly the names that the ACME order lists: %s", strings.Join(want, ", "))
 	}
 	if len(common) > 64 || net.ParseIP(common) != nil {
 		common = "" // the SANs still contain the name, and TLS clients check only the SANs
@@ -90,7 +90,7 @@ func (h *acme) finalize(ctx context.Context, v *acmeRequest) (*engine.Response, 
 		return nil, err
 	}
 	if state := o.state(); state != ready {
-		return nil, problemf(orderNotReady, "the order is %s: it can be finalized only once, after all its names are validated", state)
+		return nil, problemf(orderNotReady, "the order is %s: it can be finalized only after all its names are validated, and only once", state)
 	}
 	der, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(in.CSR, "="))
 	if err != nil || len(der) == 0 {

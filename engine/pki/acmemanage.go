@@ -41,7 +41,7 @@ func accountRoutes() []engine.Route {
 		{Path: "acme/mgmt/account/keyid", Help: "List the IDs of all ACME accounts.", Answers: engine.Answers{engine.List: engine.Keys{}}, List: listAccounts},
 		{Path: "acme/mgmt/account/keyid/{keyid}", Help: "Read an ACME account and its orders, or revoke the account.",
 			Fields: []engine.Field{{Name: "keyid", Required: true, Help: "ID of the account."},
-				{Name: "status", Enum: []string{valid, revoked}, Help: "Set to revoked to reject the account's requests, or to valid to accept them again."}},
+				{Name: "status", Enum: []string{valid, revoked}, Help: "\"revoked\" rejects the account's requests, and \"valid\" accepts them again."}},
 			Answers: engine.Answers{engine.Read: accountInfo{}, engine.Update: engine.Nothing{}}, Read: readAccount, Write: setAccountStatus},
 	}
 }
@@ -107,7 +107,7 @@ func setAccountStatus(ctx context.Context, req *engine.Request) (*engine.Respons
 	}
 	switch status := req.Data.String("status"); {
 	case status != valid && status != revoked:
-		return nil, engine.Invalidf("status must be valid or revoked")
+		return nil, engine.Invalidf("status must be \"valid\" or \"revoked\"")
 	case a.Status == deactivated: // never reactivate the account, because its key may be compromised (RFC 8555, 7.3.6)
 		return nil, engine.Invalidf("the client has permanently deactivated this account, and must register a new one")
 	case status == a.Status:

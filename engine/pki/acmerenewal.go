@@ -119,7 +119,7 @@ func (v *acmeRequest) recordReplacement(ctx context.Context, o *acmeOrder) error
 		}
 	}
 	if ids, _ := identifiersOf(cert); !slices.ContainsFunc(o.Authorizations, func(p *authorization) bool { return slices.Contains(ids, p.identifier()) }) {
-		return problemf(malformed, "this order cannot replace the certificate, because the two have no name in common")
+		return problemf(malformed, "this order cannot replace the certificate, because that certificate has none of the order's identifiers")
 	}
 	owner.Replaced, owner.ReplacedBy = true, o.id
 	return storage.PutJSON(v.Storage, key, owner)

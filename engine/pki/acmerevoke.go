@@ -149,8 +149,9 @@ func (h *acme) revokeCert(ctx context.Context, v *acmeRequest) (*engine.Response
 			return nil, err
 		}
 		if !authorized {
-			return nil, problemf(unauthorized, "revocation requires the certificate's private key, the account that ordered the certificate, or an account that validated all the certificate's names in the last 24 hours; "+
-				"validating names is not enough for a CA certificate, or for a certificate with e-mail addresses or URIs")
+			return nil, problemf(unauthorized, "sign the revocation request with the certificate's private key, or with the key of the account that ordered the certificate. "+
+				"Another account can revoke the certificate if that account validated all the certificate's names in the last 24 hours. "+
+				"Validating names is not enough for a CA certificate, or for a certificate with e-mail addresses or URIs")
 		}
 	}
 	version, err := v.Storage.Version(ctx, revokedPrefix+serial)

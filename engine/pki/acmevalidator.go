@@ -90,7 +90,7 @@ type challengeHost struct {
 	connect  func(ctx context.Context, to netip.AddrPort) (net.Conn, error)
 }
 
-var errNoAllowedAddress = errors.New("the name has no allowed address")
+var errNoAllowedAddress = errors.New("the host does not resolve to an IP address that this server may connect to")
 
 // lookup returns the addresses of a host.
 func (s *challengeHost) lookup(ctx context.Context, host string) ([]netip.Addr, error) {

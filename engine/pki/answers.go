@@ -3,12 +3,12 @@ package pki
 // What is answered, as the OpenAPI document has it; tests hold the answers against it.
 
 type issuersConfig struct {
-	Default string `json:"default" help:"ID of an issuer, or empty if there is none."`
+	Default string `json:"default" help:"ID of the default issuer, or empty if there is none."`
 	Follows bool   `json:"default_follows_latest_issuer"`
 }
 
 type keysConfig struct {
-	Default string `json:"default" help:"ID of a key, or empty if there is none."`
+	Default string `json:"default" help:"ID of the default key, or empty if there is none."`
 }
 
 // published is where certificates say that more is to be found.

@@ -108,7 +108,7 @@ func checkName(name string, taken bool, what string) error {
 	case name == "default":
 		return engine.Invalidf("the name \"default\" always refers to the default %s: choose another name", what)
 	case !validName(name) || uuid.Validate(name) == nil:
-		return engine.Invalidf("%s name is invalid: use only letters, digits, \"_\", \"-\" and \".\". It must not start or end with \"-\" or \".\", or be a UUID", what)
+		return engine.Invalidf("%s name is invalid: use only letters, digits, \"_\", \"-\" and \".\". The name must not be a UUID, and must not start or end with \"-\" or \".\"", what)
 	case taken:
 		return engine.Invalidf("%s name already in use", what)
 	}
@@ -222,11 +222,11 @@ func (h *configHandlers) routes() []engine.Route {
 			Fields: []engine.Field{{Name: "default", Default: "next", Help: "Name or ID of the new default issuer."}}, Answers: engine.Answers{engine.Update: issuersConfig{}}, Write: writeIssuersConfig},
 		{Path: "config/keys", Help: "The default key.", Fields: []engine.Field{defaultRef},
 			Answers: engine.Answers{engine.Read: keysConfig{}, engine.Update: keysConfig{}}, Read: h.readKeysConfig, Write: writeKeysConfig},
-		{Path: "config/urls", Help: "URLs to include in issued certificates. An issuer that has URLs of its own ignores these.", Fields: urlFields("enable_templating"),
+		{Path: "config/urls", Help: "URLs to include in issued certificates. An issuer that has its own URLs ignores this configuration.", Fields: urlFields("enable_templating"),
 			Answers: engine.Answers{engine.Read: urlsConfig{}, engine.Update: urlsConfig{}}, Read: h.readURLs, Write: writeURLs},
 		{Path: "config/cluster", Help: "The base URLs of this mount, for use in URL templates.", Fields: []engine.Field{
 			{Name: "path", Help: "URL of the mount's API, such as https://vault.example.com/v1/pki."},
-			{Name: "aia_path", Help: "URL where certificates and CRLs are published. This URL may start with http://."}}, Answers: engine.Answers{engine.Read: clusterConfig{}, engine.Update: clusterConfig{}}, Read: h.readCluster, Write: writeCluster},
+			{Name: "aia_path", Help: "URL where certificates and CRLs are published. This URL may use plain HTTP."}}, Answers: engine.Answers{engine.Read: clusterConfig{}, engine.Update: clusterConfig{}}, Read: h.readCluster, Write: writeCluster},
 	}
 }
 

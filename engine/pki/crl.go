@@ -110,7 +110,7 @@ func (m *revocationLists) routes() []engine.Route {
 			{Name: "ocsp_disable", Type: engine.Bool, Help: "Disable the OCSP responder. Every OCSP request then gets the status \"unauthorized\"."},
 			{Name: "ocsp_expiry", Help: "How long an OCSP response is valid. The default is 12h, and 0 omits the expiry."},
 			{Name: "auto_rebuild", Type: engine.Bool, Help: "Rebuild the CRL on a schedule, instead of after every revocation."},
-			{Name: "auto_rebuild_grace_period", Help: "How long before its expiry a CRL is rebuilt. The default is 12h."},
+			{Name: "auto_rebuild_grace_period", Help: "Rebuild a CRL this long before it expires. The default is 12h."},
 			{Name: "enable_delta", Type: engine.Bool, Help: "Publish delta CRLs, which list the revocations since the last complete CRL. Requires auto_rebuild."},
 			{Name: "delta_rebuild_interval", Help: "Maximum time before a revocation appears in a delta CRL. The default is 15m."},
 			{Name: "cross_cluster_revocation", Type: engine.Bool, Help: "Refused if true: this server runs as a single cluster."}, {Name: "unified_crl", Type: engine.Bool, Help: "Refused if true: this server runs as a single cluster."},
@@ -183,7 +183,7 @@ func (c *crlConfig) edit(d engine.Data) error {
 	}
 	if d.Has("max_crl_entries") {
 		if c.MaxEntries = d.Int("max_crl_entries"); c.MaxEntries < -1 {
-			return engine.Invalidf("max_crl_entries must be -1 (no limit), 0 (the default) or more")
+			return engine.Invalidf("max_crl_entries must be a positive number, 0 for the default limit, or -1 for no limit")
 		}
 	}
 	if c.AutoRebuild && orDefault(c.Grace, crlGrace) >= c.lives() {

@@ -38,7 +38,7 @@ func (h *issuing) routes() []engine.Route {
 		{Name: "key_usage", Type: engine.StringList, Default: []string{"DigitalSignature", "KeyAgreement", "KeyEncipherment"}, Help: "Key usages to set if the CSR specifies none."},
 		{Name: "ext_key_usage", Type: engine.StringList, Help: "Extended key usages to set if the CSR specifies none."},
 		{Name: "ext_key_usage_oids", Type: engine.StringList, Help: "OIDs of the extended key usages to set if the CSR specifies none."},
-		{Name: "enforce_leaf_not_after_behavior", Type: engine.Bool, Help: "Apply the issuer's leaf_not_after_behavior, instead of truncating a certificate that would outlive the issuer."}})
+		{Name: "enforce_leaf_not_after_behavior", Type: engine.Bool, Help: "If the issuer's leaf_not_after_behavior is \"err\", reject a certificate that would outlive the issuer. By default, such a certificate is truncated."}})
 	verbatim = slices.DeleteFunc(verbatim, func(f engine.Field) bool { return f.Name == "role" })
 	const made, signed, taken = "Generate a private key and issue a certificate for it.", "Sign a CSR within the limits of the role.", "Sign a CSR, and copy the CSR's values into the certificate. This endpoint cannot issue a CA certificate."
 	with := func(fields []engine.Field, more ...engine.Field) []engine.Field {
@@ -85,7 +85,7 @@ func (h *issuing) order(ctx context.Context, req *engine.Request, r *role) (*ord
 }
 
 // bodyIssuer is the issuer that a request names beside a path without one.
-var bodyIssuer = engine.Field{Name: "issuer_ref", Help: "If set, must name the issuer that this endpoint already signs with. To sign with another issuer, use the path issuer/REF/…. Policies can then restrict the choice of issuer by path."}
+var bodyIssuer = engine.Field{Name: "issuer_ref", Help: "If set, must name the issuer that would sign without this parameter. To sign with another issuer, use the path issuer/REF/…. Because the issuer is in the path, ACL policies can restrict which issuers a client uses."}
 
 // requested returns the signer that req names, or the usual one. A policy for a path allows only the usual one,
 // so the body cannot choose another. It may name the usual one by its ID or name, as Terraform does.

@@ -13,7 +13,7 @@ import (
 func issuerFields() []engine.Field {
 	return append([]engine.Field{ref("issuer_ref"),
 		{Name: "issuer_name", Help: "Name of the issuer."},
-		{Name: "leaf_not_after_behavior", Default: outliveErr, Help: "What to do if a certificate would outlive the issuer: \"err\" rejects the request, \"truncate\" shortens the lifetime, and \"permit\" issues the certificate anyway. \"always_enforce_err\" is like \"err\", but also rejects CA certificates that would outlive the issuer."},
+		{Name: "leaf_not_after_behavior", Default: outliveErr, Help: "What to do if a certificate would outlive the issuer: \"err\" rejects the request, \"truncate\" shortens the lifetime, and \"permit\" issues the certificate anyway. \"always_enforce_err\" rejects the request even where \"err\" would shorten the lifetime instead, such as for a CA certificate."},
 		{Name: "manual_chain", Type: engine.StringList, Help: "Issuers to return as the CA chain. The first entry must be this issuer, which you can write as \"self\". If empty, the chain is built automatically."},
 		{Name: "usage", Type: engine.StringList, Default: strings.Split(usagesKnown, ","), Help: "read-only, issuing-certificates, crl-signing, ocsp-signing."},
 		{Name: "revocation_signature_algorithm", Help: "Signature algorithm for CRLs, such as SHA256WithRSA. If empty, it is chosen to match the key."},

@@ -50,7 +50,7 @@ func (l lifetime) period(now time.Time) (from, to time.Time, warnings []string, 
 			return from, to, nil, engine.Invalidf("not_after %s is in the past", l.until)
 		}
 		if limit := now.Add(l.most); !l.anyUntil && l.most > 0 && to.After(limit) {
-			warnings = append(warnings, fmt.Sprintf("not_after %s is too late: the max_ttl of the role or mount is %s", l.until, l.most))
+			warnings = append(warnings, fmt.Sprintf("not_after %s is too late and was capped: the max_ttl of the role or mount is %s", l.until, l.most))
 			to = limit
 		}
 		return from, to, warnings, nil
@@ -76,7 +76,7 @@ func (l lifetime) within(t *x509.Certificate, parent *x509.Certificate, behavior
 	if !l.latest.IsZero() && t.NotAfter.After(l.latest) {
 		end := l.latest.UTC().Format(time.RFC3339)
 		if !l.latest.After(time.Now()) {
-			return nil, engine.Invalidf("the role's not_after %s is in the past: update the role to issue more certificates", end)
+			return nil, engine.Invalidf("the role's not_after %s is in the past: update the role before you issue more certificates", end)
 		}
 		t.NotAfter, warnings = l.latest, append(warnings, "the certificate expires at "+end+", which is the role's not_after")
 	}

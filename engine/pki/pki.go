@@ -82,7 +82,7 @@ func (*backend) MoveKeepsLeases() {}
 
 // ref is the path parameter that names an issuer or a key.
 func ref(name string) engine.Field {
-	return engine.Field{Name: name, Required: true, Help: `Name or ID. The value "default" selects the mount's default.`}
+	return engine.Field{Name: name, Required: true, Help: `Name or ID. The value "default" selects the mount's default issuer or key.`}
 }
 
 // cachedAt is what stands at place, decoded once a change and shared; zero if nothing does.

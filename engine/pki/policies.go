@@ -78,7 +78,7 @@ func parsePolicy(entry string) (policy, error) {
 	decoder := json.NewDecoder(strings.NewReader(entry))
 	decoder.DisallowUnknownFields()
 	if decoder.Decode(&p) != nil || !json.Valid([]byte(entry)) {
-		return p, engine.Invalidf("policy_identifiers: %s must be a JSON object with the strings oid, cps and notice", entry)
+		return p, engine.Invalidf("policy_identifiers: %s must be a JSON object with string fields: oid, and optionally cps and notice", entry)
 	}
 	if u, err := url.Parse(p.CPS); p.CPS != "" && (err != nil || u.Scheme == "" || strings.ContainsFunc(p.CPS, func(r rune) bool { return r > '~' })) {
 		return p, engine.Invalidf("policy_identifiers: cps %q must be an ASCII URL", p.CPS)

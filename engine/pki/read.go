@@ -89,7 +89,7 @@ const defaultPage, longestPage = 100, 1000
 func listCerts(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	limit := req.Data.Int("limit")
 	if limit <= 0 || limit > longestPage {
-		return nil, engine.Errorf(engine.Invalid, "limit must be between 1 and %d: use the after parameter to get the next page", longestPage)
+		return nil, engine.Errorf(engine.Invalid, "limit must be between 1 and %d; to list more certificates, request the next page with the after parameter", longestPage)
 	}
 	serials, err := req.Storage.List(ctx, certPrefix, serialDigits(req.Data.String("after")), int(limit))
 	if err != nil {

@@ -31,11 +31,11 @@ type role struct {
 	IPs             bool     `json:"allow_ip_sans" default:"true" help:"Allow IP addresses as SANs."`
 	URIs            []string `json:"allowed_uri_sans" help:"Allowed URI SANs. * is a wildcard."`
 	URIsTemplate    bool     `json:"allowed_uri_sans_template" help:"Allow identity templates in allowed_uri_sans."`
-	Others          []string `json:"allowed_other_sans" help:"Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard. An entry that is just * allows every OID and value."`
+	Others          []string `json:"allowed_other_sans" help:"Allowed other SANs, as OID;UTF8:value. In the value, * is a wildcard. An entry that is just * allows every OID and value."`
 	Serials         []string `json:"allowed_serial_numbers" help:"Allowed serial numbers in the subject. * is a wildcard."`
 	UserIDs         []string `json:"allowed_user_ids" help:"Allowed user IDs in the subject. * is a wildcard."`
 	RequireCN       bool     `json:"require_cn" default:"true" help:"Require a common name."`
-	CNValidations   []string `json:"cn_validations" default:"email,hostname" help:"Allowed formats of the common name: \"email\", \"hostname\", or a list of the two. To allow any string, use the single value \"disabled\"."`
+	CNValidations   []string `json:"cn_validations" default:"email,hostname" help:"Allowed formats of the common name: \"email\", \"hostname\", or both. To allow any string, use the single value \"disabled\"."`
 	Server          bool     `json:"server_flag" default:"true" help:"Mark certificates for server authentication."`
 	Client          bool     `json:"client_flag" default:"true" help:"Mark certificates for client authentication."`
 	CodeSigning     bool     `json:"code_signing_flag" help:"Mark certificates for code signing."`

@@ -109,7 +109,7 @@ func saveRole(req *engine.Request, r *role) (*engine.Response, error) {
 	resp := &engine.Response{}
 	if r.NoStore && r.Lease {
 		r.Lease = false
-		resp.Warnings = append(resp.Warnings, "generate_lease was turned off, because no_store is set: a lease can revoke only a stored certificate")
+		resp.Warnings = append(resp.Warnings, "generate_lease was turned off, because no_store is set: revoking a certificate through its lease requires the certificate to be stored")
 	}
 	resp.Data = param.Show(r)
 	return resp, storage.PutJSON(req.Storage, rolePrefix+req.Data.String("name"), resp.Data)

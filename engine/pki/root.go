@@ -56,11 +56,11 @@ func (h *authorityHandlers) routes() []engine.Route {
 		{Name: "not_after", Help: "Without effect: the signing CA sets the expiry."},
 		{Name: "not_before_duration", Type: engine.Duration, Help: "Without effect: the signing CA sets the start time."}})
 	sign := slices.Concat([]engine.Field{{Name: "csr", Required: true, Help: "The CSR to sign, in PEM format."}}, caFields(), []engine.Field{
-		{Name: "use_csr_values", Type: engine.Bool, Help: "Use the subject, names and extensions from the CSR."},
+		{Name: "use_csr_values", Type: engine.Bool, Help: "Use the subject, SANs and extensions from the CSR."},
 		{Name: "issuer_name", Help: "Without effect: this endpoint creates no issuer. Name the issuer after you import the signed certificate."},
 		{Name: "private_key_format", Help: "Without effect: the response contains no private key."},
 		{Name: "skid", Help: "Subject key identifier, in hex. By default, it is computed from the key."},
-		{Name: "enforce_leaf_not_after_behavior", Type: engine.Bool, Help: "Apply the issuer's leaf_not_after_behavior, instead of truncating a certificate that would outlive the issuer."},
+		{Name: "enforce_leaf_not_after_behavior", Type: engine.Bool, Help: "If the issuer's leaf_not_after_behavior is \"err\", reject a certificate that would outlive the issuer. By default, such a certificate is truncated."},
 		{Name: "remove_roots_from_chain", Type: engine.Bool, Help: "Omit self-signed root certificates from the returned chain."}})
 	self := []engine.Field{{Name: "certificate", Required: true, Help: "A self-signed certificate in PEM format."},
 		{Name: "require_matching_certificate_algorithms", Type: engine.Bool, Help: "Require the certificate's key to have the same type as the issuer's key."}}
@@ -72,7 +72,7 @@ func (h *authorityHandlers) routes() []engine.Route {
 		{Path: "root/rotate/{type}", Help: makes + ` The issuer's name defaults to "next".`, Fields: root, Answers: engine.Answers{engine.Update: rootInfo{}}, Write: h.generateRoot("next")},
 		{Path: "intermediate/generate/{type}", Help: asks, Fields: append([]engine.Field{kind}, request...), Answers: engine.Answers{engine.Update: requestInfo{}}, Write: h.generateRequest},
 		{Path: "issuers/generate/intermediate/{type}", Help: asks, Fields: append([]engine.Field{kind}, request...), Answers: engine.Answers{engine.Update: requestInfo{}}, Write: h.generateRequest},
-		{Path: "intermediate/cross-sign", Help: asks, Fields: append([]engine.Field{{Name: "type", Default: "existing", Help: "The value \"existing\" uses the key that key_ref names."}, {Name: "exported", Help: "The type parameter by its old name. If set, it must match type."}}, request...), Answers: engine.Answers{engine.Update: requestInfo{}}, Write: h.generateRequest},
+		{Path: "intermediate/cross-sign", Help: asks, Fields: append([]engine.Field{{Name: "type", Default: "existing", Help: "The value \"existing\" uses the key that key_ref names."}, {Name: "exported", Help: "Old name for the type parameter. If set, it must have the same value as the type parameter."}}, request...), Answers: engine.Answers{engine.Update: requestInfo{}}, Write: h.generateRequest},
 		{Path: "root/sign-intermediate", Help: signs, Fields: append(slices.Clip(sign), bodyIssuer), Answers: engine.Answers{engine.Update: certificateInfo{}}, Write: h.signIntermediate},
 		{Path: "issuer/{issuer_ref}/sign-intermediate", Help: signs, Fields: append(slices.Clip(sign), issuer), Answers: engine.Answers{engine.Update: certificateInfo{}}, Write: h.signIntermediate},
 		{Path: "root/sign-self-issued", Help: crosses, Fields: append(slices.Clip(self), bodyIssuer), Sudo: true, Answers: engine.Answers{engine.Update: crossInfo{}}, Write: h.signSelfIssued},
@@ -91,7 +91,7 @@ func caTemplate(d engine.Data) (*x509.Certificate, error) {
 	if n := d.Int("max_path_length"); n >= 0 {
 		t.MaxPathLen, t.MaxPathLenZero = int(n), n == 0
 	} else if n < -1 {
-		return nil, engine.Invalidf("max_path_length must be -1 (no limit) or more")
+		return nil, engine.Invalidf("max_path_length must be 0 or more, or -1 for no limit")
 	}
 	usage, err := parseKeyUsage(d.Strings("key_usage"))
 	if err != nil {

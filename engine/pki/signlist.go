@@ -30,7 +30,7 @@ func (h *listSigning) routes() []engine.Route {
 		{Name: "crl_number", Type: engine.Int, Required: true, Help: "CRL number."},
 		{Name: "delta_crl_base_number", Type: engine.Int, Default: int64(-1), Help: "Number of the complete CRL that this delta CRL extends. -1 creates a complete CRL."},
 		{Name: "next_update", Type: engine.Duration, Default: crlExpiry, Help: "How long the CRL is valid."},
-		{Name: "format", Default: "pem", Help: "Output format: pem or der (base64-encoded)."}}
+		{Name: "format", Default: "pem", Help: "Output format: pem, or der for base64-encoded DER."}}
 	answers := engine.Answers{engine.Update: listShown{}}
 	return []engine.Route{
 		{Path: "issuer/{issuer_ref}/sign-revocation-list", Help: "Sign a CRL that lists the given certificates.", Answers: answers, Write: h.signGiven, Fields: append(slices.Clip(common),

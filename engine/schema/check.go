@@ -106,7 +106,7 @@ func checkText(s Object, kind, v, at string) error {
 	}
 	if s["format"] == "date-time" {
 		if _, err := time.Parse(time.RFC3339Nano, v); err != nil {
-			return fmt.Errorf("%s is %q, which is not a time", name(at), v)
+			return fmt.Errorf("%s is %q, which is not a time in RFC 3339 format", name(at), v)
 		}
 	}
 	return nil

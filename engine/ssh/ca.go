@@ -143,7 +143,7 @@ func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error)
 	}
 	switch {
 	case version != 0:
-		return nil, engine.Invalidf("keys are already configured: to replace the CA, make the hosts trust the new key, then delete config/ca")
+		return nil, engine.Invalidf("keys are already configured: to replace the CA, first make the hosts trust the new key. Then delete config/ca and write it again")
 	case in.ManagedID != "" || in.Managed != "":
 		return nil, engine.Invalidf("managed keys are not supported: omit managed_key_name and managed_key_id")
 	case generate && hasKey:

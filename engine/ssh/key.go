@@ -146,7 +146,7 @@ func (l *keyLengths) Take(input any) error {
 		for _, item := range list {
 			n, err := strconv.ParseInt(fmt.Sprint(item), 10, 64)
 			if err != nil || n < 0 {
-				return fmt.Errorf("%s: a length must be a number of bits, such as 3072", name)
+				return fmt.Errorf("%s: each key length must be a number of bits, such as 3072", name)
 			}
 			sizes = append(sizes, n)
 		}
@@ -169,7 +169,7 @@ func checkLengths(name string, sizes []int64) error {
 		return fmt.Errorf("unknown key type %q: it must be rsa, ec, ed25519, dsa, or an OpenSSH name such as ecdsa-sha2-nistp256", name)
 	}
 	if !slices.ContainsFunc(sizes, func(n int64) bool { return n > 0 }) && slices.Contains([]string{"rsa", ssh.KeyAlgoRSA, "ec", "ecdsa"}, name) {
-		return fmt.Errorf("%s needs at least one length, because keys of this type can have different lengths", name)
+		return fmt.Errorf("key type %s needs at least one length, because keys of this type can have different lengths", name)
 	}
 	return nil
 }

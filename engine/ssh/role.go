@@ -33,7 +33,7 @@ type role struct {
 type commonParams struct {
 	Type                string `json:"key_type" enum:"ca,otp" help:"Type of the role: ca signs keys, and otp issues one-time passwords."`
 	DefaultUser         string `json:"default_user" help:"Username to use if a request specifies none. Required for OTP roles."`
-	DefaultUserTemplate bool   `json:"default_user_template" help:"Allow identity templates in default_user, such as {{identity.entity.name}}."`
+	DefaultUserTemplate bool   `json:"default_user_template" help:"Allow default_user to contain identity templates, such as {{identity.entity.name}}."`
 	Users               string `json:"allowed_users" help:"Comma-separated usernames that a request may specify. A single * allows any user. An OTP role always allows its default_user."`
 	UsersTemplate       bool   `json:"allowed_users_template" help:"Allow identity templates in allowed_users."`
 	TTL                 int64  `json:"ttl" param:",seconds" help:"Default lifetime of a certificate or password. 0 uses the mount's default."`
@@ -44,7 +44,7 @@ type commonParams struct {
 type caParams struct {
 	UserCertificates   bool              `json:"allow_user_certificates" help:"Allow signing user certificates."`
 	HostCertificates   bool              `json:"allow_host_certificates" help:"Allow signing host certificates."`
-	Domains            string            `json:"allowed_domains" help:"Comma-separated domains for host certificates. A single * allows any host. See allow_bare_domains and allow_subdomains."`
+	Domains            string            `json:"allowed_domains" help:"Comma-separated domains for host certificates. If * is the only entry, any host is allowed. See allow_bare_domains and allow_subdomains."`
 	DomainsTemplate    bool              `json:"allowed_domains_template" help:"Allow identity templates in allowed_domains."`
 	BareDomains        bool              `json:"allow_bare_domains" help:"Allow host names that exactly match an allowed domain."`
 	Subdomains         bool              `json:"allow_subdomains" help:"Allow host names that are subdomains of an allowed domain."`
@@ -52,11 +52,11 @@ type caParams struct {
 	CriticalOptions    string            `json:"allowed_critical_options" help:"Comma-separated critical options that a request may set. If empty, a request may set any critical option."`
 	Extensions         string            `json:"allowed_extensions" help:"Comma-separated extensions that a request may set. A single * allows any extension. If empty, a request may not set extensions."`
 	DefaultOptions     map[string]string `json:"default_critical_options" help:"Critical options to use if a request sets none."`
-	DefaultExtensions  map[string]string `json:"default_extensions" help:"Extensions to use if a request sets none, such as permit-pty."`
+	DefaultExtensions  map[string]string `json:"default_extensions" help:"Extensions, such as permit-pty, to use if a request sets none."`
 	ExtensionsTemplate bool              `json:"default_extensions_template" help:"Allow identity templates in the values of default_extensions."`
 	KeyIDs             bool              `json:"allow_user_key_ids" help:"Allow requests to choose the key ID, which appears in the host's log."`
 	KeyIDFormat        string            `json:"key_id_format" help:"Format of the key ID. It may contain {{token_display_name}}, {{role_name}} and {{public_key_hash}}."`
-	KeyLengths         keyLengths        `json:"allowed_user_key_lengths" param:",object" help:"Allowed key types and their lengths, such as {\"rsa\": [3072, 4096], \"ed25519\": 0}. If empty, all key types and lengths are allowed."`
+	KeyLengths         keyLengths        `json:"allowed_user_key_lengths" param:",object" help:"Allowed key types and their lengths, such as {\"rsa\": [3072, 4096], \"ed25519\": 0}. Use 0 for a fixed-length type. If empty, all key types and lengths are allowed."`
 	Algorithm          string            `json:"algorithm_signer" default:"default" enum:",default,ssh-rsa,rsa-sha2-256,rsa-sha2-512" help:"Signature algorithm for an RSA CA key. The default is rsa-sha2-256."`
 	Backdate           int64             `json:"not_before_duration" param:",seconds" default:"30s" help:"Backdate certificates by this much, to allow for clock skew."`
 }

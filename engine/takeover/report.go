@@ -14,10 +14,10 @@ import (
 type Report struct {
 	DryRun bool           `json:"dry_run"`
 	Mounts []Mount        `json:"mounts"`
-	Counts map[string]int `json:"counts" help:"Number of imported objects of each kind. Objects inside mounts are not included."`
+	Counts map[string]int `json:"counts" help:"Number of imported objects of each kind. Objects inside mounts are not counted here."`
 	Lost   []Loss         `json:"lost" help:"What was not imported, listed by path. Dangerous losses come first."`
-	More   int            `json:"more_lost" help:"Number of further losses that did not fit in the list."`
-	Notes  []Note         `json:"notes,omitempty" help:"Remarks and next steps. Notes do not describe lost data."`
+	More   int            `json:"more_lost" help:"Number of entries omitted from the lost list because of its size limit."`
+	Notes  []Note         `json:"notes,omitempty" help:"Remarks and next steps. Anything that was not imported is reported in the lost field instead."`
 }
 
 // NewReport returns an empty report.

@@ -98,7 +98,7 @@ func parseTask(req *engine.Request) (t task, err error) {
 }
 
 func parseBatch(raw []byte) ([]item, error) {
-	bad := engine.Invalidf("failed to parse batch_input: it must be a list of objects with string values, except that key_version is a number")
+	bad := engine.Invalidf("failed to parse batch_input: it must be a list of objects in which key_version is a number and all other values are strings")
 	d := json.NewDecoder(bytes.NewReader(raw))
 	if t, err := d.Token(); err != nil || t != json.Delim('[') {
 		return nil, bad

@@ -19,13 +19,13 @@ func (h *certifying) routes() []engine.Route {
 	version := engine.Field{Name: "version", Help: "Version number, or \"latest\" (the default)."}
 	return []engine.Route{
 		{
-			Path: "keys/{name}/csr", Help: "Sign a certificate signing request with a key.",
-			Fields:  []engine.Field{name("Name of the key."), version, {Name: "csr", Help: "Optional CSR in PEM format to use as a template. The new CSR has the template's subject and extensions, but the public key of the transit key."}},
+			Path: "keys/{name}/csr", Help: "Generate a certificate signing request (CSR) for a transit key.",
+			Fields:  []engine.Field{name("Name of the key."), version, {Name: "csr", Help: "Optional CSR in PEM format to use as a template. The new CSR takes its subject and extensions from the template, and its public key from the transit key."}},
 			Answers: engine.Answers{engine.Update: csrInfo{}},
 			Write:   h.signCSR,
 		},
 		{
-			Path: "keys/{name}/set-certificate", Help: "Store a certificate chain with a key.",
+			Path: "keys/{name}/set-certificate", Help: "Store the certificate chain of a key.",
 			Fields:  []engine.Field{name("Name of the key."), version, {Name: "certificate_chain", Required: true, Help: "Certificate chain in PEM format, starting with the key's own certificate. Each certificate must be signed by the next."}},
 			Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Write:   h.setCertificate,
@@ -36,7 +36,7 @@ func (h *certifying) routes() []engine.Route {
 // certified returns the key that req names and the version of it, which is a pair.
 func (h *certifying) certified(ctx context.Context, req *engine.Request, k *key) (*version, int, error) {
 	if k.Kind.symmetric() {
-		return nil, 0, engine.Invalidf("key type %v has no public key for a certificate", k.Kind)
+		return nil, 0, engine.Invalidf("key type %v has no public key, so it cannot have a certificate", k.Kind)
 	}
 	if k.Derived {
 		return nil, 0, engine.Invalidf("operation not supported on keys with derivation enabled")
@@ -85,7 +85,7 @@ func (h *certifying) signCSR(ctx context.Context, req *engine.Request) (*engine.
 	}
 	der, err := x509.CreateCertificateRequest(rand.Reader, template, private)
 	if err != nil {
-		return nil, engine.Invalidf("failed to sign the request: %v", err)
+		return nil, engine.Invalidf("failed to sign the CSR: %v", err)
 	}
 	return &engine.Response{Data: map[string]any{"name": k.name, "type": k.Kind, "version": n, "csr": pemText("CERTIFICATE REQUEST", der)}}, nil
 }

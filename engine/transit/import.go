@@ -48,7 +48,7 @@ func (h *importing) routes() []engine.Route {
 			Fields: append(material[:len(material):len(material)], engine.Field{Name: "type", Default: string(aes256), Help: "Type of the key."},
 				engine.Field{Name: "allow_rotation", Type: engine.Bool, Help: "Allow this server to rotate the key. After a rotation, no more versions can be imported."},
 				engine.Field{Name: "derived", Type: engine.Bool, Help: "Derive a separate key for each context."},
-				engine.Field{Name: "context", Help: "Base64-encoded context for key derivation. An import does not need it."},
+				engine.Field{Name: "context", Help: "Without effect: importing a key does not use a key derivation context."},
 				engine.Field{Name: "convergent_encryption", Type: engine.Bool, Help: "Refused: the engine cannot know which nonces have already been used with an imported key."},
 				engine.Field{Name: "exportable", Type: engine.Bool, Help: "Allow the key to be exported. This cannot be undone."},
 				engine.Field{Name: "allow_plaintext_backup", Type: engine.Bool, Help: "Allow plaintext backups of the key. This cannot be undone."},
@@ -279,9 +279,9 @@ func (h *importing) complete(ctx context.Context, v storage.View, k *key, into i
 	case err != nil:
 		return err
 	case had.public == nil || had.private != nil || n.private == nil:
-		return engine.Invalidf("key version %d cannot be updated: you can only add a private key, and only to a version that has just a public key", into)
+		return engine.Invalidf("key version %d cannot be updated: the only allowed update is to add a missing private key to an existing public key", into)
 	case !samePublic(had.public, n.public):
-		return engine.Invalidf("the private key does not belong to the public key of version %d", into)
+		return engine.Invalidf("the private key does not match the public key of version %d", into)
 	}
 	whole := *had
 	whole.private = n.private

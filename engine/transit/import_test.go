@@ -154,7 +154,7 @@ func TestImportPublicKey(t *testing.T) {
 	if got := must(t, m, "PUT verify/k", with("input", fox, "signature", s)); got["valid"] != true {
 		t.Errorf("verified %v", got)
 	}
-	refused(t, m, "PUT keys/k/import_version", with("ciphertext", private(other)), "does not belong to the public key of version 1")
+	refused(t, m, "PUT keys/k/import_version", with("ciphertext", private(other)), "does not match the public key of version 1")
 	refused(t, m, "PUT keys/k/import_version", with("ciphertext", private(pair), "version", 2), "key version does not exist")
 	must(t, m, "PUT keys/k/import_version", with("public_key", must1(publicText(other.Public()))))
 	must(t, m, "PUT keys/k/import_version", with("ciphertext", private(pair), "version", 1))

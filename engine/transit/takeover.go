@@ -56,7 +56,7 @@ func importUpsert(ctx context.Context, from takeover.Source, into takeover.Targe
 	}
 	stored, err := into.TryWrite(ctx, "config/keys", r)
 	if err == nil && !stored {
-		err = takeover.WithholdMount("config/keys cannot be imported, and its settings restrict the whole mount")
+		err = takeover.WithholdMount("config/keys cannot be imported, and the mount would be less restricted without those settings")
 	}
 	return err
 }

@@ -18,7 +18,7 @@ type Holder struct {
 	Namespace string   `json:"namespace,omitempty" help:"Full path of the namespace that contains this policy, role, group, entity or token. Omitted for the root namespace."`
 	Subjects  []string `json:"subjects,omitempty" help:"For a role, the identities that can log in with the role. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT."`
 	Via       []string `json:"via,omitempty" help:"For an entity, the login roles through which the entity gets this access. The entity must log in with one of these roles."`
-	Entity    string   `json:"entity,omitempty" help:"For a token or a user, the name of the entity that it belongs to."`
+	Entity    string   `json:"entity,omitempty" help:"Name of the entity that this token or user belongs to."`
 	Tokens    int      `json:"tokens,omitempty" help:"Number of tokens that are grouped in this entry. They share the same name, path, entity and policies."`
 	Accessor  string   `json:"accessor,omitempty" help:"Accessor of one of the tokens that are grouped in this entry."`
 }
@@ -83,7 +83,7 @@ type DryRun struct {
 	Rules      []RuleChange `json:"rules"`
 	Effects    []Effect     `json:"effects"`
 	Total      int          `json:"total" help:"Total number of effects, including any that were omitted because of the limit parameter."`
-	Incomplete bool         `json:"incomplete" help:"True if the server stopped early, so that some holders of the policy were not checked."`
+	Incomplete bool         `json:"incomplete" help:"True if the server stopped before it had checked all holders of the policy."`
 }
 
 // RuleChange is a rule that is added, removed or changed. With equal capabilities, its constraints have changed.
@@ -96,14 +96,14 @@ type RuleChange struct {
 // Effect is how the access of one holder to existing KV secrets changes.
 type Effect struct {
 	Holder
-	If      map[string]string `json:"if,omitempty" help:"For a role: this effect applies only to logins that have these identity values."`
+	If      map[string]string `json:"if,omitempty" help:"For a role: this effect applies only to logins with these values for policy template parameters, such as identity.entity.name."`
 	Changes []Change          `json:"changes"`
 }
 
 // Change is one action that a holder gains or loses.
 type Change struct {
-	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"Type of change. \"restricted\" means that access now requires certain parameters, response wrapping or a list filter. \"constraints\" means that access already had such requirements, and that they change."`
-	Action  string   `json:"action" help:"The action, such as read, write, list or read metadata."`
+	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"Type of change. \"restricted\" means that access now requires certain parameters, response wrapping or a list filter. \"constraints\" means that access was already restricted, but the requirements are now different."`
+	Action  string   `json:"action" help:"The action, such as \"read\", \"write\", \"list\" or \"read metadata\"."`
 	Secrets []string `json:"secrets" help:"The affected secrets or folders. A long list is truncated. Paths are written as you would pass them to the \"vault kv\" commands."`
 	Total   int      `json:"total"`
 }

@@ -48,7 +48,7 @@ func (o *options) requestFlags(flags *flag.FlagSet) {
 		})
 	}
 	for _, name := range []string{"output-curl-string", "output-policy"} {
-		onlyIfTrue(name, "not supported: this flag applies to a single request", func() error {
+		onlyIfTrue(name, "not supported: this flag applies to a single request, but this command sends many", func() error {
 			return errors.New("this flag applies to a single request, but the " + o.name + " sends many: use the flag with a command such as vault read")
 		})
 	}

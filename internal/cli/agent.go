@@ -37,7 +37,7 @@ suitable only for testing.
 			var kind, program string
 			var paths values
 			f.StringVar(&kind, "type", "", "Type of configuration to generate: \"env-template\".")
-			f.StringVar(&program, "exec", "env", "The `command` to run with the secrets as environment variables.")
+			f.StringVar(&program, "exec", "env", "The `command` to run. It receives the secrets as environment variables.")
 			f.Var(&paths, "path", "Path of a secret. A path that ends in /* selects all secrets below a folder. May be repeated.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				if kind != "env-template" {

@@ -181,7 +181,7 @@ method.
 				}
 				method := methods[authMountPath(kind)]
 				if method == nil {
-					return usagef("Error retrieving help: unknown auth method %q: it is neither a type nor the path of an enabled auth method", kind)
+					return usagef("Error retrieving help: unknown auth method %q: it is neither an auth method type nor the path of an enabled method", kind)
 				}
 				if text, known = loginHelp(method.Type); !known {
 					return usagef("No help is available for the auth method %q: \"vault path-help auth/%s\" lists its paths", method.Type, authMountPath(kind))

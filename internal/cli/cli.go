@@ -236,11 +236,11 @@ func hint(err error) string {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return "\n\nNothing is listening at that address: start the server, or set its address with -address or VAULT_ADDR."
 	case strings.Contains(text, "unsupported protocol scheme"), strings.Contains(text, "first path segment in URL cannot contain colon"):
-		return "\n\nThe address must begin with https:// or http://: correct -address or VAULT_ADDR."
+		return "\n\nThe address must begin with https:// or http://: fix the value of -address or VAULT_ADDR."
 	case errors.As(err, &nobody):
 		return "\n\nNo token was sent: run the login command first, or set VAULT_TOKEN."
 	case errors.As(err, &name) && name.IsNotFound:
-		return "\n\nThe host name was not found: correct -address or VAULT_ADDR."
+		return "\n\nThe host name was not found: fix the value of -address or VAULT_ADDR."
 	}
 	return ""
 }

@@ -37,11 +37,11 @@ far.
 			d := debugRun{duration: ttl{2 * time.Minute}, interval: ttl{30 * time.Second}, metricsInterval: ttl{10 * time.Second}}
 			f.BoolVar(&d.compress, "compress", true, "Pack the collected files into one .tar.gz archive.")
 			f.Var(&d.duration, "duration", "How long to collect data. The default is 2m.")
-			f.Var(&d.interval, "interval", "Interval between samples. Metrics use -metrics-interval instead. The default is 30s. Each CPU profile and trace also runs for this long, up to 30s.")
+			f.Var(&d.interval, "interval", "Interval between samples. The default is 30s. Each CPU profile and trace runs for one interval, up to 30s. Metrics use -metrics-interval instead.")
 			f.Var(&d.metricsInterval, "metrics-interval", "Interval between metrics samples. The default is 10s.")
 			f.StringVar(&d.logFormat, "log-format", "standard", "`Format` of the log: standard or json.")
 			f.StringVar(&d.output, "output", "", "Directory or file for the bundle. The default name is \"vault-debug-\" followed by a timestamp.")
-			f.Var(&d.targets, "target", "What to collect: "+strings.Join(debugTargets(), ", ")+". May be given more than once; the default is all.")
+			f.Var(&d.targets, "target", "What to collect: "+strings.Join(debugTargets(), ", ")+". May be given more than once. By default, all targets are collected.")
 			return request(d.run).action()
 		},
 	}

@@ -26,7 +26,7 @@ func eventsSubscribeCommand() *command {
 		name: "subscribe", synopsis: "Print events as they happen",
 		usage: "[options] TYPE", min: 1, max: 1, output: plain,
 		help: `
-Prints each event that matches TYPE as one line of JSON, until you interrupt the command. In TYPE, "*" is a
+Prints one line of JSON for each event that matches TYPE, until you interrupt the command. In TYPE, "*" is a
 wildcard.
 
   $ {cmd} 'kv-v2/data-*'

@@ -115,10 +115,10 @@ func (p *kvParser) decoded(arg string, content []byte) (string, error) {
 			p.warn(arg, "it starts with a byte-order mark, which is now part of the secret. To prevent this, save the file without the mark.")
 		}
 	default:
-		p.warn(arg, "it is UTF-16 or has a byte-order mark, so it was converted to plain UTF-8.")
+		p.warn(arg, "the input is UTF-16 or has a byte-order mark, so it was converted to plain UTF-8.")
 	}
 	if text == "" {
-		p.warn(arg, "it is empty, so the value is empty.")
+		p.warn(arg, "the input is empty, so the value is empty.")
 	}
 	return text, nil
 }

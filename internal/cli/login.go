@@ -58,7 +58,7 @@ func (l *login) run(ctx context.Context, c *call) error {
 		c.options.field = "token"
 	}
 	if l.noStore && l.noPrint {
-		return usagef("The token would be neither saved nor printed: leave out -no-print, or leave out -no-store and -token-only")
+		return usagef("The token would be neither saved nor printed: leave out -no-print, or use neither -no-store nor -token-only")
 	}
 	client, err := c.bareClient()
 	if err != nil {
@@ -92,7 +92,7 @@ func (l *login) authenticate(ctx context.Context, c *call, client *api.Client) (
 		return nil, apiError("Error authenticating", err)
 	}
 	if secret == nil {
-		return nil, answerf("The server sent no token: check that -method and -path name the same auth method")
+		return nil, answerf("The server sent no token: check that -method and -path refer to the same auth method")
 	}
 	return secret, nil
 }
@@ -226,7 +226,7 @@ func (l *login) unwrap(ctx context.Context, client *api.Client, secret *api.Secr
 		return nil, apiError("Error unwrapping the token", err)
 	}
 	if secret == nil {
-		return nil, answerf("The server sent no token: check that -method and -path name the same auth method")
+		return nil, answerf("The server sent no token: check that -method and -path refer to the same auth method")
 	}
 	return secret, nil
 }

@@ -91,7 +91,7 @@ func TestLogin(t *testing.T) {
 			answers: map[string]answer{"PUT auth/kubernetes/login": {403, `{"errors":["namespace not authorized"]}`}},
 			stderr:  "Error authenticating: Error making API request.\n\nURL: PUT {url}/v1/auth/kubernetes/login\nCode: 403. Errors:\n\n* namespace not authorized\n"},
 		{name: "nothing left of the token", args: []string{"-no-print", "-no-store", "hvs.t"}, code: 1,
-			stderr: "The token would be neither saved nor printed: leave out -no-print, or leave out -no-store and -token-only\n"},
+			stderr: "The token would be neither saved nor printed: leave out -no-print, or use neither -no-store nor -token-only\n"},
 		{name: "too many", args: []string{"a", "b"}, code: 1, stderr: "Too many arguments for a token login: pass one token, or name an auth method with -method\n"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {

@@ -33,7 +33,7 @@ func tlsCommand() *command {
 }
 
 func kubectlCommand() *command {
-	return &command{name: "kubectl", synopsis: "Manage the operator's resources (same as \"kubectl strongroom\")", program: true}
+	return &command{name: "kubectl", synopsis: "Manage the Kubernetes operator's resources (same as \"kubectl strongroom\")", program: true}
 }
 
 func versionCommand(build Build) *command {

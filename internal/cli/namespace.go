@@ -52,7 +52,7 @@ func namespacePatchCommand() *command {
 		name: "patch", synopsis: "Change a namespace's custom metadata",
 		usage: "[options] PATH", min: 1, max: 1, output: fielded,
 		help: `
-Changes the given custom metadata of a namespace, and keeps its other custom metadata.
+Sets or removes the given keys in a namespace's custom metadata. Other keys are unchanged.
 
     $ {cmd} -custom-metadata=owner=ada -remove-custom-metadata=phone team-a`,
 		setup: func(f *flag.FlagSet) action {

@@ -123,7 +123,7 @@ func (f *oidcLogin) begin(ctx context.Context, role, redirect string) (where str
 		if role != "" {
 			roleName = fmt.Sprintf("role %q", role)
 		}
-		return "", 0, answerf("The server does not allow the redirect to %s for %s: add that address to the role's allowed_redirect_uris", redirect, roleName)
+		return "", 0, answerf("The server does not allow the redirect URI %s for %s: add that URI to the role's allowed_redirect_uris", redirect, roleName)
 	}
 	u, err := url.Parse(where)
 	if err != nil || (u.Scheme != "https" && u.Scheme != "http") {
@@ -209,7 +209,7 @@ func (f *oidcLogin) callback(w http.ResponseWriter, r *http.Request) {
 	}
 	secret, err := f.client.Logical().ReadWithDataWithContext(r.Context(), f.path+"callback", data)
 	if err == nil && secret == nil {
-		err = answerf("The server sent no token: check that -method and -path name the same auth method")
+		err = answerf("The server sent no token: check that -method and -path refer to the same auth method")
 	}
 	if err != nil {
 		w.WriteHeader(http.StatusBadRequest)

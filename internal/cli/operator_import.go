@@ -40,7 +40,7 @@ snapshot, an 'operator export' file, or the data directory of a stopped server. 
 
 -from copies a running server through its API, and keeps syncing changes until you interrupt the command. The
 command reads the old server with the token in VAULT_FROM_TOKEN, and copies everything that this token can read. The
-report lists the data that the API does not expose.
+report lists what cannot be copied because the API does not expose it.
 
     $ {cmd} -from=https://old:8200
 
@@ -81,13 +81,13 @@ func importCommand() *command {
 				case (len(c.args) == 0) == (old.address == ""):
 					return usagef("Pass either a PATH or -from. PATH is a snapshot, data directory or export. -from takes the address of a running server")
 				case old.address != "" && (*dryRun || *failOnLoss):
-					return usagef("-dry-run and -fail-on-loss do not work with -from: to test the copy, run it against a throwaway target server")
+					return usagef("-dry-run and -fail-on-loss do not work with -from: to test the import, use a throwaway server as the target")
 				case old.address != "" && *sealConfig != "":
 					return usagef("-seal-config applies only to a snapshot or a data directory, not to -from")
 				case old.address != "":
 					report, err := c.copyFrom(ctx, client, &old)
 					if err != nil {
-						return apiError("Error copying the old server (run the same command again to resume)", err)
+						return apiError("Error copying from the old server (run the same command again to resume)", err)
 					}
 					return c.print(report, func() string { return describeImport(report) })
 				}
@@ -119,7 +119,7 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 	}
 	report, err := sendImport(ctx, client, file, fields)
 	if err != nil {
-		return importError(err, "When the cluster is unsealed, run 'vault secrets list' and look for the imported mounts. If they are missing, run this command again.")
+		return importError(err, "Once the cluster is unsealed, run 'vault secrets list' and look for the imported mounts. If they are missing, run this command again.")
 	}
 	return c.print(report, func() string { return describeImport(report) })
 }
@@ -171,7 +171,7 @@ func sendImport(ctx context.Context, client *api.Client, file io.ReadSeeker, fie
 	defer resp.Body.Close()
 	var imported struct{ Data *takeover.Report }
 	if err := resp.DecodeJSON(&imported); err != nil || imported.Data == nil {
-		return nil, fmt.Errorf("cannot decode the server's response; check what was imported with 'vault secrets list': %w", err)
+		return nil, fmt.Errorf("cannot decode the server's response (run 'vault secrets list' to check what was imported): %w", err)
 	}
 	return imported.Data, nil
 }

@@ -22,8 +22,8 @@ func (c *call) openDataDir(name string) (*importFile, error) {
 	}
 	if dir.TakenOver {
 		dir.Close()
-		return nil, usagef("Strongroom has taken over %s, so Vault's files there lack all writes since the takeover. To copy the current data, "+
-			"use 'vault operator raft snapshot save' and 'restore'. To import Vault's files anyway, pass the path of that directory's vault.db file (Raft) or its \"core\" subdirectory (file backend)", name)
+		return nil, usagef("Strongroom has taken over %s, so Vault's files there contain no writes made since the takeover. To copy the current data, "+
+			"use 'vault operator raft snapshot save' and 'vault operator raft snapshot restore'. To import Vault's files anyway, pass the path of that directory's vault.db file (Raft) or its \"core\" subdirectory (file backend)", name)
 	}
 	records := &dirSnapshot{dir: dir}
 	if _, err := records.Seek(0, io.SeekStart); err != nil {

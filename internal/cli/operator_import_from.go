@@ -61,7 +61,7 @@ func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*tak
 	if o.once {
 		interval = 0
 	} else {
-		fmt.Fprintln(c.Stderr, "Copying the old server, then syncing its changes. To finish, stop all writes to the old server, wait for a sync that finds no changes, and interrupt this command.")
+		fmt.Fprintln(c.Stderr, "Copying the old server's data, then syncing later changes. To finish, stop all writes to the old server, wait for a sync that finds no changes, and interrupt this command.")
 	}
 	return mirror.New(mirror.Config{From: from, To: to, Interval: interval, Progress: func(text string) { fmt.Fprintln(c.Stderr, text) }}).Run(ctx)
 }

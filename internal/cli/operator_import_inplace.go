@@ -51,7 +51,7 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	}
 	report, err := sendInPlace(ctx, client, map[string]any{"keys": keys, "lost_nodes": []string(o.lostNodes), "dry_run": dryRun, "fail_on_loss": failOnLoss})
 	if err != nil {
-		return importError(err, "When the server is running, check 'vault status'. If the status still reports Vault's data, run this command again. Otherwise the import is done: unseal the node if it is sealed.")
+		return importError(err, "Once the server is running, check 'vault status'. If the status still reports Vault's data, run this command again. If the status no longer reports that data, the import is done: unseal the node if it is sealed.")
 	}
 	return c.print(report, func() string { return describeImport(report) + inPlaceNextSteps(report, status) })
 }

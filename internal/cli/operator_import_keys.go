@@ -17,7 +17,7 @@ import (
 // that the auto seal protects.
 func (c *call) collectKeyFields(ctx context.Context, file *importFile, sealConfig string) (url.Values, error) {
 	if file.closer == nil {
-		return nil, usagef("The data on stdin is not an export. Pass a snapshot as a file, because stdin is reserved for the old cluster's keys")
+		return nil, usagef("The data on stdin is not an export. To import a snapshot, pass it as a file, because stdin is reserved for the old cluster's keys")
 	}
 	sealing, err := file.readSealing()
 	if err != nil {
@@ -64,7 +64,7 @@ func (c *call) readShares(ctx context.Context, label string, threshold int) ([]s
 		}
 		return parsePipedKeys(text)
 	}
-	return promptShares(ctx, c, label+" %d of %d of the old cluster", threshold)
+	return promptShares(ctx, c, "Old cluster's "+label+" %d of %d", threshold)
 }
 
 // promptShares prompts on the terminal for key shares. threshold is the number of shares needed. label is a format string that

@@ -33,7 +33,7 @@ func unwrapHelp(root foreign.Wrapped) string {
 		if root.SealType == "pkcs11" {
 			intro += withConfig + "\nOr unwrap the key yourself. "
 		}
-		return fmt.Sprintf("%sIn the seal's KMS or HSM, use the key %q to decrypt the value below (shown in base64). Then encode the result in base64:\n\n    %s%s",
+		return fmt.Sprintf("%sIn the seal's KMS or HSM, use the key %q to decrypt this value (shown in base64):\n\n    %s\n\nThen encode the result in base64.%s",
 			intro, root.KeyID, base64.StdEncoding.EncodeToString(root.Sealed()), nextStep)
 	case root.SealType == "transit":
 		intro += withConfig + "\nOr unwrap the key on the transit server"

@@ -54,9 +54,9 @@ then verify them. To start, pass -first:
 			f.StringVar(&r.target, "target", "barrier", "Keys to replace: \"barrier\" (the unseal keys) or \"recovery\".")
 			f.IntVar(&r.request.SecretShares, "key-shares", 5, "Number of new keys to generate. The short form is -n.")
 			f.IntVar(&r.request.SecretShares, "n", 5, "")
-			f.IntVar(&r.request.SecretThreshold, "key-threshold", 3, "Number of new keys needed to unseal, or to approve an operation. The short form is -t.")
+			f.IntVar(&r.request.SecretThreshold, "key-threshold", 3, "Number of new keys needed to unseal, or to approve an operation such as a rekey. The short form is -t.")
 			f.IntVar(&r.request.SecretThreshold, "t", 3, "")
-			f.Var(&r.keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per new key. Each PGP key encrypts one new key.")
+			f.Var(&r.keys, "pgp-keys", "Comma-separated `files` with PGP public keys, one per new key share. Each PGP key encrypts one share.")
 			return request(r.run).action()
 		},
 	}
@@ -215,7 +215,7 @@ func (r *rekey) provideNew(ctx context.Context, c *call, do rekeyAPI) error {
 		case err != nil:
 			return apiError("Error getting rekey verification status", err)
 		case !st.Started:
-			return usagef("There are no new keys to verify: start a rekey with -init -verify, and enter the current keys first.")
+			return usagef("There are no new keys to verify. First start a rekey with -init -verify, then enter the current keys.")
 		}
 		nonce = st.Nonce
 	}
@@ -272,15 +272,15 @@ func (r *rekey) newKeys(res *api.RekeyUpdateResponse) string {
 		}
 	}
 	fmt.Fprintf(&b, "\nOperation nonce: %s\n", res.Nonce)
-	b.WriteString("\nSave these now, and give each share to a different person.\n")
+	b.WriteString("\nSave these key shares now, and give each share to a different person.\n")
 	if len(res.PGPFingerprints) > 0 {
 		b.WriteString("Each holder decrypts their share with: " + decryptCommand + "\n")
 		if res.Backup {
-			fmt.Fprintf(&b, "The server keeps an encrypted copy until you run:\n\n    vault operator rekey -target=%s -backup-delete\n", r.target)
+			fmt.Fprintf(&b, "The server keeps a backup of the encrypted shares until you run:\n\n    vault operator rekey -target=%s -backup-delete\n", r.target)
 		}
 	}
 	if res.VerificationRequired {
-		fmt.Fprintf(&b, "\nThe new keys do not work yet. To activate them, their holders must run the command below until the threshold is reached:\n\n"+
+		fmt.Fprintf(&b, "\nThe new keys do not work yet. To activate them, key holders must enter enough new keys to reach the threshold, using this command:\n\n"+
 			"    vault operator rekey -target=%s -verify -nonce=%s", r.target, res.VerificationNonce)
 		if !r.first {
 			b.WriteString("\n\nUntil then the current keys stay valid.")

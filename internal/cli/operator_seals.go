@@ -48,11 +48,12 @@ type nodeSeal struct {
 
 func sealsStatusCommand() *command {
 	return &command{
-		name: "status", synopsis: "Print the seals of every node and their health",
+		name: "status", synopsis: "Print each node's seals and the health of each seal",
 		usage: "[options]", output: formatted,
 		help: `
 For each node, prints the configured seals, the enrolled seals, and the result of each seal's last health check.
-Only an enrolled seal can unseal the cluster. The token needs the read capability on sys/seals/status.`,
+Only an enrolled seal (one that key holders have approved) can unseal the cluster. The token needs the read
+capability on sys/seals/status.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			var st clusterSeals
 			if err := requestJSON(ctx, client, http.MethodGet, "sys/seals/status", nil, &st); err != nil {

@@ -44,7 +44,7 @@ type sealStep struct {
 
 func sealsApplyCommand() *command {
 	return &command{
-		name: "apply", synopsis: "Approve a change of seals with a key share",
+		name: "apply", synopsis: "Submit a key share to approve a change of seals",
 		usage: "[options] [KEY]", max: 1, output: formatted,
 		help: `
 Enrolls the seals that the active node's configuration lists, and removes all other seals. The cluster keeps
@@ -96,7 +96,7 @@ func (a *sealsApply) run(ctx context.Context, c *call, client *api.Client) error
 		alsoNeeds(c, sealsUpdatePath, "create", "update", "sudo")
 	}
 	if err := requestJSON(ctx, client, http.MethodGet, sealsApplyPath, nil, &st); err != nil {
-		return apiError("Error reading the change of seals", err)
+		return apiError("Error reading the status of the seal change", err)
 	}
 	if a.status {
 		return st.print(c)
@@ -190,10 +190,10 @@ func (st *sealChange) outcome() string {
 	lines := []string{"Success! The cluster's seals are now: " + strings.Join(names, ", ") + "."}
 	switch {
 	case len(st.Waiting) > 0:
-		lines = append(lines, "These nodes have not stored their copy of the new seals yet: "+strings.Join(st.Waiting, ", ")+". A node stores its copy automatically, but the node must be unsealed to do so.\n"+
+		lines = append(lines, "These nodes have not yet stored their encrypted copy of the unseal key: "+strings.Join(st.Waiting, ", ")+". A node stores its copy automatically, but the node must be unsealed to do so.\n"+
 			"Check \"vault operator seals status\" before you restart these nodes.")
 	case perNode:
-		lines = append(lines, "Every node has stored its copy of the new seals.")
+		lines = append(lines, "Every node has stored its encrypted copy of the unseal key.")
 	}
-	return strings.Join(append(lines, "Take a new snapshot. To restore an earlier snapshot, you still need the seals that were enrolled at that time."), "\n")
+	return strings.Join(append(lines, "Take a new snapshot. To restore an earlier snapshot, you still need the seals that were enrolled when it was taken."), "\n")
 }

@@ -151,7 +151,7 @@ func snapshotInspectCommand() *command {
 		usage: "[options] FILE|s3://BUCKET/PREFIX", min: 1, max: 1, output: local,
 		help: `
 Checks a snapshot's checksums, and prints the number and size of its records by key prefix. The command needs no
-server and no unseal key, and decrypts nothing. 'snapshot verify' decrypts every record.
+server and no unseal key, and decrypts nothing. To check that every record decrypts, use 'snapshot verify'.
 
     $ {cmd} -depth=3 backup.snap
     $ {cmd} s3://backups/vault`,

@@ -109,7 +109,7 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 		fmt.Fprintf(c.Stderr, "Cluster %s took this snapshot at %s, %s ago.\n", chosen.ClusterID, formatTime(chosen.Created), formatAge(time.Since(chosen.Created)))
 	}
 	if chosen.Receipt == nil {
-		fmt.Fprintln(c.Stderr, "The command found no record that a server verified this upload, so the snapshot is checked only against its own checksums.")
+		fmt.Fprintln(c.Stderr, "The command found no record that a server verified this upload. The snapshot is therefore checked only against the checksums that it contains.")
 	}
 	file, err := unnamedTempFile()
 	if err != nil {

@@ -34,13 +34,13 @@ func snapshotLoadCommand() *command {
 		help: snapshotLoadHelp,
 		setup: func(f *flag.FlagSet) action {
 			schedule := f.String("auto-snapshot-config", "", "`Name` of a snapshot schedule. The server loads one of that schedule's snapshots.")
-			url := f.String("url", "", "With -auto-snapshot-config, the `URL` of the snapshot to load. sys/storage/raft/snapshot-auto/snapshots/NAME lists the URLs.")
+			url := f.String("url", "", "With -auto-snapshot-config, the `URL` of the snapshot to load. To list the URLs, read sys/storage/raft/snapshot-auto/snapshots/NAME.")
 			selection := declareSelection(f)
 			return request(func(ctx context.Context, c *call, client *api.Client) (err error) {
 				var status *api.Secret
 				switch {
 				case (*schedule == "") == (len(c.args) == 0):
-					return usagef("Pass either a snapshot, or a schedule with -auto-snapshot-config")
+					return usagef("Pass either a snapshot as the argument or -auto-snapshot-config, but not both")
 				case *schedule == "" && c.given("url"):
 					return usagef("-url needs -auto-snapshot-config. To load a snapshot without a snapshot schedule, pass its URL as the command's argument")
 				case *schedule != "" && c.given("at", "cluster-id"):

@@ -30,7 +30,7 @@ To restore on a server that was never initialized, you need no token and no -for
 with the unseal or recovery keys of the cluster that took the snapshot.
 
 A running cluster accepts only its own snapshots. With -force, it also accepts a snapshot of another cluster. Every
-node is then sealed, and only the other cluster's keys or auto seal can unseal it.`
+node is then sealed, and can be unsealed only with the keys or the auto seal of that other cluster.`
 
 func snapshotRestoreCommand() *command {
 	return &command{
@@ -171,7 +171,7 @@ func uploadError(err error, complete bool) error {
 		advice = "\n\nA proxy in front of the server limits the size of requests. Connect to the server directly, for example with kubectl port-forward."
 	case responded && slices.Contains(resp.Errors, "Vault is sealed"):
 		advice = "\n\nThis server already has data: see \"vault status\". To replace that data, unseal the server first and restore with a token.\n" +
-			"Or restore on a server with an empty data directory. An empty server accepts a restore without being unsealed, and without a token."
+			"Or restore on a server with an empty data directory. An empty server does not need to be unsealed first, and the restore needs no token."
 	case responded && resp.StatusCode != http.StatusBadGateway && resp.StatusCode != http.StatusGatewayTimeout:
 	case complete:
 		advice = "\n\nThe whole snapshot was sent, so the server may still restore it. Check \"vault status\" and the server's log before you try again."

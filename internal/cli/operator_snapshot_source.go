@@ -37,7 +37,7 @@ func declareSelection(f *flag.FlagSet) *snapshotSelection {
 func (*snapshotSelection) refuse(c *call) error {
 	for _, name := range []string{"at", "cluster-id"} {
 		if c.given(name) {
-			return usagef("-%s chooses among the snapshots below s3://BUCKET/PREFIX, but %s is a single snapshot. Leave out -%[1]s, or pass s3://BUCKET/PREFIX instead", name, c.args[0])
+			return usagef("-%s selects one of the snapshots under an S3 prefix, but %s is a single snapshot. Leave out -%[1]s, or pass s3://BUCKET/PREFIX instead", name, c.args[0])
 		}
 	}
 	return nil

@@ -40,7 +40,7 @@ func parseAt(text string, now time.Time) (at time.Time, assumed bool, err error)
 	}
 	clock += []string{"00:00:00", ":00", ""}[strings.Count(clock, ":")]
 	if at, err = time.ParseInLocation(time.DateTime, day+" "+clock, zone); err != nil {
-		return at, false, errors.New("the date or time of day does not exist")
+		return at, false, errors.New("the date or time is out of range")
 	}
 	return at, utc == "" && offset == "", nil
 }

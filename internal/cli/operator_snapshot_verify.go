@@ -21,8 +21,8 @@ const snapshotVerifyHelp = `
 Checks that a snapshot is intact and that your keys can decrypt it. The command decrypts every record in memory,
 and reports what the snapshot contains. It needs no server and prints no secrets.
 
-The command prompts for the unseal keys. You can also pass them with -key-file or on stdin. That input is either
-one key per line, or the output of 'operator init'. The command checks every key that you pass.
+The command prompts for the unseal keys. You can also pass them with -key-file or on stdin. The file or stdin must
+contain either one key per line, or the output of 'operator init'. The command checks every key that you pass.
 
     $ {cmd} backup.snap
     $ {cmd} -key-file=init.json s3://backups/vault
@@ -50,7 +50,7 @@ func snapshotVerifyCommand() *command {
 		setup: func(f *flag.FlagSet) action {
 			var keys snapshotKeys
 			f.StringVar(&keys.file, "key-file", "", "`File` with the unseal keys: one per line, or the output of 'operator init'.")
-			f.StringVar(&keys.config, "config", "", "The server's configuration `file` or directory, with the auto seal that decrypts the snapshot.")
+			f.StringVar(&keys.config, "config", "", "The server's configuration `file` or directory. The auto seal configured there decrypts the snapshot.")
 			selection := declareSelection(f)
 			useFormat := declareLocalFormat(f)
 			return func(ctx context.Context, c *call) error {
@@ -186,7 +186,7 @@ func unsealWithShares(ctx context.Context, c *call, snap *verify.Snapshot, keys 
 func unsealWithConfig(ctx context.Context, c *call, snap *verify.Snapshot, keys snapshotKeys) (rejected []int, err error) {
 	if keys.config == "" && snap.Seal.Type == multiSeal {
 		return nil, usagef("This snapshot's seals are %s. Recovery keys cannot decrypt the snapshot: only a seal can.\n"+
-			"Pass the server's configuration with -config=FILE. A file with one seal stanza is enough.", snap.Seal.Describe())
+			"Pass the server's configuration with -config=FILE. The file needs only one of the seal stanzas.", snap.Seal.Describe())
 	}
 	if keys.config == "" {
 		return nil, usagef("This snapshot is protected by a %s seal. Recovery keys cannot decrypt the snapshot: only the seal can.\n"+
@@ -229,9 +229,9 @@ func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, conf
 	}
 	shares := "leave out -config, and give " + keysNeeded(snap, "unseal")
 	if len(failures) == 0 {
-		return usagef("This snapshot's seals are %s, and a TPM seal works only on its own node: %s", snap.Seal.Describe(), shares)
+		return usagef("This snapshot's seals are %s. This command cannot use a TPM seal, which works only on its own node: %s", snap.Seal.Describe(), shares)
 	}
-	text := fmt.Sprintf("Error opening %s\n\nThe snapshot needs the seal and key that %s used at %s.", strings.Join(failures, "\nError opening "), printable(snap.Meta.ClusterName), formatTime(snap.Meta.Created))
+	text := fmt.Sprintf("Error opening %s\n\nThe snapshot needs the seal and key that the cluster %s was using at %s.", strings.Join(failures, "\nError opening "), printable(snap.Meta.ClusterName), formatTime(snap.Meta.Created))
 	if snap.Seal.SharesUnseal() {
 		text += "\nOr " + shares + "."
 	}

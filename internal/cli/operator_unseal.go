@@ -22,7 +22,7 @@ the key from stdin.
 		setup: func(f *flag.FlagSet) action {
 			var reset, migrate bool
 			f.BoolVar(&reset, "reset", false, "Discard the keys entered so far.")
-			f.BoolVar(&migrate, "migrate", false, "Submit the key for a migration to another seal.")
+			f.BoolVar(&migrate, "migrate", false, "Submit the unseal key as part of a seal migration.")
 			return func(ctx context.Context, c *call) error {
 				client, err := c.client()
 				if err != nil {

@@ -72,7 +72,7 @@ func (o *options) declare(f *flag.FlagSet, kind output) {
 	f.StringVar(&o.tls.CAPath, "ca-path", o.tls.CAPath, "`Directory` of PEM files with CA certificates (VAULT_CAPATH).")
 	f.StringVar(&o.tls.ClientCert, "client-cert", o.tls.ClientCert, "PEM `file` with the client certificate to present to the server (VAULT_CLIENT_CERT).")
 	f.StringVar(&o.tls.ClientKey, "client-key", o.tls.ClientKey, "PEM `file` with the private key of -client-cert (VAULT_CLIENT_KEY).")
-	f.StringVar(&o.tls.TLSServerName, "tls-server-name", o.tls.TLSServerName, "Host name to send with SNI and to verify the server's certificate against (VAULT_TLS_SERVER_NAME).")
+	f.StringVar(&o.tls.TLSServerName, "tls-server-name", o.tls.TLSServerName, "Host name to send with SNI (VAULT_TLS_SERVER_NAME). The server's certificate is verified against this name.")
 	f.BoolVar(&o.tls.Insecure, "tls-skip-verify", o.tls.Insecure, "Accept any server certificate (VAULT_SKIP_VERIFY). Anyone on the network path can then read your secrets.")
 	f.StringVar(&o.namespace, "namespace", o.namespace, "Namespace to work in (VAULT_NAMESPACE). The short form is -ns.")
 	f.StringVar(&o.namespace, "ns", o.namespace, "")
@@ -82,8 +82,8 @@ func (o *options) declare(f *flag.FlagSet, kind output) {
 	f.BoolVar(&o.noRedirects, "disable-redirects", o.noRedirects, "Do not follow redirects (VAULT_DISABLE_REDIRECTS).")
 	f.Var(&o.wrapTTL, "wrap-ttl", "Wrap the response, and print a single-use token that unwraps it (VAULT_WRAP_TTL). The token is valid for this duration, such as \"5m\".")
 	f.BoolVar(&o.curl, "output-curl-string", false, "Print the equivalent curl command instead of sending the request.")
-	f.BoolVar(&o.policy, "output-policy", false, "Print the policy that the request needs instead of sending the request.")
-	f.BoolVar(&o.nonInteractive, "non-interactive", false, "Never prompt on the terminal. If the command needs a value that you did not pass, it fails.")
+	f.BoolVar(&o.policy, "output-policy", false, "Instead of sending the request, print the policy that it needs.")
+	f.BoolVar(&o.nonInteractive, "non-interactive", false, "Never prompt on the terminal. The command fails if it needs a value that you did not pass.")
 	if kind >= formatted {
 		f.StringVar(&o.format, "format", o.format, "Output format: \"table\", \"json\", \"yaml\", \"pretty\" or \"raw\" (VAULT_FORMAT). \"pretty\" is the same as \"table\". Only the read command supports \"raw\".")
 	}

@@ -106,7 +106,7 @@ func (i *intermediate) create(ctx context.Context, c *call, client *api.Client) 
 	if err != nil && i.keySource == "existing" {
 		return usagef("Error signing with %s: %w", i.parent, err)
 	} else if err != nil {
-		return usagef("Error signing with %s: %w\n\nThe new key %s/key/%v is unused: delete it, or reuse it by trying again with -type=existing and key_ref set to its ID.", i.parent, err, i.mount, csr.Data["key_id"])
+		return usagef("Error signing with %s: %w\n\nThe new key %s/key/%v is unused. Delete it, or try again with -type=existing and key_ref=<key ID> to reuse it.", i.parent, err, i.mount, csr.Data["key_id"])
 	}
 	c.warnings(signed.Warnings)
 	id, err := i.importIssuer(ctx, client, pemChain(signed)[0])

@@ -51,7 +51,7 @@ func (i *intermediate) copyTemplate(ctx context.Context, c *call, client *api.Cl
 		return err
 	}
 	if lost := notCopied(template.Certificate); len(lost) > 0 {
-		c.complain(ansiYellow, "WARNING! The new issuer lacks these parts of "+path+", because sign-intermediate has no parameters for them: "+
+		c.complain(ansiYellow, "WARNING! sign-intermediate has no parameters for these parts of "+path+", so the new issuer lacks them: "+
 			strings.Join(lost, ", ")+". Check the new issuer before you use it.")
 	}
 	data := certificateParameters(template.Certificate)

@@ -14,7 +14,7 @@ import (
 
 func pkiVerifyCommand() *command {
 	return &command{
-		name: "verify-sign", synopsis: "Show whether one CA signed a certificate",
+		name: "verify-sign", synopsis: "Show whether a given CA signed a certificate",
 		usage: "[options] PARENT CHILD", min: 2, max: 2, output: formatted,
 		help: `
 Compares two issuers, or an issuer and a certificate at MOUNT/cert/SERIAL. The command exits with 0 even if a check
@@ -24,7 +24,7 @@ fails.
 
   signature_match  PARENT's key signed CHILD
   subject_match    CHILD names PARENT's subject as its issuer
-  key_id_match     CHILD's authority key ID is PARENT's key ID
+  key_id_match     CHILD's authority key ID is PARENT's subject key ID
   path_match       PARENT is in CHILD's ca_chain
   trust_match      a client that trusts PARENT accepts CHILD with that chain`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
@@ -80,8 +80,8 @@ pass no CHILD, the command searches all PKI mounts, and the token must be able t
     $ {cmd} -use_names pki/issuer/root`,
 		setup: func(f *flag.FlagSet) action {
 			required := map[string]*bool{
-				"subject_match":   f.Bool("subject_match", true, "Require that the child names PARENT's subject as its issuer. On by default."),
-				"key_id_match":    f.Bool("key_id_match", true, "Require that the child's authority key ID is PARENT's key ID. On by default."),
+				"subject_match":   f.Bool("subject_match", true, "Require that the child's issuer name is PARENT's subject. On by default."),
+				"key_id_match":    f.Bool("key_id_match", true, "Require that the child's authority key ID is PARENT's subject key ID. On by default."),
 				"signature_match": f.Bool("direct_sign", true, "Require that PARENT's key signed the child. On by default."),
 				"trust_match":     f.Bool("indirect_sign", true, "Require that the child's certificate is valid for a client that trusts PARENT. On by default."),
 				"path_match":      f.Bool("path_match", false, "Require that PARENT is in the child's ca_chain."),

@@ -127,7 +127,7 @@ func versionHistoryCommand() *command {
 	return &command{
 		name: "version-history", synopsis: "Print the cluster's version history",
 		usage: "[options]", output: formatted,
-		help: "Prints each server version that this cluster has run, oldest first, and when it was installed.",
+		help: "Prints the server versions that this cluster has run, oldest first, with their installation times.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			secret, err := client.Logical().ListWithContext(ctx, "sys/version-history")
 			if err != nil {

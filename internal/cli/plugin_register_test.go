@@ -41,7 +41,7 @@ func TestPluginReload(t *testing.T) {
 			sent: []string{"PUT " + at + `backend {"plugin":"","mounts":["a","b"],"scope":""}`}},
 		{args: cmd("reload"), code: 1, stderr: "Pass either -plugin or -mounts\n"},
 		{args: cmd("reload -plugin=p -mounts=a"), code: 1, stderr: "Pass either -plugin or -mounts\n"},
-		{args: cmd("reload -type=auth -mounts=a"), code: 1, stderr: "-type applies only to -plugin: omit it with -mounts\n"},
+		{args: cmd("reload -type=auth -mounts=a"), code: 1, stderr: "-type applies only to -plugin: omit -type when you use -mounts\n"},
 		{args: cmd("reload -plugin=p -scope=x"), code: 1, stderr: "Invalid -scope \"x\": use \"global\", or omit the flag\n"},
 		{args: cmd("reload-status r1"), answers: answers, stdout: `Time        Participant    Success    Message
 ----        -----------    -------    -------

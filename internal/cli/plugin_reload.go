@@ -11,7 +11,7 @@ import (
 
 func pluginReloadCommand() *command {
 	return &command{
-		name: "reload", synopsis: "Restart a plugin with its current registration",
+		name: "reload", synopsis: "Restart a plugin, using its current catalog entry",
 		usage: "[options]", output: plain,
 		help: `
 Restarts a plugin wherever it is used, or restarts the plugins of the given mounts. Inside a namespace, the command
@@ -24,7 +24,7 @@ affects only that namespace.
 			var typeName string
 			f.StringVar(&in.Plugin, "plugin", "", "Name of the plugin in the catalog.")
 			f.Var((*list)(&in.Mounts), "mounts", "`Paths` of the mounts to reload, separated by commas. May be given more than once.")
-			f.StringVar(&typeName, "type", "", "Type of the plugin that -plugin names: auth, secret or database. The default is all three types.")
+			f.StringVar(&typeName, "type", "", "With -plugin, the plugin's type: auth, secret or database. The default is all three types.")
 			f.StringVar(&in.Scope, "scope", "", "Scope of the reload. With \"global\", the command also prints an ID that you can pass to \"plugin reload-status\".")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				kind, err := checkReloadFlags(&in, typeName)
@@ -64,7 +64,7 @@ func checkReloadFlags(in *api.ReloadPluginInput, typeName string) (kind api.Plug
 	case typeName == "":
 		return api.PluginTypeUnknown, nil
 	case in.Plugin == "":
-		return kind, usagef("-type applies only to -plugin: omit it with -mounts")
+		return kind, usagef("-type applies only to -plugin: omit -type when you use -mounts")
 	}
 	if kind, err = api.ParsePluginType(typeName); err != nil {
 		return kind, usagef("Error parsing type %q: it must be auth, secret or database", typeName)
@@ -76,7 +76,7 @@ func pluginReloadStatusCommand() *command {
 	return &command{
 		name: "reload-status", synopsis: "Print the result of a global reload",
 		usage: "[options] RELOAD_ID", min: 1, max: 1, output: plain,
-		help: "Prints the result of a global reload for each node. Pass the ID that \"{program} plugin reload -scope=global\" printed.",
+		help: "Prints each node's result from a global reload. Pass the ID that \"{program} plugin reload -scope=global\" printed.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			status, err := client.Sys().ReloadPluginStatusWithContext(ctx, &api.ReloadPluginStatusInput{ReloadID: c.args[0]})
 			if err != nil {

@@ -95,7 +95,7 @@ func TestAuthHelpAndMove(t *testing.T) {
 		{args: []string{"auth", "help", "people/"}, answers: answers, stdout: help},
 		{args: []string{"auth", "help", "odd/"}, answers: answers, code: 1, stderr: "No help is available for the auth method \"odd\": \"vault path-help auth/odd/\" lists its paths\n"},
 		{args: []string{"auth", "help", "none"}, answers: answers, code: 1,
-			stderr: "Error retrieving help: unknown auth method \"none\": it is neither a type nor the path of an enabled auth method\n"},
+			stderr: "Error retrieving help: unknown auth method \"none\": it is neither an auth method type nor the path of an enabled method\n"},
 		{args: []string{"auth", "move", "a", "auth/b/"}, answers: answers, stdout: `Moving auth method auth/a/ to auth/b/ (migration ID m1)
 Success! Moved auth method auth/a/ to auth/b/. Update the policies that name the old path.
 `},

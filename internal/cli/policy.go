@@ -43,7 +43,7 @@ Creates a policy, or replaces the policy with that name. PATH is a file, or "-" 
     EOF`,
 		setup: func(f *flag.FlagSet) action {
 			dryRun := f.Bool("dry-run", false, "Show who would gain or lose access to existing KV secrets, without writing the policy.")
-			limit := f.Int("limit", 0, "With -dry-run, the maximum number of results (1000 by default). This flag also limits how many secrets are listed for each change in access (20 by default).")
+			limit := f.Int("limit", 0, "With -dry-run, the maximum number of results (1000 by default). If set, this is also the maximum number of secrets listed per access change (20 by default).")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				name := policyName(c.args[0])
 				rules, err := c.fileOrStdin(c.args[1])

@@ -23,7 +23,7 @@ type accessQuery struct {
 func (q *accessQuery) declare(f *flag.FlagSet) {
 	mountFlag(f, &q.mount)
 	f.StringVar(&q.capability, "capability", "", "`Name` of the capability to check: read, list, scan, create, update, patch or delete. "+
-		"The default is read, or list for a path that ends in a slash.")
+		"The default is list if the path ends in a slash, and read otherwise.")
 	f.BoolVar(&q.apiPath, "api", false, "Treat PATH as an API path, and do not add data/ or metadata/ for KV version 2.")
 }
 
@@ -63,7 +63,7 @@ func printAccessReport[T any](ctx context.Context, c *call, client *api.Client, 
 	case isStatus(err, http.StatusNotFound) || err == nil && secret == nil:
 		return nil, answerf("The server has no endpoint %s. Check the namespace. Vault and earlier releases of Strongroom do not have this report", path)
 	case isStatus(err, http.StatusForbidden) && route == "explain-self":
-		return nil, apiError(`Either the server rejected your token, or it does not support this report. Check "vault token lookup" and -namespace`, err)
+		return nil, apiError(`The server either rejected your token or does not support this report. Check your token with "vault token lookup", and check the -namespace flag`, err)
 	case isStatus(err, http.StatusForbidden):
 		capability := map[string]string{http.MethodGet: "read", http.MethodPost: "update"}[method]
 		return nil, apiError("Error requesting the report, which needs "+capability+" and sudo on "+path, err)
@@ -87,7 +87,7 @@ func policyWhoCommand() *command {
 		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: `
 Lists the policies, roles, groups, entities and service tokens that have access to a path. Each entry shows the
-rule that grants the access. PATH is the path of a secret, as you pass it to "{program} kv", or an API path.
+rule that grants the access. PATH is an API path, or the path of a secret as you pass it to "{program} kv".
 
     $ {cmd} secret/app
     $ {cmd} -capability=update sys/policies/acl/admin`,
@@ -148,7 +148,7 @@ func policyReviewCommand() *command {
 		name: "review", synopsis: "List policies, roles and tokens that need attention",
 		usage: "[options]", output: formatted,
 		help: `
-Checks one namespace for valid root tokens, roles bound to "*", missing policies, rules that match no mount, and
+Checks one namespace for usable root tokens, roles bound to "*", missing policies, rules that match no mount, and
 unused policies. The command changes nothing.`,
 		setup: func(f *flag.FlagSet) action {
 			limit := limitFlag(f, "Maximum number of findings of each type.")
@@ -163,7 +163,7 @@ unused policies. The command changes nothing.`,
 // previewPolicy has its own route, so that a server without dry runs cannot mistake it for a write.
 func previewPolicy(ctx context.Context, c *call, client *api.Client, name, rules string, limit int) error {
 	if name != cleanPath(name) { // the client would resolve ".." and reach another route
-		return usagef("Invalid policy name %q: remove empty, \".\" and \"..\" segments", name)
+		return usagef("Invalid policy name %q: remove any path segment that is empty, \".\" or \"..\"", name)
 	}
 	params := map[string]string{"policy": rules}
 	if c.given("limit") {

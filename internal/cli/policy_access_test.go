@@ -28,7 +28,7 @@ token a\x1b[2J\nb (2 tokens, such as the one with accessor x)
 		},
 		{
 			name: "a dry run stays on its route", args: []string{"policy", "write", "-dry-run", "../../policy/p", "-"}, stdin: "rules", code: exitUsage,
-			stderr: `Invalid policy name "../../policy/p": remove empty, "." and ".." segments` + "\n", sent: []string{},
+			stderr: `Invalid policy name "../../policy/p": remove any path segment that is empty, "." or ".."` + "\n", sent: []string{},
 		},
 	})
 }

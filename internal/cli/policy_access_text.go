@@ -69,7 +69,7 @@ func whoText(report accessreport.Who) string {
 	var l reportLines
 	switch {
 	case report.Open:
-		l.add("%s needs no policy. Even so, these have a policy rule that grants %s:", report.Path, report.Capability)
+		l.add("%s needs no policy. Even so, policy rules grant %s to the following:", report.Path, report.Capability)
 	case report.Total == 0:
 		l.add("Nobody can %s %s.", report.Capability, report.Path)
 	default:

@@ -19,7 +19,7 @@ func (c *call) secretInput(ctx context.Context, what string) (string, error) {
 		return c.pipedSecret(what)
 	}
 	if c.options.nonInteractive {
-		return "", usagef("%s is missing, and -non-interactive disables the prompt: pass it as an argument, or pipe it in", what)
+		return "", usagef("%s is missing, and -non-interactive disables the prompt: pass the value as an argument, or pipe it in", what)
 	}
 	fmt.Fprintf(c.Stderr, "%s (will be hidden): ", what)
 	typed, err := c.ReadPassword(ctx)

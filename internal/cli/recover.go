@@ -24,8 +24,8 @@ In KV version 2, the snapshot's value becomes a new version. A secret that no lo
 history. You can write the path as secret/app or as secret/data/app. For anything other than a KV version 2
 secret, the snapshot's value replaces the live value.
 
--recursive recovers the paths in a folder that are in the snapshot but missing from the live data. Paths that have
-a live value do not change, unless you add -overwrite.`
+-recursive works on a folder: it recovers the paths that are in the snapshot but missing from the live data. Paths
+that have a live value do not change, unless you add -overwrite.`
 
 // recoverOptions are the flags of recover.
 type recoverOptions struct {
@@ -42,7 +42,7 @@ func recoverCommand() *command {
 		setup: func(f *flag.FlagSet) action {
 			var o recoverOptions
 			f.StringVar(&o.snapshotID, "snapshot-id", "", "`ID` of the loaded snapshot.")
-			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot. Use this flag to recover a copy under a different name. The source and the destination must be on the same mount.")
+			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot. Use this flag to recover the source's data to a different path. The source and the destination must be on the same mount.")
 			mountFlag(f, &o.mount)
 			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. If the version that you name was destroyed after the snapshot was taken, its data is restored under the same version number.")
 			f.IntVar(&o.cas, "cas", -1, "KV version 2: write only if the live secret's current version is this number.")
@@ -115,7 +115,7 @@ func (o *recoverOptions) recoverPath(ctx context.Context, c *call, client *api.C
 	}
 	switch {
 	case secret.Data["outcome"] == "unchanged":
-		c.success("Nothing to do: %s has the snapshot's value", path)
+		c.success("Nothing to do: %s already has the snapshot's value", path)
 	case o.dryRun:
 		c.printf("Dry run: %s would be %s", path, secret.Data["outcome"])
 	case secret.Data["version"] != nil:

@@ -37,8 +37,8 @@ field becomes a variable. With NAME=PATH, the secret must have exactly one field
 
     $ {cmd} -env=secret/app -env=API_KEY=secret/partner -- ./app
 
-Each path is read only once, so a generated user name and password belong together. Leases are renewed while the
-program runs, and revoked when it exits:
+Each path is read only once, so a generated user name and password come from the same lease. Leases are renewed
+while the program runs, and revoked when it exits:
 
     $ {cmd} -env=PGUSER=database/creds/app#username -env=PGPASSWORD=database/creds/app#password -- psql`,
 		setup: func(f *flag.FlagSet) action {

@@ -199,12 +199,12 @@ func TestHints(t *testing.T) {
 	}
 	for _, address := range []string{"127.0.0.1:8200", "localhost:8200", "localhost"} {
 		got = term.run("status", "-address="+address)
-		if got.code != 1 || !strings.HasSuffix(got.stderr, "\n\nThe address must begin with https:// or http://: correct -address or VAULT_ADDR.\n") {
+		if got.code != 1 || !strings.HasSuffix(got.stderr, "\n\nThe address must begin with https:// or http://: fix the value of -address or VAULT_ADDR.\n") {
 			t.Errorf("%s: %+v", address, got)
 		}
 	}
 	got = term.run("read", "-address=http://vault..svc:8200", "x")
-	if got.code != 2 || !strings.HasSuffix(got.stderr, "\n\nThe host name was not found: correct -address or VAULT_ADDR.\n") {
+	if got.code != 2 || !strings.HasSuffix(got.stderr, "\n\nThe host name was not found: fix the value of -address or VAULT_ADDR.\n") {
 		t.Errorf("no such host: %+v", got)
 	}
 

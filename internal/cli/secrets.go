@@ -133,8 +133,8 @@ func secretsMoveCommand() *command {
 		usage: "[options] SOURCE DESTINATION", min: 2, max: 2, output: plain,
 		help: `
 Moves a secrets engine with its data and settings. The engine's leases are revoked, because their IDs contain the
-old path. The leased objects, such as database users, are deleted in the background. Certificates from a PKI engine
-stay valid, and the IDs of their leases do not change.
+old path. The leased objects, such as database users, are deleted in the background. A PKI engine is an exception:
+its certificates stay valid, and their lease IDs do not change.
 
     $ {cmd} database/ db-prod/`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {

@@ -22,7 +22,7 @@ func sshCommand() *command {
 		usage: "[options] [USER@]HOST [SSH OPTIONS] [COMMAND]", min: 1, max: -1, output: fielded,
 		help: `
 Gets credentials from an SSH secrets engine, and logs in to a host with the local ssh client.
-All arguments after the options are passed to ssh unchanged.
+All arguments after this command's own options are passed to ssh unchanged.
 
 Sign your public key, and log in with the certificate:
 
@@ -155,7 +155,7 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 	}
 	password, _ := secret.Data["key"].(string)
 	if password == "" {
-		return answerf("%s returned no password: is the role of type otp?", path)
+		return answerf("%s returned no password: check that the role has key_type=otp", path)
 	}
 	options := append(s.hostKeyOptions(), "-o", "PreferredAuthentications=keyboard-interactive,password,publickey")
 	if port := stringField(secret, "port"); port != "" && target.port == "22" {

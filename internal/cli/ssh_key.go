@@ -38,7 +38,7 @@ func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *ap
 	}
 	certificate := stringField(secret, "signed_key")
 	if certificate == "" {
-		return answerf("%s/sign/%s returned no certificate: is the role of type ca?", s.mount, s.role)
+		return answerf("%s/sign/%s returned no certificate: check that the role has key_type=ca", s.mount, s.role)
 	}
 	dir, err := os.MkdirTemp("", "vault-ssh-")
 	if err != nil {

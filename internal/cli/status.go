@@ -12,13 +12,13 @@ import (
 
 func statusCommand() *command {
 	return &command{
-		name: "status", synopsis: "Show whether a server is sealed or active",
+		name: "status", synopsis: "Show a server's seal and HA status",
 		usage: "[options]", output: formatted,
 		help: `
 Prints whether the server is sealed, and its role in the cluster. The command needs no token. The exit code is 0 if
 the server is unsealed, 2 if it is sealed, and 1 on an error.
 
-If there are several seals, or the only seal fails, the command also prints each seal's health on this server. If
+If there are several seals, or if the only seal fails, the command also prints each seal's health on this server. If
 you add, remove or change a seal, that seal is marked as pending until "vault operator seals apply" completes. An
 unhealthy seal does not change the exit code.`,
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {

@@ -256,7 +256,7 @@ func TestOperatorUnseal(t *testing.T) {
 		{"empty pipe", nil, "", nil, 1, "Unseal Key is missing: stdin is empty and not a terminal. Pass the value as an argument, or pipe it in\n", ""},
 		{"interrupted", nil, "", &interrupted, 1, "Unseal Key (will be hidden): \nError reading the unseal key: interrupted\n", ""},
 		{"non-interactive", []string{"-non-interactive"}, "", &typed, 1,
-			"Unseal Key is missing, and -non-interactive disables the prompt: pass it as an argument, or pipe it in\n", ""},
+			"Unseal Key is missing, and -non-interactive disables the prompt: pass the value as an argument, or pipe it in\n", ""},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			server := serve(t, answers)

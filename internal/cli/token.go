@@ -12,7 +12,7 @@ import (
 func tokenGroup() *command {
 	return &command{
 		name: "token", synopsis: "Create, look up, renew and revoke tokens",
-		help: "A token authenticates a request. Its policies decide what the request may do.",
+		help: "A token authenticates a request. The token's policies decide what the request may do.",
 		sub: []*command{
 			tokenCapabilitiesCommand(), tokenCreateCommand(), tokenLookupCommand(), tokenRenewCommand(), tokenRevokeCommand(),
 		},
@@ -52,7 +52,7 @@ func (t *tokenCreate) declare(f *flag.FlagSet) {
 	f.Var(&t.explicitMax, "explicit-max-ttl", "Hard limit on the token's lifetime, including renewals.")
 	f.Var(&t.period, "period", "Create a periodic token. Each renewal resets the token's TTL to this duration. The token can be renewed indefinitely, unless it has an explicit maximum TTL.")
 	f.BoolVar(&t.renewable, "renewable", true, "Allow the token to be renewed.")
-	f.BoolVar(&t.orphan, "orphan", false, "Create the token without a parent, so that it can outlive the token in use.")
+	f.BoolVar(&t.orphan, "orphan", false, "Create the token without a parent, so that it can outlive the token that creates it.")
 	f.BoolVar(&t.noDefaultPolicy, "no-default-policy", false, "Do not attach the \"default\" policy.")
 	f.IntVar(&t.uses, "use-limit", 0, "Number of requests that the token is valid for. 0 means no limit.")
 	f.StringVar(&t.role, "role", "", "Token role to create the token with.")
@@ -141,14 +141,14 @@ func tokenRenewCommand() *command {
 	return &command{
 		name: "renew", synopsis: "Extend a token's TTL",
 		usage: "[options] [TOKEN]", max: 1, output: fielded,
-		help: "Renews the given token, or the token in use, up to its maximum TTL.",
+		help: "Renews the given token, or the token in use. A token cannot be renewed beyond its maximum TTL.",
 		setup: func(f *flag.FlagSet) action {
 			var accessor bool
 			var increment ttl
 			f.BoolVar(&accessor, "accessor", false, "Treat the argument as a token accessor.")
 			f.Var(&increment, "increment", "TTL to request, counted from now. The server may grant less. The short form is -i.")
 			f.Var(&increment, "i", "")
-			mustFulfil := f.Bool("fail-if-not-fulfilled", false, "Exit with 1 if the server grants less than -increment. Even then, the token is renewed.")
+			mustFulfil := f.Bool("fail-if-not-fulfilled", false, "Exit with 1 if the server grants less than -increment. The token is still renewed.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				token, err := c.tokenArg(ctx, accessor)
 				if err != nil {
@@ -204,11 +204,11 @@ func runTokenRevoke(ctx context.Context, c *call, client *api.Client, accessor, 
 	case !self && len(c.args) == 0:
 		return usagef("Name the token to revoke, or pass -self to revoke the one in use")
 	case self && accessor:
-		return usagef("-self and -accessor name different tokens: pass one of them")
+		return usagef("-self and -accessor cannot be combined: pass only one of these flags")
 	case self && mode != "":
 		return usagef("-mode needs the token or path as an argument: leave out -self")
 	case accessor && mode != "":
-		return usagef("-mode needs the token or path as an argument: leave out -accessor")
+		return usagef("-mode needs a token or a path, not an accessor: leave out -accessor")
 	case mode != "" && mode != "orphan" && mode != "path":
 		return usagef("Invalid mode: %s (valid: orphan, path)", mode)
 	}
@@ -241,7 +241,7 @@ func tokenCapabilitiesCommand() *command {
 		name: "capabilities", synopsis: "Show a token's capabilities on a path",
 		usage: "[options] [TOKEN | ACCESSOR] PATH", min: 1, max: 2, output: formatted,
 		help: `
-Prints the capabilities that the given token, or the token in use, has on a path.
+Prints a token's capabilities on a path. If you pass only PATH, the command checks the token in use.
 
     $ {cmd} secret/data/app`,
 		setup: func(f *flag.FlagSet) action {

@@ -22,8 +22,8 @@ func transitGroup() *command {
 		sub: []*command{
 			transitImportCommand("import", "import", "Import a key into transit", `
 Imports a new key at PATH, which is MOUNT/keys/NAME. KEY is a raw symmetric key or a PKCS #8 (DER) private key, in
-base64. @file reads the key from a file, and "-" reads it from stdin. The key is encrypted on this machine, so
-only the transit engine can read it.
+base64. @file reads the key from a file, and "-" reads it from stdin. The key is encrypted locally with the transit
+engine's wrapping key, so only that engine can read it.
 
     $ {cmd} transit/keys/app @key.b64 type=rsa-2048`),
 			transitImportCommand("import-version", "import_version", "Import a new version of an imported key", `

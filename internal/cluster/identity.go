@@ -103,7 +103,7 @@ func (c *CA) SignFor(nodeID string, csr []byte) ([]byte, error) {
 		return nil, fmt.Errorf("cluster: read the certificate request: %w", err)
 	}
 	if err := req.CheckSignature(); err != nil {
-		return nil, fmt.Errorf("cluster: the certificate request is not signed by its key: %w", err)
+		return nil, fmt.Errorf("cluster: the certificate request has an invalid signature: %w", err)
 	}
 	key, ok := req.PublicKey.(*ecdsa.PublicKey)
 	if !ok || key.Curve != elliptic.P256() {
@@ -113,7 +113,7 @@ func (c *CA) SignFor(nodeID string, csr []byte) ([]byte, error) {
 		return nil, err
 	}
 	if nodeID != "" && req.Subject.CommonName != nodeID {
-		return nil, errors.New("cluster: the certificate request names another node")
+		return nil, errors.New("cluster: the certificate request is for a different node ID")
 	}
 	// Nothing but the id and the key comes from the request.
 	template := template(req.Subject.CommonName)
@@ -187,7 +187,7 @@ func NewIdentity(key *ecdsa.PrivateKey, cert, cas []byte) (*Identity, error) {
 func newIdentity(key *ecdsa.PrivateKey, cert *x509.Certificate, trust Trust) (*Identity, error) {
 	id := &Identity{NodeID: cert.Subject.CommonName, key: key, cert: cert, trust: trust}
 	if !key.PublicKey.Equal(cert.PublicKey) {
-		return nil, errors.New("cluster: the node's certificate is for another key")
+		return nil, errors.New("cluster: the node's certificate does not match its private key")
 	}
 	if _, err := cert.Verify(x509.VerifyOptions{DNSName: nodeName, Roots: trust.pool()}); err != nil {
 		return nil, fmt.Errorf("cluster: the node's certificate: %w", err)

@@ -29,7 +29,7 @@ var challengeAAD = []byte("strongroom join challenge v1")
 
 // ErrAnswer: the answer or the welcome was not made with the join key, or the
 // challenge is not open: too old, used already, or another node's.
-var ErrAnswer = errors.New("cluster: the challenge is unknown, too old, or was answered without the unseal key")
+var ErrAnswer = errors.New("cluster: the challenge is unknown or too old, or was answered without the unseal key")
 
 // Challenge is a nonce that only a holder of the join key can read.
 type Challenge struct {

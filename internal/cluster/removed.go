@@ -25,7 +25,7 @@ var ErrRemoved = errors.New("cluster: the node has been removed from the cluster
 // admit asks about a proven connection.
 func (l *Listener) admit(p *peer) error {
 	if err := l.askAdmit(p.serial); err != nil {
-		return fmt.Errorf("%w: %q, identified by the certificate %s", err, p.id, p.serial)
+		return fmt.Errorf("%w (node %q, certificate serial number %s)", err, p.id, p.serial)
 	}
 	return nil
 }

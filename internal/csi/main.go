@@ -137,7 +137,7 @@ Options:
 `,
 		addFlags: func(f *flag.FlagSet) {
 			f.StringVar(&endpoint, "endpoint", "/tmp/vault.sock", "`path` of the socket that the driver connects to")
-			f.StringVar(&secret, "hmac-secret-name", "vault-csi-provider-hmac-key", "`name` of the Secret with the HMAC key for file versions; it is created if missing")
+			f.StringVar(&secret, "hmac-secret-name", "vault-csi-provider-hmac-key", "`name` of the Secret with the HMAC key used to compute file versions; the Secret is created if missing")
 			f.IntVar(&cacheSize, "cache-size", 1000, "maximum `number` of volumes whose logins are cached; with 0, the provider logs in for every request")
 		},
 		run: func(ctx context.Context, o *options, version string, logger hclog.Logger) error {

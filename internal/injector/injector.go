@@ -86,7 +86,7 @@ func newInjector(o *options, logger hclog.Logger) (*Injector, error) {
 		return nil, err
 	}
 	if client.Namespace() == "" && o.certFile == "" {
-		return nil, errors.New("the namespace for the certificate's Secret is unknown: set a namespace in the kubeconfig context")
+		return nil, errors.New("the namespace for the webhook's TLS Secret is unknown: set a namespace in the kubeconfig context")
 	}
 	return &Injector{
 		options: o, client: client, events: client, logger: logger, metrics: newMetrics(), certRejected: make(chan struct{}, 1),

@@ -90,10 +90,10 @@ func (o *options) agentOptions() []option {
 		o.annotationOption("memory-limit", "MEM_LIMIT", "agent-limits-mem", "maximum `amount` of memory that agents can use"),
 		o.annotationOption("ephemeral-storage-request", "EPHEMERAL_REQUEST", "agent-requests-ephemeral", "`amount` of ephemeral storage that agents request"),
 		o.annotationOption("ephemeral-storage-limit", "EPHEMERAL_LIMIT", "agent-limits-ephemeral", "maximum `amount` of ephemeral storage that agents can use"),
-		o.annotationOption("default-template", "DEFAULT_TEMPLATE", "agent-inject-default-template", "`format` of secrets without a template: map or json"),
+		o.annotationOption("default-template", "DEFAULT_TEMPLATE", "agent-inject-default-template", "`format` for secrets that have no template: map or json"),
 		o.annotationBoolOption("template-config-exit-on-retry-failure", "TEMPLATE_CONFIG_EXIT_ON_RETRY_FAILURE", "template-config-exit-on-retry-failure", "make an agent exit when the server repeatedly rejects its request for a secret"),
-		o.annotationOption("template-static-secret-render-interval", "TEMPLATE_STATIC_SECRET_RENDER_INTERVAL", "template-static-secret-render-interval", "`interval` between reads of secrets without a lease"),
-		o.annotationOption("template-max-connections-per-host", "TEMPLATE_MAX_CONNECTIONS_PER_HOST", "template-max-connections-per-host", "maximum `number` of connections from an agent's templates to the server"),
+		o.annotationOption("template-static-secret-render-interval", "TEMPLATE_STATIC_SECRET_RENDER_INTERVAL", "template-static-secret-render-interval", "`interval` between reads of secrets that have no lease"),
+		o.annotationOption("template-max-connections-per-host", "TEMPLATE_MAX_CONNECTIONS_PER_HOST", "template-max-connections-per-host", "maximum `number` of server connections that an agent uses to render templates"),
 		o.annotationOption("auth-min-backoff", "AUTH_MIN_BACKOFF", "auth-min-backoff", "minimum `delay` before retrying a failed login"),
 		o.annotationOption("auth-max-backoff", "AUTH_MAX_BACKOFF", "auth-max-backoff", "maximum `delay` before retrying a failed login"),
 		o.annotationOption("disable-idle-connections", "DISABLE_IDLE_CONNECTIONS", "agent-disable-idle-connections", "agent `features`, such as templating, that must not keep idle connections open"),
@@ -112,10 +112,10 @@ func (o *options) injectorOptions() []option {
 		{name: "tls-key-file", usage: "PEM `file` with the private key of the webhook", set: settings.Text(&o.keyFile)},
 		{name: "tls-auto", usage: "create and renew the certificate, and add its CA to the MutatingWebhookConfiguration with this `name`", set: settings.Text(&o.webhook)},
 		{name: "tls-auto-hosts", usage: "comma-separated DNS `names` for the -tls-auto certificate", set: settings.Texts(&o.hosts)},
-		{name: "tls-auto-secret", usage: "`name` of the Secret that stores the -tls-auto certificate; NAME-ca stores its CA", set: settings.Text(&o.secret)},
+		{name: "tls-auto-secret", usage: "`name` of the Secret that stores the -tls-auto certificate; the CA is stored in a second Secret, NAME-ca", set: settings.Text(&o.secret)},
 		{name: "tls-min-version", usage: "minimum TLS `version`: tls12 or tls13", set: new(settings.Decoder).TLSVersion(&o.minVersion)},
 		{name: "tls-cipher-suites", usage: "comma-separated cipher `suites` for TLS 1.2", set: settings.CipherSuites(&o.suites)},
-		{name: "native-sidecars", usage: "run agents as native sidecars: true, false, or `auto` to use them if every node supports them", set: settings.OneOf(&o.native, "auto", "true", "false")},
+		{name: "native-sidecars", usage: "run agents as native sidecars: true, false, or `auto` (only if every node supports native sidecars)", set: settings.OneOf(&o.native, "auto", "true", "false")},
 		{name: "skip-image-check", usage: "accept an agent image even if its name suggests that it is a Vault or OpenBao image", set: settings.Boolean(&o.skipImageCheck), isBool: true},
 		{name: "telemetry-path", usage: "URL `path` for Prometheus metrics, such as /metrics", set: settings.Text(&o.metrics)},
 		{name: "vault-ca-file", usage: "PEM `file` with the CAs that agents use to verify the server", set: settings.Text(&o.caFile)},
@@ -175,7 +175,7 @@ func (o *options) check(rest []string) error {
 	case o.annotations["service"] == "":
 		return errors.New("-vault-address is missing: set it to the URL of the server that agents connect to")
 	case !o.skipImageCheck && patch.IsForeignImage(o.annotations["agent-image"]):
-		return fmt.Errorf("-vault-image: the agent in %s cannot read this injector's configuration: use Strongroom's image, or add -skip-image-check if this image contains Strongroom", o.annotations["agent-image"])
+		return fmt.Errorf("-vault-image: the agent in %s cannot read the configuration that this injector generates. Use Strongroom's image, or add -skip-image-check if this image contains Strongroom", o.annotations["agent-image"])
 	}
 	return nil
 }

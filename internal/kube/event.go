@@ -33,7 +33,7 @@ func (c *Client) Warn(ctx context.Context, about Object, component, reason, mess
 	var discard json.RawMessage
 	err := c.ask(ctx, question{
 		method: http.MethodPost, path: "/api/v1/namespaces/" + url.PathEscape(about.Namespace) + "/events", body: event, limit: maxObject,
-		what: "create an Event in " + about.Namespace, role: "this process's service account needs a ClusterRole with the verb create on events",
+		what: "create an Event in " + about.Namespace, role: "this process's service account needs a ClusterRole that allows it to create events",
 	}, &discard)
 	if errors.Is(err, ErrConflict) {
 		return nil

@@ -34,7 +34,7 @@ const (
 
 // Errors of this package.
 var (
-	ErrNoCA         = errors.New("kube: the API server's CA file or value does not contain a PEM certificate")
+	ErrNoCA         = errors.New("kube: the CA bundle for the API server does not contain a PEM certificate")
 	ErrURL          = errors.New("kube: the API server's address is not a URL")
 	ErrNotKube      = errors.New("kube: the response is not a Kubernetes API response")
 	ErrNotInCluster = errors.New("kube: this process is not running in a pod (KUBERNETES_SERVICE_HOST is not set): run it in Kubernetes, or specify a kubeconfig")

@@ -108,7 +108,7 @@ func TestErrorsSayWhatToMend(t *testing.T) {
 		body   string
 		want   string
 	}{
-		{403, "", "list pods in the namespace vault: in that namespace, give this server's service account a Role with the verb list on pods"},
+		{403, "", "list pods in the namespace vault: in that namespace, give this server's service account a Role that allows listing pods"},
 		{401, "", "rejected the credentials"},
 		{302, "", "is not followed"},
 		{500, "secret", "returned status 500"},

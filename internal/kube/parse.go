@@ -70,7 +70,7 @@ func ParseRules(text string) ([]*Rule, error) {
 		Kind       string    `yaml:"kind"`
 		Metadata   yaml.Node `yaml:"metadata"`
 	}
-	if err := decodeStrict(text, 256<<10, &in, "a list of rules with only the fields apiGroups, resources, resourceNames, nonResourceURLs and verbs"); err != nil {
+	if err := decodeStrict(text, 256<<10, &in, "a list of rules. A rule may have only the fields apiGroups, resources, resourceNames, nonResourceURLs and verbs"); err != nil {
 		return nil, err
 	}
 	for i, r := range in.Rules {

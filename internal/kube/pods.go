@@ -45,11 +45,11 @@ type podList struct {
 // the verb list on pods.
 func (c *Client) Pods(ctx context.Context, namespace, labelSelector, fieldSelector string) ([]Found, error) {
 	q := question{method: http.MethodGet, path: "/api/v1/pods", limit: maxPage, what: "list pods",
-		role: "give this server's service account a ClusterRole with the verb list on pods"}
+		role: "give this server's service account a ClusterRole that allows listing pods"}
 	if namespace != "" {
 		q.path = "/api/v1/namespaces/" + url.PathEscape(namespace) + "/pods"
 		q.what = "list pods in the namespace " + namespace
-		q.role = "in that namespace, give this server's service account a Role with the verb list on pods"
+		q.role = "in that namespace, give this server's service account a Role that allows listing pods"
 	}
 	q.query = url.Values{"limit": {fmt.Sprint(podsAPage)}}
 	for name, value := range map[string]string{"labelSelector": labelSelector, "fieldSelector": fieldSelector} {

@@ -41,7 +41,7 @@ func Unreachable(host string, err error) string {
 	_, invalid := errors.AsType[x509.CertificateInvalidError](err)
 	_, name := errors.AsType[x509.HostnameError](err)
 	if unknown || invalid || name {
-		hint = "check kubernetes_ca_cert. Also check that the API server's certificate lists the host in kubernetes_host"
+		hint = "check kubernetes_ca_cert. Also check that kubernetes_host matches a name or address in the API server's certificate"
 	}
 	if unknown {
 		hint += ". If you restored a snapshot on a new Kubernetes cluster, write this mount's config again"

@@ -104,7 +104,7 @@ func (p *Process) configure(c Command, protocol Protocol) {
 }
 
 // errNoSocketDir marks a start that failed before the command ran.
-var errNoSocketDir = errors.New("create a directory for the plugin's socket")
+var errNoSocketDir = errors.New("cannot create a directory for the plugin's socket")
 
 // run owns the process until it is killed.
 func (p *Process) run(running context.Context, protocol Protocol, connected chan<- error) {
@@ -153,7 +153,7 @@ func (p *Process) explain(path string, err error) error {
 	if reason == "" {
 		reason, _, _ = strings.Cut(err.Error(), "\n")
 	}
-	return fmt.Errorf("%s did not start as a plugin of this type: %s", path, reason)
+	return fmt.Errorf("%s did not start as a plugin of the expected type: %s", path, reason)
 }
 
 // Kill kills the plugin and its children.

@@ -290,7 +290,7 @@ func (s *Storage) check() error {
 	case s.Type != "inmem" && s.Path == "":
 		return fmt.Errorf("%s: storage %q: path is required: set it to the data directory", s.at, s.Type)
 	case s.Type != "raft" && len(s.RetryJoin) > 0:
-		return fmt.Errorf("%s: storage %q: retry_join requires storage \"raft\"; this storage type supports only one node", s.at, s.Type)
+		return fmt.Errorf("%s: storage %q: this storage type supports only one node; retry_join requires storage \"raft\"", s.at, s.Type)
 	}
 	return nil
 }

@@ -50,7 +50,7 @@ func TestConfigErrors(t *testing.T) {
 		{"insecure cipher suites", tcp(`tls_cipher_suites = "TLS_RSA_WITH_RC4_128_SHA"`), "all of these cipher suites are insecure"},
 		{"listener type", store + `listener "udp" {}`, `v.hcl:2:1: listener "udp" is not supported: use listener "tcp" or "unix"`},
 		{"unix without a path", store + `listener "unix" {}`, "v.hcl:2:1: listener: address is missing"},
-		{"abstract socket", store + `listener "unix" { address = "@s" }`, "an abstract socket has no permissions"},
+		{"abstract socket", store + `listener "unix" { address = "@s" }`, "an abstract socket has no file permissions"},
 		{"unix group", store + `listener "unix" { address = "s" socket_group = "no-such-group" }`, `socket_group: unknown group "no-such-group"`},
 		{"unix client certificates", store + `listener "unix" { address = "s" tls_require_and_verify_client_cert = true }`, "cannot require client certificates"},
 		{"unix proxy", store + `listener "unix" { address = "s" proxy_protocol_behavior = "use_always" }`, "cannot authorize a proxy by address"},

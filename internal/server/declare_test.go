@@ -85,7 +85,7 @@ func TestDeclareRefused(t *testing.T) {
 		request(plain + `data = { a = { eval_source = "vault", eval_type = "any" } }`):                                 "eval_source must be",
 		request(plain + `data = { a = { eval_source = "env", eval_type = "any" } }`):                                   "requires the string parameter env_var",
 		request(plain + `data = { a = { eval_source = "env", eval_type = "uint", env_var = "A" } }`):                   "eval_type must be",
-		request(plain + `data = { a = { eval_source = "env", eval_type = "any", env_var = "A", other = "hunter2" } }`): "has no parameter \"other\"",
+		request(plain + `data = { a = { eval_source = "env", eval_type = "any", env_var = "A", other = "hunter2" } }`): "does not accept the parameter \"other\"",
 		request(plain + `data = { a = { eval_source = "response", eval_type = "any", initialize_name = "a", request_name = "b", field_selector = "data" } }`): "no earlier request has that name",
 		"initialize \"a\" {\n  rquest \"b\" {}\n}":                     "request \"NAME\"",
 		"initialize \"a b\" {\n  request \"c\" {\n" + plain + "  }\n}": "a name must contain only",

@@ -85,7 +85,7 @@ func (d *decoder) storage(c *Config, kind string, body *settings.Block) error {
 	switch kind {
 	case "raft", "file", "inmem":
 	default:
-		return fmt.Errorf("%s: storage %q is not supported: use \"raft\", this server's own replicated storage (or \"file\" or \"inmem\" for one node)", body.At, kind)
+		return fmt.Errorf("%s: storage %q is not supported: use \"raft\" (this server's own replicated storage). A single node can also use \"file\" or \"inmem\"", body.At, kind)
 	}
 	err := d.Decode(body, known)
 	c.Storage = s

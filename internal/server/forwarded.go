@@ -57,7 +57,7 @@ func (x XForwardedFor) client(r *http.Request) (string, error) {
 	// The rear of the list is what the nearest proxies wrote; its front is whatever the client claimed.
 	i := len(hops) - 1 - x.HopSkips
 	if i < 0 {
-		return "", fmt.Errorf("X-Forwarded-For has too few hops: none is left after skipping x_forwarded_for_hop_skips entries")
+		return "", fmt.Errorf("X-Forwarded-For has too few hops: x_forwarded_for_hop_skips skips all of them")
 	}
 	hop, err := netip.ParseAddr(strings.Trim(hops[i], "[]"))
 	if err != nil {

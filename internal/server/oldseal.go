@@ -134,7 +134,7 @@ func unwrapWithStanza(s SealStanza, unwrap func(seal.Auto) ([]byte, error)) ([]b
 		return nil, err
 	}
 	if auto == nil {
-		return nil, fmt.Errorf("a seal stanza of type %q is not enough to unwrap the key", s.Type)
+		return nil, fmt.Errorf("a seal of type %q cannot unwrap the key using only its configuration", s.Type)
 	}
 	if closer, ok := auto.(io.Closer); ok {
 		defer closer.Close()

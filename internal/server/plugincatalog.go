@@ -32,7 +32,7 @@ func (p *pluginSettings) catalog(d *settings.Decoder) catalog.Catalog {
 		id := catalog.ID{Type: b.kind, Name: b.name}
 		plugin, err := p.declared(d, id, b.body)
 		if _, twice := (catalog.Entry{Versions: c.Declared[id]}).Find(plugin.Version); twice && err == nil {
-			err = errors.New("an earlier block has the same version")
+			err = errors.New("an earlier block declares the same version of this plugin")
 		}
 		if err != nil {
 			d.Warnf("plugin %q %q at %s is not registered: %v", b.kind, b.name, b.body.At, err)
@@ -81,7 +81,7 @@ func (s *running) registerDevPlugins(ctx context.Context, directory, rootToken s
 			continue
 		}
 		if err := s.registerFile(ctx, path, rootToken); err != nil {
-			s.logger.Warn("cannot register a file in -dev-plugin-dir", "file", file.Name(), "error", err)
+			s.logger.Warn("cannot register a plugin from -dev-plugin-dir", "file", file.Name(), "error", err)
 		}
 	}
 }

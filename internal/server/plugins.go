@@ -118,7 +118,7 @@ func (p *pluginSettings) resolve(command string) (string, error) {
 	case p.directory == "":
 		return "", errors.New("plugin_directory is missing: set it to the directory that has the binary")
 	case !filepath.IsLocal(command):
-		return "", errors.New("it must be the name of a file in plugin_directory")
+		return "", errors.New("must be the name of a file in plugin_directory")
 	}
 	return filepath.Abs(filepath.Join(p.directory, command))
 }
@@ -126,7 +126,7 @@ func (p *pluginSettings) resolve(command string) (string, error) {
 func parseSHA256(text string) ([]byte, error) {
 	sum, err := hex.DecodeString(text)
 	if err != nil || len(sum) != sha256.Size {
-		return nil, errors.New("it must be 64 hexadecimal digits, as the sha256sum command prints them")
+		return nil, errors.New("it must be 64 hexadecimal digits, like the hash that the sha256sum command prints")
 	}
 	return sum, nil
 }

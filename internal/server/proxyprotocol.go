@@ -41,7 +41,7 @@ func (d *decoder) checkProxyProtocol(p ProxyProtocol, at settings.Position) erro
 	case p.Behavior == "" && listed:
 		d.Warnf("the listener at %s does not accept PROXY headers: proxy_protocol_authorized_addrs has no effect unless proxy_protocol_behavior is set", at)
 	case p.Behavior == useAlways && listed:
-		d.Warnf("the listener at %s uses PROXY headers only from the addresses in proxy_protocol_authorized_addrs: to trust every peer, remove that list; otherwise set proxy_protocol_behavior to %q", at, allowAuthorized)
+		d.Warnf("the listener at %s uses PROXY headers only from the addresses in proxy_protocol_authorized_addrs: to trust every peer, remove that list; to keep the list, set proxy_protocol_behavior to %q", at, allowAuthorized)
 	case p.Behavior == useAlways:
 		d.Warnf("anyone who reaches the listener at %s can claim any client address: set proxy_protocol_behavior to %q and list your proxies in proxy_protocol_authorized_addrs", at, allowAuthorized)
 	case p.Behavior != "" && !listed:
@@ -73,7 +73,7 @@ func (p ProxyProtocol) policy(c proxyproto.ConnPolicyOptions) (proxyproto.Policy
 // checkProxyHeader accepts health checks and TCP clients. Version 2 can also name a Unix socket, whose path could look like an IP address.
 func checkProxyHeader(h *proxyproto.Header) error {
 	if _, isTCP := h.SourceAddr.(*net.TCPAddr); !isTCP && !h.Command.IsLocal() {
-		return errors.New("the PROXY header does not name a TCP client")
+		return errors.New("the source in the PROXY header is not a TCP address")
 	}
 	return nil
 }

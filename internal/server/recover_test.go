@@ -232,7 +232,7 @@ func TestRecoverOfKV2LosesNoVersion(t *testing.T) {
 	r.has(dataOf(r.must(r.recoverWith("secret/data/destroyed", `{"version":2}`))), `"version":2`)
 	r.has(r.version("secret/data/destroyed", 2)+r.live("secret/data/destroyed"), `"v":"two"`, `"v":"three"`, `"version":4`)
 
-	r.refused("also deleted or destroyed in the snapshot")(r.recover("secret/data/deleted"))
+	r.refused("already deleted or destroyed in the snapshot")(r.recover("secret/data/deleted"))
 	r.refused("secret/data/PATH")(r.recover("secret/metadata/gone"))
 
 	write("cas", "four")

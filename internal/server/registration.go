@@ -81,7 +81,7 @@ func (s *ServiceRegistration) open(in kube.Pod) (*ownPod, error) {
 	p := &ownPod{client: client, namespace: cmp.Or(s.Namespace, client.Namespace()), name: cmp.Or(s.PodName, host)}
 	switch {
 	case p.namespace == "":
-		return nil, fmt.Errorf("%s: service_registration \"kubernetes\": the pod's namespace is not known: set VAULT_K8S_NAMESPACE or namespace", s.at)
+		return nil, fmt.Errorf("%s: service_registration \"kubernetes\": the pod's namespace is not known: set VAULT_K8S_NAMESPACE or the namespace parameter", s.at)
 	case p.name == "":
 		return nil, fmt.Errorf("%s: service_registration \"kubernetes\": the pod's name is not known: set VAULT_K8S_POD_NAME or pod_name", s.at)
 	}

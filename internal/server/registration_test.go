@@ -207,7 +207,7 @@ func TestServiceRegistrationNeedsAPod(t *testing.T) {
 	if p, err := s.open(pod); err != nil || p.namespace != "ns" || p.name != "vault-0" {
 		t.Errorf("%+v, %v", p, err)
 	}
-	if _, err := (&ServiceRegistration{PodName: "vault-0"}).open(pod); err == nil || !strings.Contains(err.Error(), "set VAULT_K8S_NAMESPACE or namespace") {
+	if _, err := (&ServiceRegistration{PodName: "vault-0"}).open(pod); err == nil || !strings.Contains(err.Error(), "set VAULT_K8S_NAMESPACE or the namespace parameter") {
 		t.Errorf("no namespace: %v", err)
 	}
 	clear(getenv)

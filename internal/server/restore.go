@@ -66,7 +66,7 @@ func parseRestoreTime(text string) (time.Time, error) {
 // warnOfRestore reports at every start what would block a restore, or select an old snapshot, on the day that it is needed.
 func (d *decoder) warnOfRestore(c *Config) {
 	if s := c.Restore; s != nil && (!s.At.IsZero() || strings.HasSuffix(strings.TrimRight(s.URL, "/"), ".snap")) {
-		d.Warnf("the restore block ignores newer snapshots, because \"at\" is set or \"url\" names a single snapshot. After the restore, remove \"at\" and set \"url\" to the prefix")
+		d.Warnf("the restore block ignores newer snapshots, because \"at\" is set or \"url\" names a single snapshot. After the restore, remove \"at\" and set \"url\" to the prefix that holds the snapshots")
 	}
 	joins := c.Storage.RetryJoin
 	discovers := slices.ContainsFunc(joins, func(j RetryJoin) bool { return j.AutoJoin != "" })
@@ -75,6 +75,6 @@ func (d *decoder) warnOfRestore(c *Config) {
 	case discovers && c.Restore.Nodes == 0:
 		d.Warnf("the restore block cannot restore a snapshot: with auto_join, the number of nodes in the cluster is unknown. Set \"nodes\" in the restore block to that number")
 	case !discovers && c.Restore.Nodes > max(len(joins), 1):
-		d.Warnf("the restore block cannot restore a snapshot: %d nodes must be checked for data first, but retry_join lists only %d. Add a retry_join block for each node", c.Restore.Nodes, len(joins))
+		d.Warnf("the restore block cannot restore a snapshot: %d nodes must first confirm that they are empty, but retry_join lists only %d. Add a retry_join block for each node", c.Restore.Nodes, len(joins))
 	}
 }

@@ -55,7 +55,7 @@ func checkPerNode(seals []SealStanza) error {
 	i := slices.IndexFunc(seals, func(s SealStanza) bool { return sealKinds[s.Type].perNode && (!s.Disabled || !s.Multi) })
 	portable := slices.ContainsFunc(seals, func(s SealStanza) bool { return !s.Disabled && s.Type != peerSeal && !sealKinds[s.Type].perNode })
 	if i >= 0 && (!seals[i].Multi || !portable) {
-		return fmt.Errorf("%s: %s needs a second seal, because volumes can move and hardware can fail: set enable_multiseal = true, and add seal \"shamir\" {} or another seal", seals[i].at, seals[i])
+		return fmt.Errorf("%s: %s needs a second seal, in case the data volume moves to another machine or the hardware fails: set enable_multiseal = true, and add seal \"shamir\" {} or another seal", seals[i].at, seals[i])
 	}
 	return nil
 }

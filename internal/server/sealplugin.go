@@ -72,7 +72,7 @@ func (p *pluginSettings) bindSeals(d *settings.Decoder, seals []SealStanza) erro
 		case builtIn:
 			return fmt.Errorf("%s: seal %q is built in, so a plugin cannot provide it: remove this block, or give the plugin and its seal another name", body.At, s.Type)
 		case body == nil && !known:
-			return fmt.Errorf("%s: %s is not supported: this release supports %s and peer. Any other seal needs a plugin block: plugin \"kms\" %q { … }", s.at, *s, sealTypes(), s.Type)
+			return fmt.Errorf("%s: %s is not supported: this release supports %s and peer seals. Any other seal needs a plugin block: plugin \"kms\" %q { … }", s.at, *s, sealTypes(), s.Type)
 		case s.Type == seal.Multi || !sealName.MatchString(s.Type):
 			return fmt.Errorf("%s: %s: give the plugin and its seal a name that contains only letters, digits, - and _", s.at, *s)
 		case body == nil:

@@ -18,7 +18,7 @@ func (b Batch) Validate() error {
 	}
 	for _, w := range b.Writes {
 		if w.Delete && len(w.Value) > 0 {
-			return fmt.Errorf("%w: a deletion carries a value", ErrMalformed)
+			return fmt.Errorf("%w: a deletion must not have a value", ErrMalformed)
 		}
 	}
 	if err := distinct(len(b.Writes), func(i int) string { return b.Writes[i].Key }); err != nil {

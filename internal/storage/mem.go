@@ -76,7 +76,7 @@ func (m *Mem) Keys(ctx context.Context, prefix, after string) iter.Seq2[string, 
 // FolderChanges implements Store. Mem remembers no moves.
 func (m *Mem) FolderChanges(ctx context.Context, _ string, _ uint64) (Changes, error) {
 	if err := ctx.Err(); err != nil {
-		return Changes{}, fmt.Errorf("storage: version of a prefix: %w", err)
+		return Changes{}, fmt.Errorf("storage: read folder changes: %w", err)
 	}
 	m.mu.RLock()
 	defer m.mu.RUnlock()

@@ -177,7 +177,7 @@ func (r *Reporter) silence(server vaultclient.Server, status int) {
 	_, known := r.deaf[server.Key()]
 	r.deaf[server.Key()] = time.Now().Add(deafFor)
 	if !known {
-		r.logger.Info("the server does not accept the operator's reports of which resources use each secret; retrying once an hour", "server", server.Address, "status", status)
+		r.logger.Info("the server does not accept the operator's reports, which list the resources that use each secret; retrying once an hour", "server", server.Address, "status", status)
 	}
 }
 

@@ -42,7 +42,7 @@ func newMetrics() *metrics {
 		}, []string{"kind"}),
 		count: prometheus.NewDesc("strongroom_operator_resources", "Resources by kind and status.", []string{"kind", "reason"}, nil),
 		oldest: prometheus.NewDesc("strongroom_operator_oldest_success_seconds",
-			"Longest time since any one resource last synced successfully, in seconds, by kind.", []string{"kind"}, nil),
+			"Seconds since a resource's last successful sync, as the maximum over all resources of each kind.", []string{"kind"}, nil),
 		states: make(map[target]state),
 	}
 }

@@ -86,7 +86,7 @@ func (c *call) reader(ctx context.Context, object *unstructured.Unstructured) (*
 	}
 	client, _, err := c.enter(ctx, at, object.GetNamespace())
 	if err != nil {
-		return nil, nil, fmt.Errorf("%w; or set VAULT_TOKEN and VAULT_ADDR to read the source with your own token", err)
+		return nil, nil, fmt.Errorf("%w; to read the source with your own token instead, set VAULT_TOKEN and VAULT_ADDR", err)
 	}
 	return client, func() { leave(ctx, client) }, nil
 }
@@ -144,7 +144,7 @@ func parts(object *unstructured.Unstructured) []part {
 // add adds the keys of a source that the part wants, by the names it gives them.
 func (p part) add(to map[string][]byte, data map[string]any) error {
 	if p.name == "" {
-		return fmt.Errorf("diff does not support sources that use find: use the sync command instead")
+		return fmt.Errorf("diff does not support sources[].find: use the sync command instead")
 	}
 	for _, key := range slices.Sorted(maps.Keys(data)) {
 		in, err := matches(p.includes, key)

@@ -179,7 +179,7 @@ func (w *walk) steps(ctx context.Context) *account {
 		w.says[atPolicy] = "create, update and read on " + path
 	}
 	for _, each := range generatedKeys(w.object) {
-		w.note(fmt.Sprintf("key %s of %s is generated only once; the value comes from %s", each.key, each.source, each.policyPath))
+		w.note(fmt.Sprintf("key %s of %s is generated only once, by a request to %s", each.key, each.source, each.policyPath))
 	}
 	if _, found, _ := unstructured.NestedMap(spec, "spec", "target", "template"); found {
 		w.says[atTemplate] = "spec.target.template"

@@ -49,10 +49,10 @@ func export(ctx context.Context, c *call) error {
 
 func newExporter(c *call) (*exporter, error) {
 	if c.namespace != "" && len(validation.IsDNS1123Label(c.namespace)) > 0 {
-		return nil, fmt.Errorf("-n %q is not the name of a Kubernetes namespace", c.namespace)
+		return nil, fmt.Errorf("-n %q is not a valid Kubernetes namespace name", c.namespace)
 	}
 	if c.authRef != "" && slices.ContainsFunc(strings.SplitN(c.authRef, "/", 2), func(s string) bool { return len(validation.IsDNS1123Subdomain(s)) > 0 }) {
-		return nil, fmt.Errorf("--auth-ref %q is not NAME or NAMESPACE/NAME of a VaultAuth", c.authRef)
+		return nil, fmt.Errorf("--auth-ref %q must name a VaultAuth, as NAME or NAMESPACE/NAME", c.authRef)
 	}
 	if c.serverNamespace == "" {
 		c.serverNamespace = c.Getenv("VAULT_NAMESPACE")
@@ -64,7 +64,7 @@ func newExporter(c *call) (*exporter, error) {
 		return nil, err
 	}
 	if token == "" {
-		return nil, errors.New("export needs a server and a token: set VAULT_TOKEN, and VAULT_ADDR or --address")
+		return nil, errors.New("export needs a server and a token: set VAULT_TOKEN, and either set VAULT_ADDR or pass --address")
 	}
 	client, err := c.dial(at)
 	if err != nil {
@@ -122,7 +122,7 @@ func (e *exporter) read(ctx context.Context, path string) (object, error) {
 // list returns the sorted names below a path, and those in its folders.
 func (e *exporter) list(ctx context.Context, path string, depth int) ([]string, error) {
 	if depth > maxListDepth {
-		e.omit(path, "the names under this path contain more than %d slashes", maxListDepth)
+		e.omit(path, "this path is nested more than %d levels deep, so its contents are not exported", maxListDepth)
 		return nil, nil
 	}
 	response, err := e.client.Logical().ListWithContext(ctx, path)
@@ -231,7 +231,7 @@ func (e *exporter) print() error {
 		lines = append(lines, "NOT EXPORTED: "+each)
 	}
 	var header strings.Builder
-	header.WriteString("# ACL policies and roles of auth methods. This export omits mounts, mount configuration, passwords and role IDs.\n")
+	header.WriteString("# ACL policies and auth method roles. This export omits mounts, mount configuration, passwords and role IDs.\n")
 	for _, line := range lines {
 		fmt.Fprintln(e.Stderr, line)
 		fmt.Fprintln(&header, "#", line)

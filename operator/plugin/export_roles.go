@@ -99,7 +99,7 @@ func roleFields(method string, data object) (object, error) {
 		}
 	}
 	if len(unknown) > 0 {
-		return nil, fmt.Errorf("export cannot determine whether %s is secret; write the manifest for this role by hand", strings.Join(unknown, ", "))
+		return nil, fmt.Errorf("export cannot determine whether the value of %s is secret; write the manifest for this role by hand", strings.Join(unknown, ", "))
 	}
 	return fields, nil
 }

@@ -51,11 +51,11 @@ func TestExportNamesWhatItOmits(t *testing.T) {
 	const omitted = `NOT EXPORTED: sys/policies/acl/../../raw/x: the operator cannot manage this name: "sys/policies/acl/../../raw/x" has an invalid segment: a segment must not be empty, be "." or "..", or start or end with a space
 NOT EXPORTED: sys/policies/acl/a�kind: Pod: the operator cannot manage this name: "sys/policies/acl/a\nkind: Pod" must not contain ?, #, %, \ or a control character
 NOT EXPORTED: sys/policies/acl/gone: the path was not found
-NOT EXPORTED: auth/approle/role/new: export cannot determine whether role_id is secret; write the manifest for this role by hand
+NOT EXPORTED: auth/approle/role/new: export cannot determine whether the value of role_id is secret; write the manifest for this role by hand
 NOT EXPORTED: auth/aws/: export cannot determine which fields of the auth method "aws" are secret; write the manifests for its roles by hand
 NOT EXPORTED: auth/cert/certs/bundle: the role's field certificate contains a private key; remove the key from the role on the server
 `
-	want := "# ACL policies and roles of auth methods. This export omits mounts, mount configuration, passwords and role IDs.\n" +
+	want := "# ACL policies and auth method roles. This export omits mounts, mount configuration, passwords and role IDs.\n" +
 		strings.ReplaceAll(omitted, "NOT ", "# NOT ") + `---
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultPolicy
@@ -99,14 +99,14 @@ func TestExportPrintsNothingAfterAFailure(t *testing.T) {
 	}{
 		{half, nil, "read sys/auth: HTTP 500: no leader"},
 		{nil, nil, "the server listed no policies"},
-		{half, []string{"-n", "Shop"}, "not the name of a Kubernetes namespace"},
-		{half, []string{"--auth-ref", "a/b/c"}, "not NAME or NAMESPACE/NAME"},
+		{half, []string{"-n", "Shop"}, "not a valid Kubernetes namespace name"},
+		{half, []string{"--auth-ref", "a/b/c"}, "must name a VaultAuth, as NAME or NAMESPACE/NAME"},
 	} {
 		if code, stdout, stderr := exportFrom(t, test.responses, test.args...); code != 1 || stdout != "" || !strings.Contains(stderr, test.want) {
 			t.Errorf("want %q: exit code %d, stdout %q, stderr %q", test.want, code, stdout, stderr)
 		}
 	}
-	if code, _, stderr := run(t, "", "export"); code != 1 || !strings.Contains(stderr, "set VAULT_TOKEN, and VAULT_ADDR or --address") {
+	if code, _, stderr := run(t, "", "export"); code != 1 || !strings.Contains(stderr, "set VAULT_TOKEN, and either set VAULT_ADDR or pass --address") {
 		t.Errorf("without a token: exit code %d, %s", code, stderr)
 	}
 }

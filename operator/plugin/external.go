@@ -152,7 +152,7 @@ func odd(entry, remote object) []string {
 		comments = append(comments, fmt.Sprintf("NOT CARRIED OVER: decodingStrategy %s of %s; to decode the value, use the template '{{ .KEY | b64dec }}'", strategy, where))
 	}
 	if strategy := text(remote, "metadataPolicy"); strategy == "Fetch" {
-		comments = append(comments, "NOT CARRIED OVER: metadataPolicy Fetch of "+where)
+		comments = append(comments, "NOT CARRIED OVER: metadataPolicy: Fetch for the remote key "+where)
 	}
 	return comments
 }

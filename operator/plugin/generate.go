@@ -62,7 +62,7 @@ func (w *walk) tryGenerate(ctx context.Context, client *vault.Client, at *accoun
 		for _, need := range [][2]string{{missing.policyPath, "read"}, {path, write}} {
 			able, err := client.Sys().CapabilitiesSelfWithContext(ctx, need[0])
 			if err != nil {
-				w.note(fmt.Sprintf("cannot check the login's capabilities on %s: %s", need[0], says(err)))
+				w.note(fmt.Sprintf("cannot check the token's capabilities on %s: %s", need[0], says(err)))
 			} else if !slices.Contains(able, need[1]) && !slices.Contains(able, "root") {
 				w.haltDenied(ctx, client, at, need[0], need[1],
 					fmt.Sprintf("to generate key %s, role %s needs a policy with path %q { capabilities = [%q] }", missing.key, at.role, need[0], need[1]))

@@ -157,7 +157,7 @@ func (w *walk) try(ctx context.Context, at *account) {
 		able, err := client.Sys().CapabilitiesSelfWithContext(ctx, path)
 		switch {
 		case err != nil:
-			w.note(fmt.Sprintf("cannot check the login's capabilities on %s: %s", path, says(err)))
+			w.note(fmt.Sprintf("cannot check the token's capabilities on %s: %s", path, says(err)))
 		case !slices.Contains(able, need) && !slices.Contains(able, "root"):
 			w.haltDenied(ctx, client, at, path, need,
 				fmt.Sprintf("role %s has only the capabilities [%s] on %s: attach a policy with path %q { capabilities = [%q] }", at.role, strings.Join(able, ", "), path, path, need))

@@ -138,7 +138,7 @@ func (c *call) clusterFlags(flags *flag.FlagSet) {
 		flags.StringVar(&c.address, "address", "", "`URL` at which this machine reaches the server (default: the server address that the resource uses)")
 	}
 	if c.command == "explain" {
-		flags.BoolVar(&c.login, "login", false, "test the resource's login against the server; requires permission to create tokens for the login's service account")
+		flags.BoolVar(&c.login, "login", false, "test logging in to the server with the resource's service account; you need permission to create tokens for that account")
 	}
 }
 
@@ -225,13 +225,13 @@ func (c *call) find(ctx context.Context) (*unstructured.Unstructured, error) {
 	case 1:
 		return matches[0], nil
 	case 0:
-		return nil, fmt.Errorf("namespace %s has no %s named %s that you can read", c.namespace, strings.Join(among, ", "), name)
+		return nil, fmt.Errorf("namespace %s has no resource (%s) named %s, or you lack permission to read it", c.namespace, strings.Join(among, ", "), name)
 	}
 	found2 := make([]string, len(matches))
 	for i, object := range matches {
 		found2[i] = object.GetKind()
 	}
-	return nil, fmt.Errorf("resources of the kinds %s share the name %s: pass --kind to choose one", strings.Join(found2, " and "), name)
+	return nil, fmt.Errorf("the kinds %s each have a resource named %s: pass --kind to choose one", strings.Join(found2, " and "), name)
 }
 
 // text is a string of an object; empty if there is none.

@@ -99,7 +99,7 @@ func settings(all object, audiences any) object {
 
 func elsewhere(account object) []string {
 	if namespace := text(account, "namespace"); namespace != "" {
-		return []string{fmt.Sprintf("NOT CARRIED OVER: service account of namespace %s: each resource logs in with a service account from the resource's own namespace; bind those service accounts to the role on the server", namespace)}
+		return []string{fmt.Sprintf("NOT CARRIED OVER: the service account's namespace (%s). Each resource logs in with a service account from the resource's own namespace. Bind those service accounts to the role on the server", namespace)}
 	}
 	return nil
 }

@@ -30,7 +30,7 @@ func syncCommand(ctx context.Context, c *call) error {
 	}
 	resources := c.of(object.GetKind(), object.GetNamespace())
 	if _, err := resources.Patch(ctx, object.GetName(), types.MergePatchType, patch, metav1.PatchOptions{FieldManager: "kubectl-strongroom"}); err != nil {
-		return fmt.Errorf("request a sync of %s: %w", called(object), err)
+		return fmt.Errorf("cannot request a sync of %s: %w", called(object), err)
 	}
 	ticker := time.NewTicker(lookEvery)
 	defer ticker.Stop()

@@ -198,7 +198,7 @@ func failed(kind, name string, err error) error {
 	why, cure := string(apierrors.ReasonForError(err)), "check that the operator has permission to patch the workload"
 	switch {
 	case meta.IsNoMatchError(err):
-		why, cure = "the cluster has no workloads of this kind", "correct rolloutRestartTargets, or install the CRD for this kind"
+		why, cure = "the cluster does not recognize this workload kind", "correct rolloutRestartTargets, or install the CRD for this kind"
 	case apierrors.IsNotFound(err):
 		cure = "correct rolloutRestartTargets, or create the workload"
 	}

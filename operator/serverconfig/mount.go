@@ -70,7 +70,7 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 		switch {
 		case name == "options.version" && current != nil && value != cmp.Or(scalar(current[name]), "1"):
 			// An upgrade cannot be undone, and moves every secret to a path that existing clients and policies do not name.
-			return nil, fmt.Errorf("%s is KV version %s on the server, and the operator does not change KV versions: correct the spec, or upgrade version 1 with `vault kv enable-versioning`",
+			return nil, fmt.Errorf("%s is KV version %s on the server, and the operator does not change KV versions: correct the spec, or upgrade a version 1 mount with `vault kv enable-versioning`",
 				path, cmp.Or(scalar(current[name]), "1"))
 		case group == "options":
 			options[key] = value

@@ -33,7 +33,7 @@ type Object struct {
 // NewObject checks a spec. It refuses a field that the server would ignore, because that field may narrow access.
 func NewObject(spec Spec, schema Schema) (*Object, error) {
 	if schema.isKVSecret() {
-		return nil, fmt.Errorf("%s is a KV secret: write it with a VaultPushSecret, which protects concurrent writes from being lost", spec.Path)
+		return nil, fmt.Errorf("%s is a KV secret: write it with a VaultPushSecret, which prevents the loss of concurrent writes", spec.Path)
 	}
 	o := &Object{Spec: spec, schema: Schema{Template: schema.Template, Fields: maps.Clone(schema.Fields)}}
 	o.Values, o.Secret = Values{}, map[string]bool{}

@@ -31,7 +31,7 @@ func CheckConfigPath(path string) error {
 	case strings.HasPrefix(path, "v1/"):
 		return errors.New("specify the path without /v1/")
 	case strings.HasPrefix(path, "sys/policy/"):
-		return errors.New("use a VaultPolicy for an ACL policy")
+		return errors.New("use a VaultPolicy to manage an ACL policy")
 	case isMount(path) && strings.HasSuffix(path, "/tune"), strings.HasPrefix(path, "sys/mounts/auth/"):
 		return errors.New("use the mount's own path (sys/mounts/NAME or sys/auth/NAME), and put the mount's settings in data.config")
 	case strings.Contains(path, "/sys/mounts/"), strings.Contains(path, "/sys/auth/"), strings.Contains(path, "/sys/polic"):

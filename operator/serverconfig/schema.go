@@ -22,7 +22,7 @@ type Schema struct {
 // Errors of [ParseHelp].
 var (
 	ErrNoSchema    = errors.New("the server's help response has no OpenAPI description")
-	ErrNotReadable = errors.New("the path cannot be both written and read back")
+	ErrNotReadable = errors.New("the path does not support both writes and reads")
 )
 
 type helpDocument struct {

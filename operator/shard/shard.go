@@ -158,7 +158,7 @@ func (s *Set) overdue() error {
 	defer s.mu.Unlock()
 	for i := range s.shards {
 		if shard := &s.shards[i]; shard.owned && time.Since(shard.renewed) >= s.times.renew {
-			return fmt.Errorf("shard %d could not be renewed for %s: %w", i, s.times.renew, cmp.Or(shard.problem, errSlow))
+			return fmt.Errorf("the Lease of shard %d could not be renewed within %s: %w", i, s.times.renew, cmp.Or(shard.problem, errSlow))
 		}
 	}
 	return nil

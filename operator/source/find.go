@@ -123,7 +123,7 @@ func (w *walk) folder(ctx context.Context, prefix, below string, depth int) erro
 
 func (w *walk) secret(ctx context.Context, prefix, below string) error {
 	if len(w.found) >= maxFound {
-		return condition.Problemf(v1beta1.ReasonInvalidSpec, "find.path %s has more than %d secrets: narrow find.match", w.find.Path, maxFound)
+		return condition.Problemf(v1beta1.ReasonInvalidSpec, "find.path %s has more than %d matching secrets: narrow find.match", w.find.Path, maxFound)
 	}
 	kv := KV{Path: w.at.path + joined(prefix, below), Version: w.find.Version}
 	secret, err := read(ctx, w.client, w.login, w.at, kv)

@@ -93,7 +93,7 @@ func parseMount(kv KV, data map[string]any) (mount, error) {
 	found := mount{path: strings.Trim(path, "/") + "/", version: 1}
 	if !found.covers(kv.Path) {
 		return mount{}, condition.Problemf(v1beta1.ReasonMountNotFound,
-			"the server reports that %q is mounted at %q, so source.kv.path does not name a secret inside that mount: use the form MOUNT/KEY", kv.Path, path)
+			"source.kv.path %q does not name a secret inside its mount (%q, according to the server): use the form MOUNT/KEY", kv.Path, path)
 	}
 	switch kind, _ := data["type"].(string); kind {
 	case "kv", "generic":

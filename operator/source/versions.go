@@ -62,7 +62,7 @@ func (r *Reader) ReadVersion(ctx context.Context, login vaultclient.Login, kv KV
 			return nil
 		}
 		if response == nil || !version.parse(response.Data, body) {
-			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the response of %s has no version: generate needs a KV version 2 engine", path)
+			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the response from %s has no version: the generate field needs a KV version 2 engine", path)
 		}
 		return nil
 	})
@@ -100,7 +100,7 @@ func (v *Version) parse(data map[string]any, body []byte) bool {
 func (m mount) locateVersioned(kv KV) (api, name string, err error) {
 	if m.version != 2 {
 		return "", "", condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"generate needs check-and-set, which the KV version 1 engine at %s lacks: use a version 2 engine, or run `vault kv enable-versioning %s`", m.path, m.path)
+			"generate needs check-and-set, but the engine at %s is KV version 1: use a version 2 engine, or run `vault kv enable-versioning %s`", m.path, m.path)
 	}
 	return m.locate(kv)
 }
@@ -165,7 +165,7 @@ func (r *Reader) AddKeys(ctx context.Context, login vaultclient.Login, latest *V
 	if now, err := r.ReadVersion(ctx, login, latest.kv, 0); err == nil && now.Number > 0 {
 		return ErrChanged
 	}
-	problem.Message += `; if the secret already has metadata, the policy needs "update" instead`
+	problem.Message += `; if the secret already has metadata, the policy needs "update" instead of "create"`
 	return problem
 }
 
@@ -178,7 +178,7 @@ func (r *Reader) confirmMount(ctx context.Context, client *vaultclient.Client, l
 	var refused *vaultclient.Refused
 	if errors.As(err, &refused) || err == nil && response == nil {
 		return &condition.Problem{Reason: v1beta1.ReasonMountNotFound, Cause: err, Message: fmt.Sprintf(
-			"%s did not confirm that the engine is KV version 2, so no value is generated: check the mount path, and check that no proxy blocks this request", lookup)}
+			"the request to %s did not confirm that the engine is KV version 2, so no value is generated. Check the mount path, and check that no proxy blocks the request", lookup)}
 	}
 	if err != nil {
 		return err

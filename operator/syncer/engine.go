@@ -182,7 +182,7 @@ func (e *Engine) copiers(ctx context.Context, _ client.Object) []reconcile.Reque
 func (e *Engine) list(ctx context.Context, selected client.MatchingFields) []reconcile.Request {
 	resources, err := e.all(ctx, e.Name, selected)
 	if err != nil {
-		log.FromContext(ctx).Error(err, "cannot list the resources that a change affects")
+		log.FromContext(ctx).Error(err, "cannot list the resources affected by a change")
 		return nil
 	}
 	chosen := make([]reconcile.Request, len(resources))

@@ -35,7 +35,7 @@ func newLimits(m *memory, resource Object) limits {
 func (l *limits) issue(request func() error) error {
 	if l.retry = l.issues.Delay(l.revision); l.retry > 0 {
 		return condition.Problemf(v1beta1.ReasonThrottled,
-			"the request for new credentials is postponed, because the previous credentials had to be replaced within seconds: check the credentials' TTL, compare the operator's clock with the server's, and check whether something else edits the Secret")
+			"the request for new credentials is postponed, because the previous ones needed replacing seconds after they were issued. Check the credentials' TTL, compare the operator's clock with the server's, and check whether something else edits the Secret")
 	}
 	err := request()
 	if err == nil {

@@ -99,7 +99,7 @@ func (r *syncRun) sync(ctx context.Context) error {
 		return err
 	}
 	if r.dry() && r.spec.Costly {
-		return condition.Problemf(v1beta1.ReasonDryRun, "dry run: no request is sent, because each one would generate a new credential; Secret %s is not changed", r.spec.Want.Name)
+		return condition.Problemf(v1beta1.ReasonDryRun, "dry run: no credential is requested, because that would generate a new one; Secret %s is not changed", r.spec.Want.Name)
 	}
 	content, err := r.Kind.Read(ctx, r.resource, Held{
 		Intact: intact, Live: r.ours, Existing: r.liveTarget, Store: r.store, Issue: r.limits.issue, SaltKey: r.known.saltKey(r.spec.Want.Owner),

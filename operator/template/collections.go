@@ -99,7 +99,7 @@ func (b *budget) set(m map[string]any, key string, v any) (map[string]any, error
 		return nil, err
 	}
 	if err != nil || holds(v, m) {
-		return nil, errors.New("set needs a string, a number, a list or a map as its value, and cannot make a map contain itself")
+		return nil, errors.New("the value passed to set must be a string, a number, a list or a map, and must not be the map being modified")
 	}
 	if err := atMost(len(m)); err != nil {
 		return nil, err
@@ -191,7 +191,7 @@ func dig(arguments ...any) (any, error) {
 	return current, nil
 }
 
-var errTooLarge = fmt.Errorf("lists and maps exceed %d KiB", maxMade>>10)
+var errTooLarge = fmt.Errorf("the lists and maps that the templates create exceed %d KiB in total", maxMade>>10)
 
 // pay takes what an element of a list or map costs: its text, and the place for it.
 func (b *budget) pay(text string) error {

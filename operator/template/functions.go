@@ -212,7 +212,7 @@ func printed(values []any, print func(...any) string) (string, error) {
 
 func printf(format string, values ...any) (string, error) {
 	if wide.MatchString(format) {
-		return "", errors.New("printf does not allow \"*\" or a number above 999 as a width or precision")
+		return "", errors.New("a printf width or precision cannot be \"*\" or a number above 999")
 	}
 	return printed(values, func(v ...any) string { return fmt.Sprintf(format, v...) })
 }

@@ -36,7 +36,7 @@ func (h *hasher) functions() texttemplate.FuncMap {
 
 func (h *hasher) htpasswd(user, password string) (string, error) {
 	if user == "" || strings.ContainsAny(user, ":\r\n\x00") {
-		return "", errors.New("the user name is empty, or contains a colon, a line break or a NUL byte: correct it in the source")
+		return "", errors.New("the user name is empty, or contains a colon, a line break or a NUL byte: correct the name in the source secret")
 	}
 	hash, err := h.hash(user, password)
 	if err != nil {

@@ -110,7 +110,7 @@ func (s Set) Render(input, secrets map[string]any) (map[string][]byte, error) {
 	return rendered, lacking
 }
 
-var tooMuch = fmt.Sprintf("the templates are longer than %d KiB", maxSource>>10)
+var tooMuch = fmt.Sprintf("the total size of the templates exceeds %d KiB", maxSource>>10)
 
 func render(base *texttemplate.Template, key, text string, data map[string]any, budget *budget) ([]byte, error) {
 	set, err := base.Clone()

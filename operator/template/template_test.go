@@ -75,16 +75,16 @@ func TestErrorsNameKeyAndLine(t *testing.T) {
 		{`{{ repeat 2000000 .USER }}`, "the result is longer than 1024 KiB"},
 		{`{{ genPrivateKey "rsa" }}`, `function "genPrivateKey" not defined`},
 		{`{{ get .USER "x" }}`, "get needs a map"},
-		{`{{ $d := dict }}{{ $_ := set $d "a" $d }}{{ $d | toJson }}`, "set needs a string, a number, a list or a map as its value, and cannot make a map contain itself"},
+		{`{{ $d := dict }}{{ $_ := set $d "a" $d }}{{ $d | toJson }}`, "the value passed to set must be a string, a number, a list or a map, and must not be the map being modified"},
 		{`{{ range 1000000000000 }}{{ end }}`, "loops exceed 10000 iterations"},
 		{`{{ range 200 }}{{ range 200 }}{{ end }}{{ end }}`, "loops exceed 10000 iterations"},
 		{`{{ $x := "aaaaaaaaaaaaaaaa" }}{{ range 100 }}{{ $x = print $x $x }}{{ end }}`, "the result is longer than 1024 KiB"},
 		{`{{ range 9000 }}{{ printf "%900d" 1 }}{{ end }}`, "the result is longer than 1024 KiB"},
-		{`{{ printf "%999999999d" 1 }}`, `printf does not allow "*" or a number above 999 as a width or precision`},
-		{`{{ printf "%*d" 99999 1 }}`, `printf does not allow "*" or a number above 999 as a width or precision`},
+		{`{{ printf "%999999999d" 1 }}`, `a printf width or precision cannot be "*" or a number above 999`},
+		{`{{ printf "%*d" 99999 1 }}`, `a printf width or precision cannot be "*" or a number above 999`},
 		{`{{ indent 1000000 .USER }}`, "indent by 0 to 100 spaces"},
 		{`{{ $x := "` + strings.Repeat("a", 5000) + `" }}{{ replace "a" $x $x }}`, "the result is longer than 1024 KiB"},
-		{strings.Repeat("x", 256<<10+1), "the templates are longer than 256 KiB"},
+		{strings.Repeat("x", 256<<10+1), "the total size of the templates exceeds 256 KiB"},
 	} {
 		_, err := template.Render(map[string]string{"key": test.text}, secrets())
 		if err == nil {

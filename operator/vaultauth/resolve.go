@@ -319,7 +319,7 @@ func credential(spec v1beta1.VaultAuthSpec, namespace, account string) (vaultcli
 // plain refuses a reference that could be read as one to another namespace.
 func plain(field, name string) error {
 	if len(content.IsPathSegmentName(name)) > 0 || strings.Contains(name, " ") {
-		return fmt.Errorf("has an invalid %s %q: give only the name of a Secret, without a namespace; each resource reads that Secret from its own namespace", field, name)
+		return fmt.Errorf("has an invalid %s %q: give only the name of a Secret, without a namespace; the Secret must be in the same namespace as the resource that logs in", field, name)
 	}
 	return nil
 }

@@ -42,7 +42,7 @@ func Credentials(kube client.Client, live client.Reader) TokenSource {
 			return "", nil // an AppRole that asks for no secret id
 		case len(content.IsPathSegmentName(login.ServiceAccount.Name)) > 0:
 			return "", condition.Problemf(v1beta1.ReasonInvalidSpec,
-				"%q is not a valid name for a service account in namespace %s: service accounts in other namespaces cannot be used", login.ServiceAccount.Name, login.ServiceAccount.Namespace)
+				"%q is not a valid service account name. Name a service account in namespace %s; service accounts in other namespaces cannot be used", login.ServiceAccount.Name, login.ServiceAccount.Namespace)
 		}
 		account := &corev1.ServiceAccount{ObjectMeta: metav1.ObjectMeta{
 			Namespace: login.ServiceAccount.Namespace, Name: login.ServiceAccount.Name,

@@ -139,7 +139,7 @@ func (c *controller) sharingPathWith(ctx context.Context, changed client.Object)
 func (c *controller) requests(ctx context.Context, wanted func(resource) bool, options ...client.ListOption) []reconcile.Request {
 	resources, err := c.list(ctx, c.kind, options...)
 	if err != nil {
-		log.FromContext(ctx).Error(err, "cannot find the resources that a change affects")
+		log.FromContext(ctx).Error(err, "cannot list the resources affected by a change")
 	}
 	var requests []reconcile.Request
 	for _, object := range resources {

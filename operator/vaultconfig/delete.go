@@ -46,8 +46,8 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 			return reconcile.Result{RequeueAfter: c.watcher.Next(request, waiting, defaultInterval)}, nil
 		}
 		// A namespace that is being deleted takes no events, so the log has it too.
-		log.FromContext(ctx).Error(problem, "the path stays on the server: delete it manually", "path", run.status.Claim.Path)
-		run.event(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on the server, so delete it manually: %s", run.status.Claim.Path, problem.Message)
+		log.FromContext(ctx).Error(problem, "cannot delete the path on the server: delete it manually", "path", run.status.Claim.Path)
+		run.event(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on the server, so delete it manually. Cause: %s", run.status.Claim.Path, problem.Message)
 	}
 	controllerutil.RemoveFinalizer(object, syncer.Finalizer)
 	return reconcile.Result{}, client.IgnoreNotFound(c.Client.Patch(ctx, object, client.MergeFromWithOptions(run.stored, client.MergeFromWithOptimisticLock{})))
@@ -92,7 +92,7 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 			return err
 		}
 		if !sameServer(claim, now) || claimKey(claim) != claimKey(now) {
-			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the path was written on %s, but this resource now logs in to another server or Vault namespace", claim.Address)
+			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the path was written on the server at %s, but this resource now logs in to another server or Vault namespace", claim.Address)
 		}
 		return server{client: client, login: login, namespace: now.Namespace, path: claim.Path}.delete(ctx)
 	})

@@ -34,9 +34,9 @@ func (s *syncRun) readSecrets(ctx context.Context, exists bool) (map[string]stri
 		switch {
 		case len(value) == 0:
 			return nil, condition.Problemf(v1beta1.ReasonSourceNotFound,
-				"the value of %s comes from key %s of Secret %s in namespace %s, but that Secret or key is missing, or the key is empty: create the Secret or set the key", field.Field, ref.Key, ref.Name, s.object.GetNamespace())
+				"the value of %s comes from key %s of Secret %s in namespace %s. The Secret is missing, or the key is missing or empty: create the Secret or set the key", field.Field, ref.Key, ref.Name, s.object.GetNamespace())
 		case !utf8.Valid(value):
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "key %s of Secret %s is not UTF-8, so it cannot be sent as %s: store it as text", ref.Key, ref.Name, field.Field)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "key %s of Secret %s is not UTF-8, so its value cannot be sent in the field %s: store the value as text", ref.Key, ref.Name, field.Field)
 		}
 		s.want.Values[field.Field] = string(value)
 		s.secrets = append(s.secrets, string(value))

@@ -57,10 +57,10 @@ func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
 	switch {
 	case errors.Is(err, serverconfig.ErrNotReadable):
 		return schema, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"the operator cannot manage %s, because that path does not support both writes and reads: send the request once, either manually or from an initialize block in the server's configuration", s.path)
+			"the operator cannot manage %s: the path must support both writes and reads. Send the request once, either manually or from an initialize block in the server's configuration", s.path)
 	case err != nil:
 		return schema, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"%s does not describe the parameters of %s: correct the path, or upgrade the server to the operator's version", s.login.Address, s.path)
+			"the server at %s returned no parameter schema for %s: correct the path, or upgrade the server to the operator's version", s.login.Address, s.path)
 	}
 	return schema, nil
 }

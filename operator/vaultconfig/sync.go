@@ -96,7 +96,7 @@ func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) erro
 		if isDryRun(s.object) {
 			return s.dryRun("leave " + old.Path + " on " + old.Address + ", and switch to another server or Vault namespace")
 		}
-		s.event(corev1.EventTypeWarning, "ReleaseFailed", "%s is not deleted from %s, because this resource now logs in to another server or Vault namespace", old.Path, old.Address)
+		s.event(corev1.EventTypeWarning, "ReleaseFailed", "%s is left on %s: the operator cannot delete it, because this resource now logs in to another server or Vault namespace", old.Path, old.Address)
 		s.status.Applied = nil
 	}
 	s.status.Claim = claim
@@ -141,7 +141,7 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 		return "", conflict
 	}
 	if len(rivals) > 0 {
-		return fmt.Sprintf("%s matches the spec; %s also claims this path, but uses a different server address", s.want.Path, rivals[0]), nil
+		return fmt.Sprintf("%s matches the spec; %s also claims this path, but its claim is untrusted because its Kubernetes namespace and server address both differ", s.want.Path, rivals[0]), nil
 	}
 	return s.want.Path + " matches the spec", nil
 }

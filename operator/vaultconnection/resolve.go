@@ -40,7 +40,7 @@ func (r Resolver) Server(ctx context.Context, connection *v1beta1.VaultConnectio
 		timeout, err := time.ParseDuration(spec.Timeout)
 		if err != nil || timeout < minTimeout {
 			return server, condition.Problemf(v1beta1.ReasonInvalidSpec,
-				"timeout %q of VaultConnection %s is not a duration of at least %s", spec.Timeout, connection.Name, minTimeout)
+				"timeout %q of VaultConnection %s must be a duration of at least %s", spec.Timeout, connection.Name, minTimeout)
 		}
 		server.Timeout = min(timeout, maxTimeout)
 	}
@@ -51,7 +51,7 @@ func (r Resolver) Server(ctx context.Context, connection *v1beta1.VaultConnectio
 	}
 	if len(content.IsPathSegmentName(spec.CACertSecretRef)) > 0 {
 		return server, condition.Problemf(v1beta1.ReasonInvalidSpec,
-			"caCertSecretRef %q of VaultConnection %s is not the name of a Secret in namespace %s: Secrets in other namespaces cannot be used",
+			"caCertSecretRef %q of VaultConnection %s is not a valid name for a Secret in namespace %s: Secrets in other namespaces cannot be used",
 			spec.CACertSecretRef, connection.Name, connection.Namespace)
 	}
 	if spec.CACertSecretRef != "" {

@@ -105,7 +105,7 @@ func (r *Reconciler) pushers(ctx context.Context, secret client.Object) []reconc
 func (r *Reconciler) list(ctx context.Context, wanted func(*v1beta1.VaultPushSecret) bool, options ...client.ListOption) []reconcile.Request {
 	list := &v1beta1.VaultPushSecretList{}
 	if err := r.Client.List(ctx, list, options...); err != nil {
-		log.FromContext(ctx).Error(err, "cannot list the VaultPushSecrets that a change affects")
+		log.FromContext(ctx).Error(err, "cannot list the VaultPushSecrets affected by a change")
 		return nil
 	}
 	var requests []reconcile.Request
@@ -257,7 +257,7 @@ func (r *Reconciler) push(ctx context.Context, push, before *v1beta1.VaultPushSe
 		says = fmt.Sprintf("version %d of %s", version, says)
 	}
 	if former := push.Status.Former; len(former) > 0 {
-		says += fmt.Sprintf("; deletionPolicy will be applied to the previous path %s/%s when that path's server responds", former[0].Mount, former[0].Path)
+		says += fmt.Sprintf("; deletionPolicy will be applied to the previous path %s/%s once the server for that path is reachable and unsealed", former[0].Mount, former[0].Path)
 	}
 	return says, soon, nil
 }

@@ -157,7 +157,7 @@ func next(now remote, want map[string]string, s self) (step, error) {
 		return mark, nil
 	case !same && ours && drifted && s.report:
 		return "", condition.Problemf(v1beta1.ReasonDrift,
-			"another client wrote to %s, and driftPolicy is Report: correct the Secret and set driftPolicy: Restore, or write the Secret's values to the server", s.path)
+			"another client wrote to %s, and driftPolicy is Report. To overwrite that change, correct the Secret if needed and set driftPolicy: Restore, or write the Secret's values to the server yourself", s.path)
 	case !same && ours && drifted:
 		return restore, nil
 	case !same && (ours || s.overwrite || now.version == 0 && now.data == nil && owner == ""):
@@ -167,10 +167,10 @@ func next(now remote, want map[string]string, s self) (step, error) {
 			"%s on the server was taken over by %s (see the secret's custom_metadata key %s): choose another path, or delete that resource", s.path, printable(owner), ownerMark)
 	case owner != "":
 		return "", condition.Problemf(v1beta1.ReasonTargetConflict,
-			"%s on the server is managed by %s (see the secret's custom_metadata key %s): choose another path, delete that resource, or set overwrite: true to take over the secret", s.path, printable(owner), ownerMark)
+			"%s on the server is managed by %s (see the secret's custom_metadata key %s): choose another path, delete the managing resource, or set overwrite: true to take over the secret", s.path, printable(owner), ownerMark)
 	}
 	return "", condition.Problemf(v1beta1.ReasonTargetConflict,
-		"%s already exists on the server, and no VaultPushSecret wrote it: choose another path, delete it with `vault kv metadata delete %s`, or set overwrite: true to take it over", s.path, s.path)
+		"%s already exists on the server, and no VaultPushSecret wrote it: choose another path, delete the existing secret with `vault kv metadata delete %s`, or set overwrite: true to take it over", s.path, s.path)
 }
 
 // printable bounds what others wrote.

@@ -108,7 +108,7 @@ func (g *generator) read(ctx context.Context) (*gathered, error) {
 			return g.gather(ctx, g.login, g.vs, g.known())
 		case round == maxWrites:
 			return nil, condition.Problemf(v1beta1.ReasonThrottled,
-				"%s changed each time the operator tried to add generated keys; retrying shortly", incomplete[0].latest.Name)
+				"another writer changed %s each time the operator tried to add generated keys; retrying shortly", incomplete[0].latest.Name)
 		}
 		if err := g.generate(ctx, incomplete); err != nil {
 			return nil, err

@@ -101,7 +101,7 @@ func (k *Kind) login(ctx context.Context, vs *v1beta1.VaultSecret) (vaultclient.
 		return k.Auths.Inline(ctx, vs.Namespace, spec.Vault, spec.ServiceAccount)
 	}
 	return vaultclient.Login{}, condition.Problemf(v1beta1.ReasonInvalidSpec,
-		"specify how to log in: set the server and login in spec.vault, or name a VaultAuth in spec.vaultAuthRef")
+		"specify how to log in: set address and auth in spec.vault, or name a VaultAuth in spec.vaultAuthRef")
 }
 
 // gathered is what was read, of one place or several. It must not be logged.
@@ -240,7 +240,7 @@ func (k *Kind) part(ctx context.Context, login vaultclient.Login, part v1beta1.V
 			secret.Data[asKey(each.Below+"_"+key)] = value
 		}
 		if len(secret.Data) != len(each.Data) {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "two keys of %s get the same name in the Secret, because invalid characters are replaced with _", each.Name)
+			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "two keys in %s would have the same name in the Secret, because invalid characters are replaced with _", each.Name)
 		}
 		secrets[i] = &secret
 	}

@@ -79,7 +79,7 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 		}
 	}
 	if unreadable > 0 {
-		return refuse(s, missing[0], "the operator cannot check whether the key had a value in version %d: run %s to write either the value that your application uses or a new value",
+		return refuse(s, missing[0], "the operator cannot check whether the key had a value in version %d. Run %s to set the key, either to your application's current value or to a new one",
 			unreadable, writeCommand(latest, missing[0]))
 	}
 	return nil
@@ -140,7 +140,7 @@ func (g *generator) conflict(s *generatedSecret, key string, lost []string) erro
 	if !s.latest.Has(key) {
 		return refuse(s, key, "%s: write that password to the server with %s, or delete %s to generate a new value", holds, writeCommand(s.latest, key), g.targetName())
 	}
-	return condition.Problemf(v1beta1.ReasonValueConflict, "%s, and that password differs from key %q of %s: write that password to the server with %s, or delete %s to accept the server's value",
+	return condition.Problemf(v1beta1.ReasonValueConflict, "%s. That password differs from key %q of %s. Either write that password to the server with %s, or delete %s to accept the server's value",
 		holds, key, s.latest.Name, writeCommand(s.latest, key), g.targetName())
 }
 

@@ -67,7 +67,7 @@ func (r *Remover) Register(mgr ctrl.Manager) error {
 				return r.reconcile(ctx, request.NamespacedName, empty.DeepCopyObject().(client.Object)) //nolint:forcetypeassert // a copy has the same type
 			})))
 		if err != nil {
-			return fmt.Errorf("register the removal of old finalizers from %s: %w", kind, err)
+			return fmt.Errorf("register the controller that removes old finalizers from %s: %w", kind, err)
 		}
 	}
 	return nil

@@ -76,7 +76,7 @@ func (o *Options) Flags(flags *flag.FlagSet) {
 		return err
 	})
 	flags.StringVar(&o.File, "log-file", "", "also append the log to the file at this `path`")
-	flags.Func("log-rotate-duration", "start a new log file after this `time`, such as 24h", func(s string) (err error) {
+	flags.Func("log-rotate-duration", "start a new log file after this `duration`, such as 24h", func(s string) (err error) {
 		o.Every, err = engine.ParseDuration(s)
 		return err
 	})

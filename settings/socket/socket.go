@@ -62,9 +62,9 @@ func CheckPath(path string) error {
 	case path == "":
 		return errors.New("address is missing: set it to the path of the socket, such as /run/strongroom/api.sock")
 	case strings.HasPrefix(path, "@") || strings.HasPrefix(path, "\x00"):
-		return errors.New("an abstract socket has no permissions, so every local user could connect: use the path of a file")
+		return errors.New("an abstract socket has no file permissions, so every local user could connect: use the path of a file")
 	case len(path) > limit:
-		return fmt.Errorf("the path of the socket has %d bytes, and the system allows %d: choose a shorter one", len(path), limit)
+		return fmt.Errorf("the socket path is %d bytes long, but the system allows at most %d: choose a shorter one", len(path), limit)
 	}
 	return nil
 }

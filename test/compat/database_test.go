@@ -40,7 +40,7 @@ func TestGoClientDatabase(t *testing.T) {
 	}
 	config := map[string]any{"plugin_name": "postgresql-database-plugin", "connection_url": pg.URL("postgres", ""), "username": "keeper", "password": "keeper-Password-1", "allowed_roles": []string{"reader", "app", "short"}}
 	_, err := root.Logical().Write("database/config/pg", map[string]any{"plugin_name": "oracle-database-plugin", "connection_url": "x"})
-	refused(t, err, 400, `plugin_name "oracle-database-plugin" is not a built-in plugin (mysql-aurora-database-plugin, `)
+	refused(t, err, 400, `plugin_name "oracle-database-plugin" is not one of the built-in plugins (mysql-aurora-database-plugin, `)
 	write("database/config/pg", config)
 	write("database/roles/reader", map[string]any{"db_name": "pg", "default_ttl": "1h", "max_ttl": "24h",
 		"creation_statements": []string{`CREATE ROLE "{{name}}" WITH LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}'`, `GRANT SELECT ON things TO "{{name}}"`}})

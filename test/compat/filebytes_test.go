@@ -35,7 +35,7 @@ func TestSecretsKeepTheBytesOfFiles(t *testing.T) {
 			step{run: write + " @half.json", code: 1, stderr: "Cannot read the data: half.json cannot be used: {any}half of a surrogate pair{any}\n"},
 		)
 	}
-	const converted = ": it is UTF-16 or has a byte-order mark, so it was converted to plain UTF-8.\n"
+	const converted = ": the input is UTF-16 or has a byte-order mark, so it was converted to plain UTF-8.\n"
 	s.runSteps(t, append(steps,
 		step{run: asRoot + "vault write -field=allowed_domains pki/roles/r allowed_domains=@domain", stdout: "[example.com]", stderr: "WARNING! allowed_domains=@domain" + converted},
 		step{run: asRoot + "vault write -format=json sys/policies/acl/p policy=@policy16 >/dev/null && vault policy read p", stdout: "#\n", stderr: "WARNING! policy=@policy16" + converted},

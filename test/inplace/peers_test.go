@@ -76,7 +76,7 @@ func TestRefusesPeersWithOtherData(t *testing.T) {
 	lost := "-lost-node=" + s.vaultID(odd)
 	volumes.Unpack(t, "other", odd.Data, odd.ClusterAddr)
 	s.start(odd)
-	s.fails(s.Nodes[0], importInPlace, "one of the two nodes missed a rekey", "First run the command with Vault's latest keys on a node that responds")
+	s.fails(s.Nodes[0], importInPlace, "one of the two nodes missed a rekey", "First run the command with Vault's latest keys on another node that responds")
 	s.succeeds(s.Nodes[0], importInPlace+lost)
 	s.fails(odd, "operator unseal "+s.vault.UnsealKeys[0], "was not created by importing the Vault data")
 }

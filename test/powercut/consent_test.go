@@ -37,7 +37,7 @@ func (s *site) applySeals() {
 	for _, share := range s.shares {
 		out = s.vault(s.machines[0], "operator", "seals", "apply", "-nonce="+plan.Nonce, share)
 	}
-	if !strings.Contains(out, "Every node has stored its copy of the new seals.") {
+	if !strings.Contains(out, "Every node has stored its encrypted copy of the unseal key.") {
 		s.t.Errorf("seals apply printed:\n%s", out)
 	}
 }

@@ -119,7 +119,7 @@ func TestDataMovesToAnotherTPM(t *testing.T) {
 	s.powerOff(b, c)
 	s.must(errors.Join(os.Remove(filepath.Join(b.Data, "node-keys.json")), os.Truncate(filepath.Join(c.Data, "node-keys.json"), 100)))
 	s.powerOn(b, c)
-	s.staysSealed("has not stored its key", b, c)
+	s.staysSealed("has no usable key for this seal", b, c)
 	s.unseal(b, c)
 	s.survivesPowerCut()
 }

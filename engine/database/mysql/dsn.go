@@ -99,7 +99,7 @@ func parseDSN(c *mysql.Config, s dbms.Settings) (err error) {
 		name, escaped, ok := strings.Cut(option, "=")
 		value, err := url.QueryUnescape(escaped)
 		if !ok || err != nil || !optionName.MatchString(name) || strings.Contains(value, "{{") {
-			return errors.New("options must have the form ?name=value&name=value, with escaped values and no placeholders")
+			return errors.New("options must have the form ?name=value&name=value, with URL-encoded values and no placeholders")
 		}
 		if err := setOption(c, name, value); err != nil {
 			return fmt.Errorf("the option %s %w", name, err)
@@ -113,7 +113,7 @@ func parseEndpoint(text string) (network, addr string, err error) {
 	network, addr, _ = strings.Cut(text, "(")
 	addr, closed := strings.CutSuffix(addr, ")")
 	if network == "unix" {
-		return "", "", errors.New("a Unix socket is not allowed, because the database may trust this server's process without a password: use tcp(host:port)")
+		return "", "", errors.New("a Unix socket is not allowed, because the database may allow local logins without a password: use tcp(host:port)")
 	}
 	host, port, err := net.SplitHostPort(addr)
 	if err != nil {
@@ -138,7 +138,7 @@ func setOption(c *mysql.Config, name, value string) error {
 			return errors.New("must be true or false")
 		}
 		if refused {
-			return errors.New("is not allowed, because it exposes this server's files or the password to the database: remove it")
+			return errors.New("is not allowed, because it would expose the password, or this server's files, to the database: remove the option")
 		}
 	case durations[name] != nil:
 		if *durations[name], err = time.ParseDuration(value); err != nil || *durations[name] < 0 {

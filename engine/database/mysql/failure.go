@@ -66,7 +66,7 @@ func (c *session) failure(err error) error {
 		f.Text = fmt.Sprintf("the database rejected the request: %.500s (error %d)", e.Message, e.Number)
 		// A syntax error quotes the rest of the statement. Other errors quote values, some in hexadecimal.
 		if password := string(c.values.Password); password != "" && (e.Number == errSyntax || strings.Contains(e.Message, `\`) || dbms.Reveals(e.Message, password)) {
-			f.Text = fmt.Sprintf("the database rejected a statement (error %d). The database's error message is hidden, because it may contain the password: check the statement's syntax", e.Number)
+			f.Text = fmt.Sprintf("the database rejected a statement (error %d). The database's error message is hidden, because it may contain the password. Check the statement's syntax", e.Number)
 		}
 	}
 	f.Doubt = c.changed
@@ -90,5 +90,5 @@ func cause(err error) string {
 	if text := dbms.NetworkCause(err); text != "" {
 		return text
 	}
-	return "the connection broke, or the peer is not MySQL or MariaDB"
+	return "the connection broke, or the database server is not MySQL or MariaDB"
 }

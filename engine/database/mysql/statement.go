@@ -130,7 +130,7 @@ func (d dialect) fillQuoted(quoted string, v dbms.Values) (string, error) {
 	var err error
 	return placeholder.ReplaceAllStringFunc(quoted, func(name string) string {
 		if strings.ContainsAny(value(name, v), "'\"`\\") {
-			err = refusal("a value that contains a quote or backslash cannot be inserted into a longer SQL string: write '%s' as a separate string, or change the password policy", name)
+			err = refusal("a value that contains a quote or backslash cannot be inserted into a longer SQL string: put the placeholder alone in its quotes, as in '%s', or change the password policy", name)
 		}
 		return value(name, v)
 	}), err

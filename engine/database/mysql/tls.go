@@ -38,7 +38,7 @@ func configureTLS(c *mysql.Config, s dbms.Settings) error {
 		return errors.New("connection_url: the option tls must be true, false, skip-verify or preferred. For a private CA, set tls_ca")
 	}
 	if c.AllowCleartextPasswords && (!enabled || c.AllowFallbackToPlaintext) {
-		return errors.New("connection_url: allowCleartextPasswords needs TLS without a fallback: add tls=true, or set tls_ca")
+		return errors.New("connection_url: allowCleartextPasswords needs TLS with no fallback to plaintext: add tls=true, or set tls_ca")
 	}
 	if !enabled {
 		return nil

@@ -125,7 +125,7 @@ func options(s dbms.Settings) (map[string]string, error) {
 	}
 	for name, value := range o {
 		if instead, refused := local[name]; refused {
-			text := "it either uses this server's local files or privileges, or is not supported"
+			text := "it is not supported, or it would use the Strongroom server's own files or privileges"
 			if instead != "" {
 				text += ": use " + instead + " instead"
 			}
@@ -244,7 +244,7 @@ func hosts(names, ports string) ([]*pgconn.FallbackConfig, error) {
 		case name == "":
 			return nil, errors.New("connection_url has no host")
 		case name[0] == '/' || name[0] == '@':
-			return nil, errors.New("connection_url: Unix sockets are not allowed, because the database may trust this server's process without a password: specify a host")
+			return nil, errors.New("connection_url: Unix sockets are not allowed, because the database may allow local logins without a password: specify a host")
 		case len(out) == maxHosts:
 			return nil, fmt.Errorf("connection_url: at most %d hosts are allowed", maxHosts)
 		}

@@ -36,7 +36,7 @@ type session struct{ *pgconn.PgConn }
 // closeTimeout is how long a goodbye may take.
 const closeTimeout = time.Second
 
-var errUnused = errors.New("postgres: database/sql only pools these connections and must not use them")
+var errUnused = errors.New("postgres: this driver supports only connection pooling, not database/sql statements or transactions")
 
 // Close implements driver.Conn.
 func (s session) Close() error {

@@ -28,7 +28,7 @@ func ParseRules(statements []string) ([]string, error) {
 		case strings.ContainsFunc(rule, unicode.IsControl):
 			return nil, fmt.Errorf("creation_statements: rule %d contains a control character", i+1)
 		case bare == "nopass" || bare == "resetpass" || bare == "reset" || strings.IndexAny(bare, "><#!") == 0:
-			return nil, fmt.Errorf("creation_statements: remove rule %d, which changes passwords. Each user has one password, which this server generates", i+1)
+			return nil, fmt.Errorf("creation_statements: remove rule %d, because it changes passwords. Each user has one password, which this server generates", i+1)
 		}
 	}
 	return rules, nil

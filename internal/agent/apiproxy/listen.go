@@ -70,5 +70,5 @@ func (c *certReloader) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	if last := c.last.Load(); last != nil {
 		return last, nil
 	}
-	return nil, fmt.Errorf("listener: tls_cert_file %s with tls_key_file %s: %w", c.cert, c.key, err)
+	return nil, fmt.Errorf("listener: cannot load tls_cert_file %s and tls_key_file %s: %w", c.cert, c.key, err)
 }

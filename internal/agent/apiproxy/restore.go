@@ -88,7 +88,7 @@ func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
 	backoff := remote.Backoff{Min: lease.MaxRetryDelay / 10, Max: lease.MaxRetryDelay}
 	for err = record.Resume(c.ctx, client); err != nil; err = record.Resume(c.ctx, client) {
 		if errors.Is(err, lease.ErrExpired) {
-			c.logger.Debug("evicting a response cached before the restart", "path", e.Path, "error", err)
+			c.logger.Debug("evicting a response that was cached before the restart", "path", e.Path, "error", err)
 			c.diskCache.Delete(e.recordName())
 			return
 		}

@@ -214,5 +214,5 @@ func ParseSignal(name string) (syscall.Signal, error) {
 	if s := unix.SignalNum(upper); s != 0 {
 		return s, nil
 	}
-	return 0, fmt.Errorf("%q is not a signal such as SIGTERM", name)
+	return 0, fmt.Errorf("unknown signal %q: use a name such as SIGTERM", name)
 }

@@ -228,11 +228,11 @@ func (d *decoder) check() error {
 	case c.Auth == nil && (len(c.Listeners) == 0 || len(c.Files)+len(c.Env) > 0):
 		return errors.New("the auto_auth block is missing: add one to specify how to log in")
 	case c.Auth != nil && len(c.Auth.Sinks)+len(c.Files)+len(c.Env)+len(c.Listeners) == 0:
-		return errors.New("nothing to do: add a sink to auto_auth, or a template or listener block")
+		return errors.New("nothing to do: add a sink to auto_auth, or add a template or listener block")
 	case c.Persist != nil && (c.Auth == nil || c.Auth.Method.WrapTTL > 0):
-		return errors.New("cache: persist needs an auto_auth block whose method has no wrap_ttl, because the cache stores the auto-auth token and its leases")
+		return errors.New("cache: persist needs an auto_auth block, and the method must not set wrap_ttl: the cache stores the unwrapped auto-auth token and its leases")
 	case c.Auth != nil && c.Auth.Method.WrapTTL > 0 && len(c.Files)+len(c.Env) > 0:
-		return errors.New("templates cannot use a token that is wrapped by wrap_ttl in the method block: set wrap_ttl in the sink instead")
+		return errors.New("templates cannot use a wrapped token: move wrap_ttl from the method block to the sink block")
 	}
 	seen := map[string]bool{}
 	for _, t := range c.Files {

@@ -213,7 +213,7 @@ func TestErrors(t *testing.T) {
 	file := "template {\ncontents = \"x\"\ndestination = \"d\"\n}\n"
 	for text, want := range map[string]string{
 		"":                                      "is empty (in a directory, only *.hcl and *.json files are read)",
-		auth:                                    "nothing to do: add a sink to auto_auth, or a template or listener block",
+		auth:                                    "nothing to do: add a sink to auto_auth, or add a template or listener block",
 		"auto_auth {\nmethod \"aws\" {}\n}":     `agent.hcl:2:1: method: auto-auth does not support the method "aws"`,
 		"auto_auth {\nmethod \"jwt\" {}\n}":     "jwt: role is missing from the config block",
 		"auto_auth {\n" + method + method + "}": "only one method block is allowed",

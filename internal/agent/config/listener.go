@@ -60,9 +60,9 @@ func (d *decoder) listener(f settings.Field) error {
 	case kind == "unix" && l.Address == "":
 		return f.Errorf("address is missing: set it to the path of the socket")
 	case l.RequireClientCert && tlsDisabled:
-		return f.Errorf("tls_require_and_verify_client_cert needs TLS: set tls_disable = false, tls_cert_file and tls_key_file")
+		return f.Errorf("tls_require_and_verify_client_cert needs TLS: set tls_cert_file and tls_key_file, and set tls_disable = false")
 	case l.ClientCAFile != "" && !l.RequireClientCert:
-		return f.Errorf("tls_client_ca_file alone does not require client certificates: add tls_require_and_verify_client_cert = true, or remove tls_client_ca_file")
+		return f.Errorf("tls_client_ca_file alone does not make client certificates mandatory: add tls_require_and_verify_client_cert = true, or remove tls_client_ca_file")
 	case l.MaxVersion != 0 && l.MaxVersion < l.MinVersion:
 		return f.Errorf("tls_max_version is below tls_min_version")
 	case kind == "tcp" && l.Address == "":

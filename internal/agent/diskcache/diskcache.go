@@ -99,7 +99,7 @@ func (f *File) readSecret() ([]byte, error) {
 		err = errors.New("the file is empty")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cache: persist: service_account_token_file %s: %w; the cache's encryption key is derived from this file; outside Kubernetes, specify a file that contains a long random secret",
+		return nil, fmt.Errorf("cache: persist: service_account_token_file %s: %w. The cache's encryption key is derived from this file. Outside Kubernetes, specify a file that contains a long random secret",
 			f.TokenFile, err)
 	}
 	return bytes.TrimSpace(secret), nil

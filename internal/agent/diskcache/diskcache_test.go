@@ -91,7 +91,7 @@ func TestRefuses(t *testing.T) {
 	for want, change := range map[string]func(*config.Persist){
 		"is not an agent cache; delete the file, or set exit_on_err = false": func(p *config.Persist) { _ = os.Mkdir(p.Path, 0o700); write(t, filepath.Join(p.Path, fileName), "?") },
 		"path must be a directory": func(p *config.Persist) { write(t, p.Path, "") },
-		"outside Kubernetes, specify a file that contains a long random secret": func(p *config.Persist) { write(t, p.TokenFile, " \n") },
+		"Outside Kubernetes, specify a file that contains a long random secret": func(p *config.Persist) { write(t, p.TokenFile, " \n") },
 	} {
 		p := newPersistConfig(t)
 		change(p)

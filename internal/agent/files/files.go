@@ -108,7 +108,7 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 	if err != nil {
 		_ = os.Remove(temp)
 		if errors.Is(err, syscall.EBUSY) {
-			return false, fmt.Errorf("%s cannot be replaced because it is a mount point: mount its directory instead", path)
+			return false, fmt.Errorf("%s cannot be replaced because it is a mount point: mount its parent directory instead", path)
 		}
 		return false, fmt.Errorf("%s cannot be replaced: %w", path, err)
 	}

@@ -15,7 +15,7 @@ import (
 const usage = `Usage: pkill [-SIGNAL] [-efnovx] [-P PARENT] [-u USER] [PATTERN]
        pgrep [-aflnovx] [-P PARENT] [-u USER] [PATTERN]
 
-  PATTERN is a regular expression for the name of a process, or for its first argument.
+  PATTERN is a regular expression that is matched against a process's name and its argv[0].
 
   -f  match the whole command line       -x  require an exact match
   -n  only the newest                    -o  only the oldest

@@ -27,7 +27,7 @@ func (p *templateState) fail(err error) error {
 func (p *templateState) functions() template.FuncMap {
 	secret := func(args []string, adjust func(*query)) (any, error) {
 		if len(args) == 0 {
-			return nil, p.fail(errors.New("the path of a secret is missing"))
+			return nil, p.fail(errors.New("the function needs a secret's path as its first argument"))
 		}
 		q, err := parseQuery(args)
 		if err != nil {
@@ -102,7 +102,7 @@ func (p *templateState) writeToFile(path, user, group, mode string, rest ...stri
 	}
 	perms, _, err := settings.ParseMode(mode, false)
 	if err != nil {
-		return "", p.fail(fmt.Errorf("writeToFile: %q is not a mode such as 0640", mode))
+		return "", p.fail(fmt.Errorf("writeToFile: invalid file mode %q: use an octal mode such as 0640", mode))
 	}
 	o := output{path: path, content: []byte(rest[len(rest)-1]), Options: files.Options{Mode: perms, NoAccess: perms == 0, CreateDirs: true}}
 	if o.Owner, err = files.User(user); err == nil {

@@ -240,7 +240,7 @@ func (s *Store) poll(src *source) {
 // whether a schedule, an event or a new token triggered it.
 func (s *Store) waitForLimiters(src *source) bool {
 	if delay := src.issues.Delay(); delay > 0 {
-		s.logger.Warn("a secret is being reissued too often: check its TTL, and that this machine's clock agrees with the server's",
+		s.logger.Warn("a secret is being reissued too often: check its TTL, and compare this machine's clock with the server's",
 			"path", src.path, "next try in", delay.Round(time.Millisecond))
 	}
 	if !src.issues.Wait(src.ctx) || !src.reads.Wait(src.ctx) {

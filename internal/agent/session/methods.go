@@ -243,7 +243,7 @@ func (m *appRole) unwrap(ctx context.Context, client *api.Client, token string) 
 		return "", fmt.Errorf("cannot unwrap the secret ID: %w", err)
 	}
 	if info == nil || info.Data["creation_path"] != m.wrappingPath {
-		return "", fmt.Errorf("the wrapped secret ID was not created by %s: someone may have intercepted it; generate a new secret ID", m.wrappingPath)
+		return "", fmt.Errorf("the wrapped secret ID's creation path is not %s: someone may have intercepted it; generate a new secret ID", m.wrappingPath)
 	}
 	secret, err := client.Logical().UnwrapWithContext(ctx, token)
 	if err != nil {

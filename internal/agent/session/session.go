@@ -214,7 +214,7 @@ func (s *Session) resume(ctx context.Context) *api.Secret {
 // login retries until it gets a token, which may be wrapped. It returns nil when ctx is done.
 func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 	if delay := s.logins.Delay(); delay > 0 {
-		s.logger.Warn("logging in too often: check the role's token TTL, and that the token is allowed to renew and look up itself", "next login in", delay.Round(time.Millisecond))
+		s.logger.Warn("logging in too often: check the role's token TTL, and check that the token's policies allow renew-self and lookup-self", "next login in", delay.Round(time.Millisecond))
 	}
 	if !s.logins.Wait(ctx) {
 		return nil, nil

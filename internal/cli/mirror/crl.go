@@ -36,7 +36,7 @@ func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 	}
 	m.saveState(apiPath, stateOf(serials))
 	if asString(asMap(data["cdp"])["url"]) != "" {
-		m.alert(apiPath, "the new server does not fetch CRLs from a URL. On the old server, replace the URL with the CRL itself, and then copy again. Repeat this whenever the CRL changes")
+		m.alert(apiPath, "the new server does not fetch CRLs from a URL. On the old server, upload the CRL in place of its URL, and then run this command again. Repeat this whenever the CRL changes")
 		return false, nil
 	}
 	return true, nil

@@ -35,8 +35,8 @@ var mountLayouts = map[string]mountLayout{
 	"auth/github":     {restrictions: []string{"map/teams/", "map/users/"}, objects: []string{"config"}},
 	"auth/jwt":        jwtLayout,
 	"auth/oidc":       jwtLayout,
-	"auth/kubernetes": {objects: []string{"config", "role/"}, writeOnly: map[string]string{"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read; set it on the new server"}},
-	"auth/ldap":       {restrictions: []string{"groups/", "users/"}, objects: []string{"config"}, writeOnly: map[string]string{"binddn": "bindpass cannot be read; set it on the new server"}},
+	"auth/kubernetes": {objects: []string{"config", "role/"}, writeOnly: map[string]string{"token_reviewer_jwt_set": "token_reviewer_jwt cannot be read from the old server; set it on the new server"}},
+	"auth/ldap":       {restrictions: []string{"groups/", "users/"}, objects: []string{"config"}, writeOnly: map[string]string{"binddn": "bindpass cannot be read from the old server; set it on the new server"}},
 	"auth/token":      {objects: []string{"roles/"}},
 	"auth/userpass":   {objects: []string{"users/"}},
 	"database":        {objects: []string{"config/", "roles/"}, uncopyable: map[string]string{"static-roles": "not copied, because the new server would rotate the password immediately; create the role after you switch to the new server"}},
@@ -50,7 +50,7 @@ var mountLayouts = map[string]mountLayout{
 		"issuers":                 "issuers are not copied, because their private keys cannot be read; import a snapshot, or create a new issuer",
 		"certs":                   "certificates and their revocations are not copied",
 		"eab":                     "the EAB key cannot be read; create a new one",
-		"acme/mgmt/account/keyid": "ACME accounts are not copied; the client must register again",
+		"acme/mgmt/account/keyid": "ACME accounts are not copied; ACME clients must register again",
 	}},
 	"ssh":     {objects: []string{"roles/", "config/zeroaddress", "config/ca"}},
 	"totp":    {uncopyable: map[string]string{"keys": "the key's secret cannot be read; create the key again"}},
@@ -111,20 +111,20 @@ func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 	if err == nil || isNotConfigured(err) || isFatal(err) {
 		return false
 	}
-	m.alert(m.path+name, "the token cannot read this configuration, so the mount is copied without these settings and limits. Grant the token read access and copy again")
+	m.alert(m.path+name, "the token cannot read this configuration, so the mount is copied without the configured settings and limits. Grant the token read access and copy again")
 	return true
 }
 
 // withholdContent raises an alert that the mount's content is not copied. If the mount is an auth method, withholdContent also
 // deletes previously copied roles and users from the new server.
 func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string) error {
-	m.alert(m.path, "its content is not copied, because "+cause)
+	m.alert(m.path, "the mount's content is not copied, because "+cause)
 	if m.qualifiedType() == m.mountType { // a secrets engine
 		return nil
 	}
 	if m.mountType == "ldap" || m.mountType == "github" { // these methods need no role or user to allow a login, and their configuration cannot be deleted
 		if dstData, _ := read(ctx, m.to, m.path+"config"); !isZero(dstData["userdn"]) || !isZero(dstData["upndomain"]) || !isZero(dstData["organization"]) {
-			m.alert(m.path+"config", "this configuration allows logins on the new server, although a restriction from the old server is missing there; disable the auth method on the new server")
+			m.alert(m.path+"config", "the new server's configuration allows logins, but lacks a restriction that the old server has; disable the auth method on the new server")
 		}
 		return nil
 	}
@@ -137,7 +137,7 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 	return forEachParallel(ctx, names, func(ctx context.Context, name string) error {
 		data, err := m.readSource(ctx, list+name)
 		if err == nil && !m.deleteEarlierCopy(ctx, list+name, data) {
-			m.alert(list+name, "the new server has its own version of this object. That version allows logins although a restriction from the old server is missing. Review that version")
+			m.alert(list+name, "the new server has its own version of this object. That version allows logins, but some of the auth method's restrictions were not copied. Review that version")
 		}
 		return err
 	})

@@ -60,7 +60,7 @@ func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id 
 		}
 	}
 	if !listedAll {
-		r.missing.all = "the token cannot read all of " + r.path + "identity/" + kind + " on the old server"
+		r.missing.all = "the token cannot read every object under " + r.path + "identity/" + kind + " on the old server"
 		r.reportLoss("identity/"+kind+"/id", "some objects at this path cannot be read on the old server")
 	}
 	if listedAll {

@@ -41,7 +41,7 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 		case err != nil:
 			r.alert(apiPath+"/"+name, "not copied: the token cannot read it on the old server")
 		case uncovered && dstData == nil:
-			r.alert(apiPath+"/"+name, "not copied, because the users' second factors cannot be read. On the new server, create an enforcement that has this name and covers the same logins. Then copy again. Or import a snapshot")
+			r.alert(apiPath+"/"+name, "not copied, because this enforcement needs the users' second factors, which cannot be read from the old server. On the new server, create an enforcement that has this name and covers the same logins. Then copy again. Or import a snapshot")
 		case uncovered:
 			r.alert(apiPath+"/"+name, "this enforcement covers fewer logins on the new server than on the old server. On the new server, add the missing auth method types, auth methods, entities and groups to the enforcement. Then copy again")
 		}

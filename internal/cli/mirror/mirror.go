@@ -113,7 +113,7 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 	if err := m.syncNamespace(ctx, "", newRestrictions()); err != nil {
 		return nil, err
 	}
-	m.reportLoss("auth/token/", "tokens and leases cannot be read; clients must log in again")
+	m.reportLoss("auth/token/", "tokens and leases cannot be read from the old server; clients must log in again")
 	slices.SortFunc(m.report.Mounts, func(a, b takeover.Mount) int { return strings.Compare(a.Path, b.Path) })
 	return m.report, nil
 }

@@ -80,7 +80,7 @@ func (m *mount) tuneBuiltin(ctx context.Context, apiPath string, entry, existing
 // enable enables and tunes a mount on the new server, as entry describes it. It reports whether the mount exists afterwards.
 func (m *mount) enable(ctx context.Context, apiPath string, entry, existing map[string]any) bool {
 	if _, known := mountLayouts[m.qualifiedType()]; !known {
-		m.reportLoss(m.path, "not copied: the type "+m.mountType+" is not built in. If it is a plugin, register it on the new server and import a snapshot")
+		m.reportLoss(m.path, "not copied: the type "+m.mountType+" is not built in. If it is a plugin, register it on the new server and import a snapshot of the old server")
 		return false
 	}
 	if existing != nil && asString(existing["type"]) != m.mountType {

@@ -63,7 +63,7 @@ func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 		}
 		if origin := issuer.Scheme + "://" + issuer.Host; origin != r.from.Address() {
 			data["issuer"] = origin
-			r.note(apiPath, "the copy keeps the issuer URL "+origin+", so that URL must point to the new server")
+			r.note(apiPath, "the copied provider keeps the issuer URL "+origin+", so that URL must point to the new server")
 		}
 	}
 }

@@ -123,7 +123,7 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 		r.replaced.Store(r.path+apiPath, true)
 	}
 	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // every sync repeats this alert, because only the last sync's report is printed
-		r.alert(apiPath, "it replaced a different policy with the same name on the new server. Check who uses this policy name, unless the replaced policy came from an earlier run of this command")
+		r.alert(apiPath, "on the new server, the copied policy replaced a different policy with the same name. If an earlier run of this command did not write the replaced policy, check who has this policy on the new server")
 	}
 	r.countObject("policies")
 	return true, nil

@@ -32,11 +32,11 @@ func (m *mount) removeSecret(ctx context.Context, apiPath string, copied syncSta
 	switch {
 	case err != nil:
 		m.saveState(apiPath, copied)
-		m.reportLoss(apiPath, "deleted on the old server, but cannot be read on the new server: "+summarizeError(err))
+		m.reportLoss(apiPath, "deleted on the old server, but not on the new server, because reading the copy failed: "+summarizeError(err))
 	case dstData == nil:
 	case m.modifiedSinceCopy(dstData, copied):
 		m.saveState(apiPath, copied)
-		m.reportLoss(apiPath, "deleted on the old server, but kept on the new server because it was modified there")
+		m.reportLoss(apiPath, "deleted on the old server, but kept on the new server because the copy was modified")
 	default:
 		m.remove(ctx, apiPath)
 	}

@@ -56,7 +56,7 @@ func (r *namespaceCopy) reportAll(ctx context.Context, apiPath, reason string) e
 	names, _, err := r.listSource(ctx, apiPath)
 	for i, name := range names {
 		if i == maxListedLosses {
-			r.reportLoss(apiPath, fmt.Sprintf("%d more objects at this path are not copied, for the same reason as the listed objects", len(names)-i))
+			r.reportLoss(apiPath, fmt.Sprintf("%d more objects at this path are not copied; the reason is the same as for the listed objects", len(names)-i))
 			break
 		}
 		r.reportLoss(apiPath+"/"+name, reason)

@@ -29,11 +29,11 @@ func checkLocalhost(ctx context.Context, r *run) {
 }
 
 func checkGlobWildcards(ctx context.Context, r *run) {
-	r.eachRole(ctx, "No role combines globs with wildcard certificates.", func(_, path string, role object) {
+	r.eachRole(ctx, "No role allows both glob domains and wildcard certificates.", func(_, path string, role object) {
 		domains := role.list("allowed_domains")
 		glob := slices.IndexFunc(domains, func(d string) bool { return strings.Contains(d, "*") })
 		if role["allow_glob_domains"] == true && role["allow_wildcard_certificates"] == true && glob >= 0 {
-			r.report(Warning, path, "The glob %s also allows wildcard certificates, for subdomains at any depth. Set allow_wildcard_certificates=false, or use allow_subdomains.", domains[glob])
+			r.report(Warning, path, "The glob %s lets this role issue wildcard certificates for subdomains at any depth. Set allow_wildcard_certificates=false, or use allow_subdomains.", domains[glob])
 		}
 	})
 }

@@ -43,7 +43,7 @@ func checkCacheHeaders(ctx context.Context, r *run) {
 	case tune.hasHeader("passthrough_request_headers", "If-Modified-Since") && tune.hasHeader("allowed_response_headers", "Last-Modified"):
 		r.report(OK, r.tunePath(), "The mount allows If-Modified-Since and Last-Modified.")
 	default:
-		r.report(Informational, r.tunePath(), "Vault does not resend an unchanged CRL if passthrough_request_headers has If-Modified-Since and allowed_response_headers has Last-Modified. "+
+		r.report(Informational, r.tunePath(), "To stop Vault from resending an unchanged CRL, add If-Modified-Since to passthrough_request_headers and Last-Modified to allowed_response_headers. "+
 			"Strongroom sends the CRL even if it is unchanged, so disable this check if your server is Strongroom.")
 	}
 }
@@ -81,7 +81,7 @@ func checkACME(ctx context.Context, r *run) {
 		if cluster, ok := r.read(ctx, r.at("config/cluster")); ok && strings.HasPrefix(cluster.text("path"), "https://") {
 			r.report(OK, path, "ACME is on, at %s/acme/directory.", cluster.text("path"))
 		} else if ok {
-			r.report(Warning, r.at("config/cluster"), "ACME is on, but its clients need HTTPS. At config/cluster, set the path parameter to this mount's https:// URL.")
+			r.report(Warning, r.at("config/cluster"), "ACME is on, but has no HTTPS URL, which ACME clients need. At config/cluster, set the path parameter to this mount's https:// URL.")
 		}
 	}
 }

@@ -152,7 +152,7 @@ func openRoot(ctx context.Context, store storage.Store) (call.Realm, error) {
 func completeMounts(ctx context.Context, c Config, mounts *mount.Manager) error {
 	if !c.Standby {
 		if err := mount.Complete(ctx, c.Store, namespace.RootID); err != nil {
-			return fmt.Errorf("active: complete the mount table: %w", err)
+			return fmt.Errorf("active: add missing system mounts to the mount table: %w", err)
 		}
 	}
 	_, err := mounts.Routing(ctx, storage.Begin(c.Store), namespace.RootID)

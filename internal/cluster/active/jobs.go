@@ -44,7 +44,7 @@ func (s *Session) storageJobs(c Config, root call.Realm, consumers *consumer.Reg
 		"delete the cubbyholes of expired and revoked tokens": s.SweepPersonal,
 		"count leases for quotas":                             s.Recount,
 		"count encryptions and rotate the encryption key":     c.Node.TendKey,
-		"delete expired reports of secret consumers":          consumers.Sweep,
+		"delete expired Kubernetes secret usage reports":      consumers.Sweep,
 		"tidy tokens": func(ctx context.Context) (int, error) { return root.Tokens.Tidy(ctx, c.Store) },
 	}
 }

@@ -49,7 +49,7 @@ func (k *Rekey) First(ctx context.Context, req RekeyRequest) (*sys.RekeyResult, 
 	case err != nil:
 		return nil, err
 	case !none:
-		return nil, engine.Invalidf("-first needs a cluster that is marked as having no recovery keys, and this cluster is not: rekey with the current keys, without -first. " +
+		return nil, engine.Invalidf("-first needs a cluster that is marked as having no recovery keys, but this cluster has no such mark: rekey with the current keys, without -first. " +
 			"If the cluster initialized itself under an earlier release, you cannot create recovery keys for it. In that case, move its data to a new cluster with \"vault operator export\" and \"vault operator import\"")
 	}
 	res, err := k.deal(ctx, m, r)

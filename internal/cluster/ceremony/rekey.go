@@ -242,7 +242,7 @@ func (k *Rekey) finish(ctx context.Context, m *member.Member, r *rekey) error {
 		return engine.Errorf(engine.Unavailable, "nothing was rekeyed, because the active node, the seal or the keyring changed before the new keys could be stored. The current key shares are still valid. Start again with %s", rekeyAgain)
 	case errors.Is(err, storage.ErrUnknownOutcome):
 		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node lost leadership while storing the new keys, so the rekey may or may not have taken effect. Do not seal or restart any node until you have confirmed that the current key shares " +
-			"are still valid. To test the shares, enter them in \"vault operator generate-root\". Then cancel that root token generation. Using \"rekey -init -verify\" avoids this risk"}
+			"are still valid. To test the shares, enter them in \"vault operator generate-root\". Then cancel that root token generation. To avoid a lockout next time, use \"rekey -init -verify\", which returns the new shares before they take effect"}
 	case err != nil:
 		return err
 	}

@@ -110,7 +110,7 @@ func checkRekey(ctx context.Context, m *member.Member, configured []seal.Named) 
 }
 
 func refuseRekey(err error) error {
-	return engine.Invalidf("nothing was rekeyed, and the current key shares stay valid. A rekey needs every enrolled seal, and one cannot be used: %v. Repair that seal, or use %s to change or remove it. Then start the rekey again", err, applyAgain)
+	return engine.Invalidf("nothing was rekeyed, and the current key shares stay valid. A rekey needs every enrolled seal, but one of them cannot be used: %v. Repair that seal, or use %s to change or remove it. Then start the rekey again", err, applyAgain)
 }
 
 // settleLimit is how long a ceremony waits for a leader if this node lost its role while

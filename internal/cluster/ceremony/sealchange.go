@@ -29,7 +29,7 @@ const (
 // Why a change was discarded before it was committed.
 const (
 	reasonReloaded = "the active node's seals were reconfigured after the plan was created"
-	reasonRewrite  = "the stored seals changed after the plan was created, because of a rekey, a migration or a new version of a seal's key"
+	reasonRewrite  = "after the plan was created, the stored seals were changed by a rekey, a migration or a new version of a seal's key"
 )
 
 // change is a change of seals in progress. Holders approve exactly this.
@@ -254,7 +254,7 @@ func (s *SealChange) finish(ctx context.Context, m *member.Member, c *change, he
 	}
 	switch {
 	case errors.Is(err, storage.ErrConflict):
-		return s.discard("the active node, the stored seals or the keyring changed before the new seals could be stored")
+		return s.discard("before the new seals could be stored, the active node changed, or the existing seals or the keyring were modified")
 	case errors.Is(err, storage.ErrUnknownOutcome):
 		s.drop()
 		return &engine.Error{Kind: engine.Internal, Err: err, Text: "the active node lost leadership while storing the seals, so the outcome is unknown: either the old or the new seals are enrolled. " +

@@ -87,7 +87,7 @@ func (p probe) tryCopy(ctx context.Context, c seal.Copy, configured []seal.Named
 	n := configured[i]
 	switch {
 	case n.PerNode && n.Key != c.Key:
-		return fmt.Errorf("the seal is configured with %q on that node, not %q", n.Key, c.Key)
+		return fmt.Errorf("the seal's configuration on that node is %q, but must be %q", n.Key, c.Key)
 	case n.PerNode:
 		_, err := seal.WrapChecked(ctx, n.Auto, secret.NewKey())
 		return err

@@ -206,7 +206,7 @@ func (r *Request) build(ctx context.Context, s *state) (*gateway.Request, bool, 
 	kept := map[string]any{"operation": string(op), "path": path, "token": q.Token, "data": m["data"]}
 	q.Beside = func(ctx context.Context, tx *storage.Tx, resp *gateway.Response) error {
 		if r.keep && resp.Lease != nil && resp.Lease.Completes { // the response would be stored without its secret
-			return engine.Invalidf("a later request cannot refer to this request's response, because the response is stored before its secret is issued: request the secret through the API instead")
+			return engine.Invalidf("a later request cannot refer to this response, because the response would be stored without its secret. The secret is issued only afterwards: request it through the API instead")
 		}
 		s, _, err := load(ctx, tx)
 		if err != nil {

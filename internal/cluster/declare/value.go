@@ -75,7 +75,7 @@ func parseSource(m map[string]any) (source, error) {
 	}
 	for key := range m {
 		if !slices.Contains(known, key) {
-			err = errors.Join(err, fmt.Errorf("eval_source = %q has no parameter %q", s.kind, key))
+			err = errors.Join(err, fmt.Errorf("eval_source = %q does not accept the parameter %q", s.kind, key))
 		}
 	}
 	return s, err
@@ -198,7 +198,7 @@ func selected(at any, src source) (any, error) {
 			}
 		}
 		if !ok {
-			return nil, fmt.Errorf("the %s (initialize %q, request %q) has no field %s", src.kind, src.stanza, src.request, strings.Join(src.selector, "."))
+			return nil, fmt.Errorf("the %s recorded for initialize %q, request %q has no field %s", src.kind, src.stanza, src.request, strings.Join(src.selector, "."))
 		}
 		at = next
 	}

@@ -59,7 +59,7 @@ func (v *Volume) Prepare(nodeID string) error {
 		}
 	}
 	if exists(v.files().Raft()) {
-		return engine.Invalidf("%s has Strongroom's data but no identity file; restore %s, or move that directory elsewhere and restart this node", v.Dir(), v.files().Identity())
+		return engine.Invalidf("the directory %s has Strongroom's data but no identity file; restore the file %s, or move the directory elsewhere and restart this node", v.Dir(), v.files().Identity())
 	}
 	if err := errors.Join(os.MkdirAll(v.Dir(), 0o700), cluster.SyncDir(v.root)); err != nil {
 		return fmt.Errorf("inplace: %w", err)

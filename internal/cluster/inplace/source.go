@@ -68,7 +68,7 @@ func checkSeal(vault seal.Config, auto seal.Auto) error {
 		return engine.Invalidf("nothing was imported: Vault uses unseal keys, but this server is configured with seal %q. Remove the seal stanza, run the import, and then migrate the seal", auto.Type())
 	case vault.Auto() && (auto == nil || auto.Type() != vault.Type):
 		return engine.Invalidf("nothing was imported: Vault uses seal %q, but this server does not. Copy Vault's seal stanza into this server's configuration. "+
-			"If Strongroom does not support that seal, migrate Vault to unseal keys first, or import a snapshot", vault.Type)
+			"If Strongroom does not support that seal, first migrate Vault to a Shamir seal, or import a snapshot", vault.Type)
 	case vault.Validate() != nil:
 		return engine.Invalidf("nothing was imported: Vault has no recovery keys that could authorize the import. Import a snapshot instead")
 	}

@@ -80,7 +80,7 @@ func (s *survey) check(lost []string) error {
 	}
 	for _, id := range lost {
 		if p, known := s.responses[id]; !known {
-			return engine.Invalidf("nothing was imported: the lost node %q is not a member of Vault's cluster", id)
+			return engine.Invalidf("nothing was imported: node %q was specified as lost, but is not a member of the Vault cluster", id)
 		} else if p.err == nil {
 			return engine.Invalidf("nothing was imported: node %q responds, so it is not lost. Run the command again without -lost-node for that node", id)
 		}
@@ -89,8 +89,8 @@ func (s *survey) check(lost []string) error {
 		risk, _ := s.assessDataLoss()
 		advice := "Start Strongroom on those nodes with their existing cluster addresses, and run the command again.\nIf those nodes are permanently lost and nobody has run the import on any of them"
 		if dataDiffers {
-			advice = "First run the command with Vault's latest keys on a node that responds. If that node accepts the keys, continue the import there.\n" +
-				"If only this node accepts the keys, and the nodes that do not respond are permanently lost"
+			advice = "First run the command with Vault's latest keys on another node that responds. If that node accepts the keys, continue the import there.\n" +
+				"If the keys work only on this node, and the nodes that do not respond are permanently lost"
 		}
 		return engine.Invalidf("nothing was imported, because these nodes may have newer data:\n%s\n%s, add %s. %s",
 			strings.Join(missing, "\n"), advice, strings.Join(flags, " "), risk)
@@ -105,9 +105,9 @@ func (p peer) blockingReason() string {
 	case errors.Is(p.err, errOtherProcess):
 		return "it still runs Vault or another process. Replace that process with Strongroom, and run the command again."
 	case errors.Is(p.err, errAlreadyMember):
-		return "it belongs to a Strongroom cluster, or is creating one. Unseal that node, then unseal this node to join the cluster. If this node has no retry_join, run \"vault operator raft join\" here first."
+		return "it belongs to a Strongroom cluster, or is creating one. Unseal that node, then unseal this node so that it joins that cluster. If this node has no retry_join, run \"vault operator raft join\" here first."
 	case p.status.Importing:
-		return "another import is running on that node. If that other import fails too, run the command again on one node only."
+		return "another import is running on that node. If both imports fail, run the command again on only one node."
 	case p.status.Stale:
 		return "it has out-of-date data from an earlier import. Run \"vault status\" on that node and follow the instructions."
 	}
@@ -134,7 +134,7 @@ func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
 	case unreadable && present < voters: // if all voters responded, they include the leader, whose vault.db has every acknowledged write
 		return fmt.Sprintf("Vault's Raft log cannot be read. Writes after Raft index %d may be lost, including revocations.", last), true
 	}
-	return fmt.Sprintf("%d of %d voters responded, so no write that Vault acknowledged is lost.", present, voters), false
+	return fmt.Sprintf("%d of %d voters responded. That is a majority, so no write that Vault acknowledged is lost.", present, voters), false
 }
 
 func (s *survey) sortedPeers() []peer {

@@ -161,7 +161,7 @@ func (v *Volume) Notice() *Notice {
 	switch r := v.lastRefusal.Load(); {
 	case v.stale && v.data == nil:
 		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s cannot be read. See the server log for the reason. This server will not serve its imported copy of that data, because the copy may be out of date. "+
-			"Stop any Vault that uses the directory and restart this server. If you no longer need Vault's files, delete all of them before the restart.", v.root)}
+			"Stop any Vault that uses the directory, then restart this server. If you no longer need Vault's files, delete all of them before the restart.", v.root)}
 	case v.stale:
 		return &Notice{Conflict, fmt.Sprintf("Vault's data in %s has changed since it was imported, so Strongroom's copy is out of date and is not served. "+
 			"Nodes that were added or replaced since the import may not detect that Vault's data has changed. Stop those nodes now, because they can serve outdated data. "+
@@ -188,12 +188,12 @@ func (v *Volume) CheckJoin(origin *member.Origin) error {
 	case v.stale || v.data == nil:
 		return v.Notice().Err()
 	case origin == nil || origin.Source != v.data.checkpoint.Source:
-		text = "This node will not join the cluster that invited it, because that cluster was not created by importing the Vault data in %s. " +
-			"To keep this node's data, run \"vault operator import -in-place\". To join that cluster, move Vault's files out of that directory and restart this node."
+		text = "This node will not join the cluster, because that cluster was not created by importing the Vault data in %s. " +
+			"To keep the Vault data, run \"vault operator import -in-place\". To join that cluster, move Vault's files out of the storage directory and restart this node."
 	case origin.Index < v.data.checkpoint.Index:
-		text = "This node will not join the cluster that invited it, because Vault's data in %s is newer than the data that the cluster imported. " +
+		text = "This node will not join the cluster, because Vault's data in %s is newer than the data that the cluster imported. " +
 			"To keep Vault's data, move the subdirectory \"strongroom\" out of the storage directory on every node. Then restart the nodes and run \"vault operator import -in-place\" again. " +
-			"To join that cluster and lose the newer writes, move Vault's files out of that directory and restart this node."
+			"To join that cluster and lose the newer writes, move Vault's files out of the storage directory and restart this node."
 	default:
 		v.lastRefusal.Store(nil)
 		return nil

@@ -217,7 +217,7 @@ func (j *Joiner) Seek(ctx context.Context) {
 		}
 	}
 	if inv := j.pending.Load(); inv != nil && j.node.Member() == nil {
-		j.config.Logger.Info("found the cluster to join: unseal this node to join it", "leader_api_addr", inv.target.LeaderAPIAddr)
+		j.config.Logger.Info("found the cluster to join: unseal this node so that it can join", "leader_api_addr", inv.target.LeaderAPIAddr)
 	}
 }
 
@@ -298,7 +298,7 @@ func (j *Joiner) VaultDataAt() string {
 // Enter enters the cluster of the invitation with the unseal key.
 func (j *Joiner) Enter(ctx context.Context, key seal.Key) (*member.Member, error) {
 	if !j.Look(ctx) { // a fresh challenge: the first has long run out
-		return nil, engine.Errorf(engine.Unavailable, "the cluster to join does not respond: check that its active node is unsealed and reachable at the address in retry_join or \"operator raft join\", then unseal again")
+		return nil, engine.Errorf(engine.Unavailable, "the cluster to join does not respond: check that its active node is unsealed and reachable. The address comes from retry_join or \"operator raft join\". Then unseal this node again")
 	}
 	inv := j.pending.Load()
 	joinKey := key.JoinKey()

@@ -228,9 +228,9 @@ func (d *Departure) resume() error {
 		return nil
 	}
 	if err := d.files.setAside(identity != nil); err != nil {
-		return fmt.Errorf("node: move aside the data from this node's previous membership: %w", err)
+		return fmt.Errorf("node: cannot move this node's old cluster data aside: %w", err)
 	}
-	d.logger.Info("this node left its cluster earlier and is joining again; its old data is kept", "folder", d.files.Path(asideFolder))
+	d.logger.Info("this node left its cluster earlier and is joining again; its old data was moved to a separate directory", "folder", d.files.Path(asideFolder))
 	return d.files.forgetIntention()
 }
 

@@ -63,7 +63,7 @@ func (f leavingFiles) loadIntention() (*intention, error) {
 	}
 	in, err := parseIntention(text)
 	if err != nil || in.NodeID != f.NodeID {
-		return nil, fmt.Errorf("node: %s is damaged or belongs to another node: delete the file, and this node will ask the cluster whether it is still a member", f.Path(leavingFile))
+		return nil, fmt.Errorf("node: %s is damaged or belongs to another node: delete the file. This node will then check its membership with the cluster", f.Path(leavingFile))
 	}
 	return in, nil
 }
@@ -91,14 +91,14 @@ func (f leavingFiles) saveIntention(in intention) error {
 	path := f.Path(leavingFile)
 	file, err := os.CreateTemp(f.Path(), leavingFile+".*") // mode 0600
 	if err != nil {
-		return fmt.Errorf("node: record that this node is leaving: %w", err)
+		return fmt.Errorf("node: cannot record that this node is leaving: %w", err)
 	}
 	_, err = file.Write(append(text, '\n'))
 	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
 		err = os.Rename(file.Name(), path)
 	}
 	if err != nil {
-		return fmt.Errorf("node: record that this node is leaving: %w", errors.Join(err, os.Remove(file.Name())))
+		return fmt.Errorf("node: cannot record that this node is leaving: %w", errors.Join(err, os.Remove(file.Name())))
 	}
 	return syncFolder(f.Path())
 }

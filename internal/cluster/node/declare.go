@@ -42,7 +42,7 @@ func (d *declaring) start(ctx context.Context, plan *declare.Plan, store storage
 			if err == nil || ctx.Err() != nil {
 				return
 			}
-			logger.Warn("the initialize stanzas were interrupted; trying again", "error", err)
+			logger.Warn("the server was interrupted while applying the initialize stanzas; trying again", "error", err)
 			if !wait.Pause(ctx, declareAgain, nil) {
 				return
 			}

@@ -97,10 +97,10 @@ func (f *founder) initialize(ctx context.Context, r InitRequest) (*InitResult, e
 		return nil, engine.Invalidf("Vault is already initialized")
 	}
 	if _, invited := f.joiner.Invitation(); invited || f.joiner.Look(ctx) {
-		return nil, engine.Invalidf("Vault is already initialized: a node in retry_join belongs to a cluster; unseal this node to join it")
+		return nil, engine.Invalidf("Vault is already initialized: a node in retry_join belongs to a cluster; unseal this node to join that cluster")
 	}
 	if address := f.joiner.VaultDataAt(); address != "" {
-		return nil, engine.Invalidf("Vault is already initialized: the node at %s has Vault's data. Run \"vault operator import -in-place\" there, then unseal this node", address)
+		return nil, engine.Invalidf("Vault is already initialized: the node at %s is waiting for an import because it has Vault's data. Run \"vault operator import -in-place\" there, then unseal this node", address)
 	}
 	if err := f.volume.Prepare(f.files.NodeID); err != nil {
 		return nil, err
@@ -306,7 +306,7 @@ const foundAfter = 10 * time.Second
 func (f *founder) alone(ctx context.Context) {
 	if !f.Founder {
 		if f.node.Member() == nil {
-			f.logger.Info("initialize stanzas: waiting for the first node in retry_join to create the cluster; every node must list the same node first")
+			f.logger.Info("initialize stanzas: waiting for the first node in retry_join to create the cluster; retry_join must start with the same node in every node's configuration")
 		}
 		return
 	}

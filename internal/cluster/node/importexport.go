@@ -164,7 +164,7 @@ func (s *Snapshots) packRecord(engineType string, record json.RawMessage) ([]byt
 	if r := s.types[engineType].Readable; r != nil {
 		return r.Pack(record)
 	}
-	return nil, fmt.Errorf("a %q mount does not support records in this format", engineType)
+	return nil, fmt.Errorf("a %q mount cannot convert this record from JSON to its storage format", engineType)
 }
 
 // initialKeyPrefixes returns the prefixes of the keys that exist in a new, unused cluster.

@@ -238,7 +238,7 @@ func checkSpooled(m *member.Member, file *os.File, force bool) (sealConfig seal.
 	})
 	if errors.Is(err, snapshot.ErrDamaged) {
 		if _, seek := file.Seek(0, io.SeekStart); seek == nil && snapshot.CheckOther(file) == nil {
-			return sealConfig, engine.Invalidf("this is a snapshot of Vault or OpenBao, which cannot be restored here; nothing was changed. Import it into a new cluster with \"vault operator import\"")
+			return sealConfig, engine.Invalidf("this is a snapshot of Vault or OpenBao, so it cannot be restored here; nothing was changed. Import it into a new cluster with \"vault operator import\"")
 		}
 		return sealConfig, engine.Invalidf("%v; nothing was changed", err)
 	}
@@ -259,7 +259,7 @@ func checkSeal(m *member.Member, c *snapshot.Checked) error {
 	case err != nil:
 		return err
 	case !bytes.Equal(sums, c.Sums):
-		return engine.Invalidf("the snapshot was altered after it was taken; nothing was changed")
+		return engine.Invalidf("the snapshot was altered after it was taken; nothing was changed in the cluster")
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func (s survey) checkNoData() error {
 	if len(s.withData) == 0 {
 		return nil
 	}
-	return engine.Invalidf("the node at %s is initialized, and a restore here would start a second cluster; nothing was changed. "+
+	return engine.Invalidf("the node at %s is already initialized, so a restore here would start a second cluster; nothing was changed. "+
 		"Unseal the existing cluster, and this node will join it. To discard that cluster's data, delete the data of every node and restart the nodes", strings.Join(s.withData, " and "))
 }
 

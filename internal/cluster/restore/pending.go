@@ -112,7 +112,7 @@ func (p *Pending) resume() error {
 	}
 	defer unlock()
 	if !exists(p.files.Identity()) {
-		p.logger.Warn("a restore was interrupted; this server is empty again")
+		p.logger.Warn("a restore was interrupted; removing its data, which leaves this server uninitialized")
 		return p.abort()
 	}
 	text, err := os.ReadFile(p.files.Path(recordFile))
@@ -140,7 +140,7 @@ func (p *Pending) lock() (unlock func(), err error) {
 	}
 	if err := syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); errors.Is(err, syscall.EWOULDBLOCK) {
 		file.Close()
-		return nil, fmt.Errorf("restore: another server is restoring a snapshot in %s: stop it, or use another path", p.files.Path())
+		return nil, fmt.Errorf("restore: another server is restoring a snapshot in %s: stop that server, or use another storage path", p.files.Path())
 	}
 	return func() { file.Close() }, nil
 }
@@ -168,7 +168,7 @@ func (p *Pending) abort() error {
 			return fmt.Errorf("restore: cannot remove %s", p.files.Identity())
 		}
 		if err := errors.Join(os.RemoveAll(p.files.Raft()), cluster.SyncDir(p.files.Path())); err != nil {
-			return fmt.Errorf("restore: remove the data of an incomplete restore: %w", err)
+			return fmt.Errorf("restore: cannot remove the data of an incomplete restore: %w", err)
 		}
 	}
 	return p.clear()

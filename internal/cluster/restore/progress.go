@@ -130,7 +130,7 @@ func (r *Restorer) AllowInit(ctx context.Context) error {
 		return nil
 	}
 	if r.hasCluster() { // not left to the caller, as the invitation may expire before it checks
-		return engine.Invalidf("Vault is already initialized: this server has found a cluster to join; unseal it")
+		return engine.Invalidf("Vault is already initialized: this server has found a cluster to join; unseal this server")
 	}
 	release, err := r.progress.selecting.Acquire(ctx)
 	if err != nil {

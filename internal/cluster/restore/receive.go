@@ -64,13 +64,13 @@ func check(s *spool, dir string) (*snapshot.Checked, error) {
 		return nil, err
 	}
 	if usage, err := vfs.Default.GetDiskUsage(dir); err == nil && meta.Size > (int64(usage.AvailBytes)-diskReserve)/copies {
-		return nil, engine.Invalidf("the snapshot has %d MiB of data, and a restore needs %d times that much free space, plus %d MiB, in the server's data directory; nothing was changed. Use a larger volume",
+		return nil, engine.Invalidf("the snapshot has %d MiB of data. The free space in the server's data directory must be at least %d times that size plus %d MiB; nothing was changed. Use a larger volume",
 			meta.Size>>20, copies, diskReserve>>20)
 	}
 	s.limit += meta.Size + meta.Size/100 + headLimit // gzip adds a little to data that does not compress
 	checked, err := snapshot.Check(io.MultiReader(io.NewSectionReader(s.file, 0, s.size), s), nil)
 	if errors.Is(err, snapshot.ErrDamaged) && meta.ServerVersion == "" {
-		return nil, engine.Invalidf("this looks like a snapshot of Vault or OpenBao, which cannot be restored here; nothing was changed. Import it into a new cluster with \"vault operator import\"")
+		return nil, engine.Invalidf("this looks like a snapshot of Vault or OpenBao, so it cannot be restored here; nothing was changed. Import it into a new cluster with \"vault operator import\"")
 	}
 	return checked, err
 }

@@ -88,13 +88,13 @@ func (r *Restorer) checkEmpty() error {
 		return engine.Invalidf("this server is already initialized; nothing was changed. To replace its data, unseal the server and send the restore request with a token")
 	}
 	if _, invited := c.Joiner.Invitation(); invited {
-		return engine.Invalidf("this server has found a cluster to join; nothing was changed. To join that cluster, unseal this server. To restore the snapshot there, send the request to that cluster with a token. If that cluster no longer exists, restart this server")
+		return engine.Invalidf("this server has found a cluster to join; nothing was changed. To join that cluster, unseal this server. To restore the snapshot into that cluster, send it the restore request with a token. If that cluster no longer exists, restart this server")
 	}
 	if notice := c.Volume.Notice(); notice != nil {
 		return engine.Invalidf("a snapshot cannot be restored over Vault's data. %s", notice.Text)
 	}
 	if c.Files.Dir != "" && exists(c.Files.Raft()) {
-		return engine.Invalidf("this server's data directory has Raft data but no identity file, or is being initialized; nothing was changed. If no initialization is running, move the subdirectory \"raft\" out of the data directory")
+		return engine.Invalidf("either this server is being initialized, or its data directory has Raft data but no identity file (node-identity.pem); nothing was changed. If no initialization is running, move the subdirectory \"raft\" out of the data directory")
 	}
 	return nil
 }
@@ -127,7 +127,7 @@ func (r *Restorer) Upload(ctx context.Context, body io.Reader) (warnings []strin
 		warnings = append(warnings, status.Text)
 	}
 	if n := len(peers.unknown); n > 0 {
-		warnings = append(warnings, fmt.Sprintf("%d of the nodes in retry_join did not confirm that they are empty. A node that still has data does not join this cluster, and may have newer data than the snapshot.", n))
+		warnings = append(warnings, fmt.Sprintf("%d of the nodes in retry_join did not confirm that they are empty. If a node still has data, it will not join this cluster, and its data may be newer than the snapshot.", n))
 	}
 	return warnings, nil
 }
@@ -219,7 +219,7 @@ func (r *Restorer) checkSeal(ctx context.Context, m *member.Member, rec *record)
 	case c.SharesUnseal():
 		return engine.Invalidf("none of this server's seals can decrypt the snapshot, which is sealed with %s; nothing was changed. To decrypt the snapshot with key shares, add seal \"shamir\" to the configuration", c.Describe())
 	default:
-		return engine.Invalidf("none of this server's seals can decrypt the snapshot, which is sealed with %s; nothing was changed. Configure one of the snapshot's seals. Check that the seal is reachable and has the key that was in use when the snapshot was taken. A TPM seal cannot decrypt a snapshot on a different server", c.Describe())
+		return engine.Invalidf("none of this server's seals can decrypt the snapshot, which is sealed with %s; nothing was changed. Configure one of the snapshot's seals. Check that the seal is reachable and has the key that was in use when the snapshot was taken. A TPM seal cannot decrypt a snapshot from another server", c.Describe())
 	}
 	root, err := key.Unwrap(ctx, c.Wrapped)
 	defer clear(root)

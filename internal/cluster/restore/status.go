@@ -53,5 +53,5 @@ func (r *Restorer) blockStatus() *Status {
 }
 
 func waitingText(reason string) string {
-	return "This server has a restore block, and is waiting for the restore: " + reason + ". The server's log has the details."
+	return "This server is configured with a restore block, and is waiting for the restore: " + reason + ". The server's log has the details."
 }

@@ -47,7 +47,7 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 		limit := longestAsk
 		if peer, err := u.unsealByPeers(ctx, m); err != nil && ctx.Err() == nil {
 			limit = longestDenied
-			say("a peer did not unseal this node; retrying periodically", "peer", peer, "error", err)
+			say("failed to unseal this node through a peer; retrying periodically", "peer", peer, "error", err)
 		}
 		next = time.Now().Add(wait)
 		wait = min(2*wait, limit)

@@ -42,7 +42,7 @@ func (u *Unsealer) migrate(ctx context.Context, m *member.Member, seals *Seals, 
 		}
 		switch {
 		case errors.Is(err, secret.ErrOpen):
-			u.logger.Error("the seal was not migrated, because the keys changed after they were entered on this node; restart the node and unseal with -migrate again", "error", err)
+			u.logger.Error("the seal was not migrated, because the key shares entered on this node are no longer current; restart the node and unseal with -migrate again", "error", err)
 			return
 		case err != nil && ctx.Err() == nil && !failed:
 			u.logger.Error("the seal cannot be migrated yet; trying again", "error", err)

@@ -24,7 +24,7 @@ const NodeKeysFile = "node-keys.json"
 
 const maxNodeKeysFile = 1 << 20
 
-var errNoNodeKey = errors.New("this node has not stored its key for this seal yet. Unseal the node once with key shares or another seal, and the node will store the key")
+var errNoNodeKey = errors.New("this node has no usable key for this seal yet. Unseal the node once with key shares or another seal, and the node will store the key")
 
 // nodeKeysRecord is the content of NodeKeysFile. Sealed is the wrapped node key.
 type nodeKeysRecord struct {
@@ -174,7 +174,7 @@ func (k *nodeKeys) write(ctx context.Context, n seal.Named, enrollment seal.Enro
 	if err := k.store(append(entries, seal.Copy{Name: enrolled.Name, Type: n.Type, Key: n.Key, Sealed: wrapped})); err != nil {
 		return fmt.Errorf("cannot store this node's key; check that the node's data directory is writable and has room: %w", err)
 	}
-	k.logger.Info("stored this node's key for a seal", "seal", n.Name, "type", n.Type)
+	k.logger.Info("stored this node's wrapped key for a per-node seal", "seal", n.Name, "type", n.Type)
 	return nil
 }
 
@@ -221,10 +221,10 @@ func (k *nodeKeys) prune(ctx context.Context, m *member.Member, removed bool) bo
 		}
 	}
 	if err := k.store(kept); err != nil {
-		k.logger.Warn("cannot delete this node's key for a seal that it no longer uses", "error", err)
+		k.logger.Warn("cannot delete this node's key for a seal that the node no longer uses", "error", err)
 		return true
 	}
-	k.logger.Info("deleted this node's key for a seal that it no longer uses")
+	k.logger.Info("deleted this node's key for a seal that the node no longer uses")
 	return true
 }
 

@@ -165,10 +165,10 @@ func readUnsealRequest(body io.Reader) (unsealRequest, error) {
 	}
 	var r unsealRequest
 	if len(text) > maxToken || json.Unmarshal(text, &r) != nil || r.Token == "" {
-		return unsealRequest{}, refuseUnseal("the request must be {\"token\": …} and at most %d bytes", maxToken)
+		return unsealRequest{}, refuseUnseal("the request must be {\"token\": …} and must not exceed %d bytes", maxToken)
 	}
 	if strings.ContainsFunc(r.Token, func(c rune) bool { return c <= ' ' || c > '~' }) {
-		return unsealRequest{}, refuseUnseal("the token is malformed: it contains spaces or control characters")
+		return unsealRequest{}, refuseUnseal("the token is malformed: it contains spaces, control characters or non-ASCII characters")
 	}
 	return r, nil
 }

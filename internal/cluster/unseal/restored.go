@@ -11,7 +11,7 @@ import (
 )
 
 // sharesReplaced is a warning because an auto seal keeps opening the cluster: nobody would try the shares until they are the last seal left.
-const sharesReplaced = " From now on, only the key shares that were valid when the snapshot was taken can unseal the cluster and open new snapshots. If you have rekeyed since the snapshot was taken, use those older shares to rekey again. " +
+const sharesReplaced = " From now on, only the key shares that were valid when the snapshot was taken can unseal the cluster and decrypt new snapshots. If you have rekeyed since the snapshot was taken, the restore undoes that rekey: use the older shares to rekey again. " +
 	"If the older shares are lost, move the data to a new cluster with \"vault operator export\" while this cluster is unsealed."
 
 // CheckRestore compares the seals of a snapshot with those of the running cluster, which a restore replaces too.
@@ -40,11 +40,11 @@ func (s *sealManager) CheckRestore(ctx context.Context, snapshot seal.Config, fo
 	case opens:
 		return differ + " One of this node's seals can unseal the restored data. To enroll the configured seals again, run \"vault operator seals apply\" with the snapshot's key shares." + shares, nil
 	case !several:
-		return fmt.Sprintf("%s After a restart, the cluster needs %s. You can then migrate the seal again.", differ, describeNeeds(snapshot)), nil
+		return fmt.Sprintf("%s After a restart, the cluster needs %s. You can then migrate to a different seal.", differ, describeNeeds(snapshot)), nil
 	case force:
 		return fmt.Sprintf("%s After a restart, the cluster needs %s. To keep the configured seals, run \"vault operator seals apply\" with the snapshot's key shares before any node restarts.", differ, describeNeeds(snapshot)), nil
 	}
-	return "", engine.Invalidf("none of this node's auto seals can decrypt the snapshot, so nothing was changed. After a restart, the cluster would need %s. "+
+	return "", engine.Invalidf("none of this node's auto seals can decrypt the snapshot, so nothing was changed. After a restore and a restart, the cluster would need %s. "+
 		"To restore the snapshot anyway, add -force. Then run \"vault operator seals apply\" with the snapshot's key shares before any node restarts", describeNeeds(snapshot))
 }
 
@@ -69,9 +69,9 @@ func describeNeeds(c seal.Config) string {
 	case c.Type == seal.Shamir:
 		return shares
 	case c.SharesUnseal():
-		return shares + ", or one of the seals " + c.Describe()
+		return shares + ", or one of these seals: " + c.Describe()
 	case c.Type == seal.Multi:
-		return "one of the seals " + c.Describe()
+		return "one of these seals: " + c.Describe()
 	}
-	return "the seal " + c.Describe() + " with the key that it had when the snapshot was taken"
+	return "the seal " + c.Describe() + " with the key that this seal used when the snapshot was taken"
 }

@@ -47,7 +47,7 @@ func (s *sealManager) rewrap(ctx context.Context, in *checkInput, n seal.Named, 
 		return err
 	}
 	if err := tx.Commit(ctx); err != nil {
-		return fmt.Errorf("node: store the unseal key under the seal's newest key: %w", err)
+		return fmt.Errorf("node: store the rewrapped unseal key: %w", err)
 	}
 	s.logger.Info("rewrapped the unseal key with the seal's newest key", "seal", n.Name)
 	return nil

@@ -55,7 +55,7 @@ func (s *rootKeyServer) serve(w http.ResponseWriter, r *http.Request) {
 		http.Error(w, err.Error(), http.StatusForbidden)
 	default:
 		s.logger.Error("cannot determine whether to unseal a peer", "node_id", id, "error", err)
-		http.Error(w, "cannot verify the requester's identity: see this node's log", http.StatusServiceUnavailable)
+		http.Error(w, "cannot verify the requester's identity: see the log of the node that sent this response", http.StatusServiceUnavailable)
 	}
 }
 

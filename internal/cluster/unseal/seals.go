@@ -90,7 +90,7 @@ func (s *Seals) opener(ctx context.Context, c seal.Config) (opener seal.Auto, mi
 	case is(old):
 		return old, true, nil
 	}
-	return nil, false, engine.Errorf(engine.Unavailable, "this cluster uses seal %[1]q, but this node is configured only for %[2]q: add a seal %[1]q stanza. To migrate away from that seal, set disabled = \"true\" in that stanza", c.Type, s.Type())
+	return nil, false, engine.Errorf(engine.Unavailable, "this cluster uses seal %[1]q, but this node is configured only for %[2]q: add a seal %[1]q stanza. To migrate away from the cluster's seal, also set disabled = \"true\" in the stanza that you add", c.Type, s.Type())
 }
 
 // Migrating is opener's second answer as far as it is known without asking.

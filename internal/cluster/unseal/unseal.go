@@ -152,7 +152,7 @@ func (u *Unsealer) Unseal(ctx context.Context, share []byte, source string, migr
 func (u *Unsealer) takeShare(ctx context.Context, share []byte, source string, migrate bool) (*member.Member, error) {
 	m := u.node.Member()
 	if m == nil && !u.joiner.Invited(ctx) {
-		return nil, engine.Invalidf("Vault is not initialized: run \"vault operator init\" on one node. If you initialize another node, add that node to this node's retry_join")
+		return nil, engine.Invalidf("Vault is not initialized: run \"vault operator init\" on one node. If you run it on a node other than this one, add that node to this node's retry_join")
 	}
 	if m != nil && !m.Barrier.Sealed() {
 		return nil, nil

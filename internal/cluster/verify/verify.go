@@ -56,7 +56,7 @@ func Open(ctx context.Context, file io.ReadSeeker) (*Snapshot, error) {
 		return nil, err
 	}
 	if json.Unmarshal(sealConfig, &s.Seal) != nil || s.Seal.Type == "" || s.Seal.SharesUnseal() && s.Seal.Validate() != nil || s.keyring == nil {
-		return nil, fmt.Errorf("%w: it has no valid seal and keyring", snapshot.ErrDamaged)
+		return nil, fmt.Errorf("%w: its seal configuration is missing or invalid, or its keyring is missing", snapshot.ErrDamaged)
 	}
 	s.Meta = checked.Meta
 	return s, nil

@@ -43,7 +43,7 @@ func CheckEnv(env []string) error {
 		case !ok || name == "" || strings.ContainsRune(entry, 0):
 			return engine.Invalidf("env: entry %d is not NAME=VALUE", i+1)
 		case strings.HasPrefix(name, "LD_") || strings.HasPrefix(name, "DYLD_") || name == "GCONV_PATH":
-			return engine.Invalidf("env: %s can make the plugin load code that its SHA-256 checksum does not cover: set this variable in a plugin block of the server's configuration", name)
+			return engine.Invalidf("env: %s can make the plugin load code that its SHA-256 checksum does not cover: set this variable in a plugin block of the server's configuration instead", name)
 		}
 	}
 	return nil

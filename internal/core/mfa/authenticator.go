@@ -54,7 +54,7 @@ func (g *Guard) SetUpAuthenticator(ctx context.Context, p Person, m Method, setu
 	encoding := base32.StdEncoding.WithPadding(base32.NoPadding)
 	key, err := encoding.DecodeString(setup.Secret)
 	if err != nil || int64(len(key)) != m.TOTP.KeySize || encoding.EncodeToString(key) != setup.Secret {
-		return engine.Invalidf("secret must be %d bytes in base32: omit it to have one generated", m.TOTP.KeySize)
+		return engine.Invalidf("secret must be %d bytes, encoded in base32; omit it to have one generated", m.TOTP.KeySize)
 	}
 	// The caller supplied this secret, so a wrong code is a typo and not a guess. The wrong code does not count towards the lockout.
 	s := m.TOTP.secretRecord(setup.Secret)
@@ -96,10 +96,10 @@ func (g *Guard) verifyCurrentCode(ctx context.Context, p Person, m Method, setup
 		return false, nil
 	}
 	if setup.CurrentCode == "" {
-		return false, engine.Invalidf("current_code is required: enter the code that your current app shows")
+		return false, engine.Invalidf("current_code is required: enter the code from your current authenticator app")
 	}
 	if proof.secret.Key == setup.Secret {
-		return false, engine.Invalidf("secret is the same as your current app's secret: omit the parameter to have a new secret generated")
+		return false, engine.Invalidf("secret: the value is the same as your current app's secret; omit this parameter to have a new secret generated")
 	}
 	return true, g.useCode(p, proof, setup.CurrentCode)
 }

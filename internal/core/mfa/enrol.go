@@ -17,7 +17,7 @@ type enroller struct {
 }
 
 var (
-	errNoSelfEnrol     = engine.Errorf(engine.Denied, "login MFA: this user cannot self-enrol in this method during this login: set enable_self_enrollment on the method, or ask an administrator")
+	errNoSelfEnrol     = engine.Errorf(engine.Denied, "login MFA: this login does not offer self-enrolment in this method: set enable_self_enrollment on the method, or ask an administrator")
 	errAlreadyEnrolled = engine.Errorf(engine.Denied, "login MFA: this user already has a second factor that this login accepts: an administrator can delete that factor with admin-destroy")
 )
 
@@ -45,7 +45,7 @@ func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) erro
 	if err != nil || len(enrolled) == 0 {
 		return err
 	}
-	return engine.Errorf(engine.Denied, "login MFA: this user already has a second factor (method %s): to add another, verify the existing one in the same request, or ask an administrator", methodIDs(enrolled))
+	return engine.Errorf(engine.Denied, "login MFA: this user already has a second factor (method %s): to add another, verify the existing factor in the same request, or ask an administrator", methodIDs(enrolled))
 }
 
 // enrol stores a factor after a new secret or passkey has been added to it. It calls mayEnrol in the transaction that stores the

@@ -186,7 +186,7 @@ func satisfy(n Constraint, codes Codes, verify func(m Method, code string) error
 	case denial != nil:
 		return "", denial
 	case n.Name == existingFactor:
-		return "", engine.Errorf(engine.Denied, "login MFA: this user already has a second factor (method %s): to add another, verify the existing one in the same request", n.Options[0].ID)
+		return "", engine.Errorf(engine.Denied, "login MFA: this user already has a second factor (method %s): to add another, verify the existing factor in the same request", n.Options[0].ID)
 	}
 	return "", engine.Errorf(engine.Denied, "login MFA: a code is missing for the enforcement %q", n.Name)
 }

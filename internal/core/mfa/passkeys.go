@@ -70,7 +70,7 @@ func (p Person) Challenge(ctx context.Context, m Method, constraints []Constrain
 			return nil, err
 		}
 	} else if !slices.ContainsFunc(constraints, func(n Constraint) bool { return n.option(m.ID) != nil }) {
-		return nil, engine.Invalidf("this login does not require a passkey for method %q", m.ID)
+		return nil, engine.Invalidf("this login does not require MFA method %q", m.ID)
 	}
 	f, err := p.passkeys(ctx, m)
 	if err != nil {

@@ -160,7 +160,7 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 	}
 	if len(conflicts) > 0 && !force {
 		return engine.Invalidf("several of these entities have a second factor for MFA method %s, but only one factor can be kept: "+
-			"delete the other factors with admin-destroy, or set force=true to keep the first factor found. The search starts with to_entity_id, then goes through from_entity_ids in order", methodIDs(conflicts))
+			"delete the other factors with admin-destroy, or set force=true to keep the first factor found. The merge checks to_entity_id first, then from_entity_ids in order", methodIDs(conflicts))
 	}
 	return nil
 }
@@ -175,7 +175,7 @@ func (p Person) CheckAliasMove(ctx context.Context, to *identity.Entity) error {
 	if targetMethods, err := (Person{p.Tx, p.Namespaces, to}).EnrolledMethods(ctx); err != nil || len(targetMethods) > 0 {
 		return err
 	}
-	return engine.Invalidf("the alias would lose its second factor: entity %s has one for MFA method %s, but entity %s has none. "+
+	return engine.Invalidf("the alias would lose its second factor: entity %s has a second factor for MFA method %s, but entity %s has none. "+
 		"Merge the two entities with identity/entity/merge. If the entities are different people, delete the alias and create it again", p.Entity.ID, methodIDs(sourceMethods), to.ID)
 }
 

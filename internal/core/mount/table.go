@@ -148,7 +148,7 @@ func CleanPath(path string) (string, error) {
 	}
 	for seg := range strings.SplitSeq(strings.TrimSuffix(clean, "/"), "/") {
 		if seg == "" || seg == "." || seg == ".." || strings.ContainsAny(seg, "*+") || strings.ContainsFunc(seg, unprintable) {
-			return "", engine.Invalidf("invalid mount path %q: each segment must be printable text without '*' or '+'", path)
+			return "", engine.Invalidf("invalid mount path %q: each segment must be printable text without '*' or '+', and cannot be empty, '.' or '..'", path)
 		}
 	}
 	return clean, nil

@@ -182,7 +182,7 @@ func (k *Key) Allows(clientID string) bool {
 // Sign returns a signed JWT with the given claims.
 func (k *Key) Sign(claims map[string]any) (string, error) {
 	if k.signer == nil {
-		return "", engine.Errorf(engine.Internal, "the key has no key pair")
+		return "", engine.Errorf(engine.Internal, "the OIDC key has no key pair to sign with")
 	}
 	payload, err := json.Marshal(claims)
 	if err != nil {

@@ -53,7 +53,7 @@ func ParseTemplate(text string) (*Template, error) {
 	}
 	t := &Template{}
 	if err := json.Unmarshal([]byte(marked), &t.claims); err != nil || t.claims == nil {
-		return nil, engine.Invalidf("the template must be a JSON object, and each {{parameter}} must be a whole value without quotes")
+		return nil, engine.Invalidf("the template must be a JSON object, and each {{parameter}} must stand alone as a JSON value, without quotes")
 	}
 	for _, name := range ReservedClaims() {
 		if _, taken := t.claims[name]; taken {

@@ -44,7 +44,7 @@ func (s *RelyingParty) Normalize() error {
 		}
 	}
 	if err := protocol.ValidateRPID(s.ID); err != nil || s.ID != "localhost" && !strings.Contains(s.ID, ".") {
-		return fmt.Errorf("the relying_party_id %q is not a domain name such as vault.example.com", s.ID)
+		return fmt.Errorf("the relying_party_id %q is not a domain name: use a name such as vault.example.com", s.ID)
 	}
 	if strings.TrimSpace(s.Name) == "" || len(s.Name) > 64 {
 		return errors.New("relying_party_name must be 1 to 64 bytes long")
@@ -61,7 +61,7 @@ func originHost(origin string) (string, error) {
 	case net.ParseIP(u.Hostname()) != nil:
 		return "", fmt.Errorf("the origin %s uses an IP address, but passkeys need a host name", origin)
 	case u.Scheme != "https" && (u.Scheme != "http" || u.Hostname() != "localhost"):
-		return "", fmt.Errorf("the origin %s must begin with https://: passkeys require TLS, except on localhost", origin)
+		return "", fmt.Errorf("the origin %s must use https: passkeys require TLS, except on localhost", origin)
 	}
 	return u.Hostname(), nil
 }

@@ -33,7 +33,7 @@ func newGrant(path string, auth *pluginwire.Auth) (*engine.Grant, error) {
 	g.Type, known = map[uint32]string{0: "", 1: "service", 2: "batch", 3: "service", 4: "batch"}[auth.TokenType]
 	switch {
 	case !known || g.Period < 0 || g.ExplicitMaxTTL < 0 || g.NumUses < 0:
-		return nil, engine.Errorf(engine.Upstream, "no token was issued, because the plugin asked for an unknown token type, or for a negative period, explicit max TTL or number of uses")
+		return nil, engine.Errorf(engine.Upstream, "no token was issued, because the plugin returned an unknown token type or a negative value (period, explicit max TTL or number of uses)")
 	case auth.Alias != nil && strings.TrimSpace(auth.Alias.Name) == "":
 		return nil, engine.Errorf(engine.Upstream, "no token was issued, because the plugin returned an alias without a name")
 	case auth.Alias != nil:

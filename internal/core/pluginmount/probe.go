@@ -56,7 +56,7 @@ func (h *Host) Try(ctx context.Context, e mount.Entry) error {
 		err = h.probe(ctx, id.Type, c, e, func(ctx context.Context, a *pluginhost.Attachment) error { return checkType(ctx, a, id) })
 	}
 	if err != nil {
-		return engine.Invalidf("the %s does not start: %v", id, err)
+		return engine.Invalidf("the %s failed to start: %v", id, err)
 	}
 	return nil
 }

@@ -107,7 +107,7 @@ func checkPath(path string) (string, error) {
 	path = strings.TrimPrefix(path, "/")
 	switch {
 	case path == "":
-		return "", fmt.Errorf("the path is empty; write \"*\" for every path")
+		return "", fmt.Errorf("the path is empty; write \"*\" to match all paths")
 	case strings.Contains(path, "+*"):
 		return "", fmt.Errorf("\"+*\" is not a valid pattern; end the path with \"+\" to match one segment, or with \"*\" to match any suffix")
 	}
@@ -187,7 +187,7 @@ func (r *Rule) set(it item) (err error) {
 	default:
 		err = fmt.Errorf("unknown key %q; the keys of a path block are capabilities, allowed_parameters, denied_parameters, required_parameters, min_wrapping_ttl, max_wrapping_ttl, subscribe_event_types, %s and policy", it.key, listFilterKey)
 		if it.val.kind == objectKind {
-			err = fmt.Errorf("%w (write exactly one quoted pattern between the word path and its block)", err)
+			err = fmt.Errorf("%w (write exactly one quoted pattern before the block, as in: path \"secret/*\" { ... })", err)
 		}
 	}
 	return err

@@ -78,7 +78,7 @@ func read(text string) (node, error) {
 }
 
 func tooDeep(line int) error {
-	return errAt(line, "braces and brackets are nested more than %d levels deep; a policy needs only path \"…\" { … } blocks that contain lists", maxDepth)
+	return errAt(line, "braces and brackets are nested more than %d levels deep; a policy needs only a few levels, as in path \"…\" { capabilities = […] }", maxDepth)
 }
 
 func readHCL(text string) (n node, err error) {

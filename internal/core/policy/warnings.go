@@ -19,9 +19,9 @@ func (p *Policy) Warnings() []string {
 		if !strings.Contains(strings.TrimSuffix(pattern, "*"), "*") {
 			continue
 		}
-		effect := "does not grant or restrict access to paths that have other text in place of the \"*\""
+		effect := "does not grant or restrict access to paths that would match only if that \"*\" were a wildcard"
 		if r.Capabilities&Deny != 0 {
-			effect = "does NOT deny paths that have other text in place of the \"*\". Other rules still decide access to those paths"
+			effect = "does NOT deny paths that would match only if that \"*\" were a wildcard. Other rules still decide access to those paths"
 		}
 		warnings = append(warnings, fmt.Sprintf(`line %d: path %q: "*" is a wildcard only at the end of a path. Elsewhere it matches only the character "*". This rule %s. Use "+" to match one whole segment`,
 			r.Line, r.Path, effect))

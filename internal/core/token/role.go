@@ -26,11 +26,11 @@ type Role struct {
 	AllowedEntityAliases   []string `json:"allowed_entity_aliases,omitempty" help:"Entity aliases that tokens may be created for."`
 	Orphan                 bool     `json:"orphan,omitempty" help:"Tokens have no parent."`
 	Renewable              bool     `json:"renewable" default:"true" help:"Tokens can be renewed."`
-	PathSuffix             string   `json:"path_suffix,omitempty" help:"Suffix of the tokens' creation path, as in auth/token/create/ROLE/SUFFIX. One request can then revoke all of this role's tokens that have the suffix."`
+	PathSuffix             string   `json:"path_suffix,omitempty" help:"Suffix of the tokens' creation path, as in auth/token/create/ROLE/SUFFIX. You can revoke all tokens created under that path with sys/leases/revoke-prefix."`
 	BoundCIDRs             []string `json:"bound_cidrs,omitempty" param:"token_bound_cidrs" old:"bound_cidrs" help:"Networks that may use the tokens, in CIDR notation. If empty, each new token inherits the bound CIDRs of the token that requested it."`
 	ExplicitMaxTTL         int64    `json:"explicit_max_ttl,omitempty" param:"token_explicit_max_ttl,seconds" old:"explicit_max_ttl" help:"Hard limit on a token's lifetime. 0 sets no limit."`
 	Period                 int64    `json:"period,omitempty" param:"token_period,seconds" old:"period" help:"Makes tokens periodic: each renewal resets the lifetime to this duration."`
-	NumUses                int64    `json:"num_uses,omitempty" param:"token_num_uses" help:"Number of requests that a token allows. 0 is unlimited."`
+	NumUses                int64    `json:"num_uses,omitempty" param:"token_num_uses" help:"Number of times a token can be used. 0 is unlimited."`
 	NoDefaultPolicy        bool     `json:"no_default_policy,omitempty" param:"token_no_default_policy" help:"Do not add the policy \"default\"."`
 	Type                   string   `json:"type" param:"token_type" help:"Token type: service or batch. With default-service or default-batch, the request that creates a token can choose either type."`
 

@@ -37,7 +37,7 @@ func (s *Spec) AcquireSlot(ctx context.Context) (done func(), err error) {
 	case s.slots <- struct{}{}:
 		return func() { <-s.slots }, nil
 	case <-ctx.Done():
-		return nil, errors.New("the server is not responding: other volumes are also waiting for a response")
+		return nil, errors.New("the server is not responding: this volume was queued behind other volumes that are still waiting for a response")
 	}
 }
 

@@ -119,7 +119,7 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	s := defaults
 	for name := range serverParameters(&s.Server) {
 		if attributes[name] != "" {
-			return s, fmt.Errorf("%s cannot be set in a pod: the server is configured when the driver is installed", name)
+			return s, fmt.Errorf("%s cannot be set in a pod: the administrator configures the server connection when installing the driver", name)
 		}
 	}
 	unrecognized, err := checkUnknown(attributes, []string{roleName, objects, namespace, authMount, kubeMount, secretPath})

@@ -136,7 +136,7 @@ func (n *annotationSet) check() error {
 			n.fail(key, "the annotation must end with the name of a secret: use %s-NAME", key)
 		default:
 			name := strings.TrimPrefix(key, families()[index]+"-")
-			n.fail(key, "there is no secret %q: add %sagent-inject-secret-%s", name, Prefix, name)
+			n.fail(key, "there is no secret %q in the annotations: add %sagent-inject-secret-%s", name, Prefix, name)
 		}
 	}
 	// The init container and the sidecar are built from the same annotations, so an error can be recorded twice.

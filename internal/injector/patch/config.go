@@ -64,9 +64,9 @@ func (d *builder) cache() object {
 	case revokesOnShutdown(n):
 		reason = "agent-revoke-on-shutdown turns the persistent cache off"
 	case n.get("auth-type") != "kubernetes" && !n.getBool("agent-cache-enable"):
-		reason = "the persistent cache needs agent-cache-enable unless auth-type is kubernetes"
+		reason = "the persistent cache is off, because auth-type is not kubernetes and agent-cache-enable is not true"
 	case d.tokenPath == "":
-		reason = "the persistent cache is encrypted with a service account token, and the pod has none"
+		reason = "the pod has no service account token, which is needed to encrypt the persistent cache"
 	default:
 		return object{"persist": object{
 			"type": "kubernetes", "path": home + "/cache", "service_account_token_file": d.tokenPath, "keep_after_import": true, "exit_on_err": exit,

@@ -34,7 +34,7 @@ done`
 // still shutting down. If the agent fails and the application shares the agent's token, the script does not revoke the token.
 func revokeScript(shared bool) string {
 	script := writeConfig + `
-rm -f ` + tokenFile + ` # the init container's token is not this agent's to revoke
+rm -f ` + tokenFile + ` # so that this script does not revoke the init container's token
 ` + agentLine + ` &
 trap "stopped=true; kill $! || true" TERM
 code=0
@@ -97,9 +97,9 @@ func (d *builder) warnOfConfigMapConflicts() {
 		switch {
 		case !n.read[name] || before[name] || name == "secret-volume-path":
 		case strings.HasPrefix(name, "agent-inject-secret-") || strings.HasPrefix(name, "agent-inject-template-"):
-			n.fail(name, "conflicts with %sagent-configmap, because the templates must then come from the ConfigMap: remove one of the two annotations", Prefix)
+			n.fail(name, "conflicts with %sagent-configmap, which requires the templates to come from the ConfigMap: remove one of the two annotations", Prefix)
 		default:
-			n.warn(name, "has no effect: the ConfigMap in %sagent-configmap takes precedence", Prefix)
+			n.warn(name, "has no effect: the ConfigMap named in %sagent-configmap takes precedence", Prefix)
 		}
 	}
 }

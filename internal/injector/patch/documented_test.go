@@ -161,19 +161,19 @@ func TestDocumentedAnnotations(t *testing.T) {
 // If one annotation cancels the effect of another, a warning names the annotation that has no effect.
 func TestCancelledAnnotationsWarn(t *testing.T) {
 	for want, a := range map[string]annotations{
-		"agent-cache-exit-on-err has no effect: agent-revoke-on-shutdown":                                       {"agent-cache-exit-on-err": "true", "agent-revoke-on-shutdown": "true"},
-		"agent-cache-exit-on-err has no effect: the persistent cache needs agent-cache-enable unless auth-type": {"agent-cache-exit-on-err": "true", "auth-type": "cert"},
-		"agent-cache-listener-port has no effect":                                                               {"agent-cache-listener-port": "8100"},
-		"agent-cache-enable has no effect":                                                                      {"agent-cache-enable": "true", "agent-pre-populate-only": "true"},
-		"agent-revoke-on-shutdown has no effect: agent-pre-populate-only":                                       {"agent-revoke-on-shutdown": "true", "agent-revoke-grace": "1", "agent-pre-populate-only": "true"},
-		"agent-revoke-on-shutdown has no effect: with auth-type token_file, the agent does not":                 {"agent-revoke-on-shutdown": "true", "auth-type": "token_file", "auth-config-token-file-path": "/t", "role": omitted},
-		"agent-json-patch has no effect":                                                                        {"agent-json-patch": "[]", "agent-pre-populate-only": "true"},
-		"agent-init-json-patch has no effect":                                                                   {"agent-init-json-patch": "[]", "agent-pre-populate": "false"},
-		"agent-run-as-user has no effect":                                                                       {"agent-run-as-user": "7", "agent-set-security-context": "false"},
-		"ca-key has no effect":                                                                                  {"ca-key": "/a", "ca-cert": "/b"},
-		"role has no effect: auth-config-role":                                                                  {"auth-config-role": "other"},
-		"role has no effect: the auth method approle":                                                           {"auth-type": "approle", "auth-config-role-id-file-path": "/id"},
-		"agent-cache-enable lets all containers use the agent's token":                                          {"agent-cache-enable": "true", "agent-inject-containers": "app"},
+		"agent-cache-exit-on-err has no effect: agent-revoke-on-shutdown":                                                                            {"agent-cache-exit-on-err": "true", "agent-revoke-on-shutdown": "true"},
+		"agent-cache-exit-on-err has no effect: the persistent cache is off, because auth-type is not kubernetes and agent-cache-enable is not true": {"agent-cache-exit-on-err": "true", "auth-type": "cert"},
+		"agent-cache-listener-port has no effect":                                                                                                    {"agent-cache-listener-port": "8100"},
+		"agent-cache-enable has no effect":                                                                                                           {"agent-cache-enable": "true", "agent-pre-populate-only": "true"},
+		"agent-revoke-on-shutdown has no effect: agent-pre-populate-only":                                                                            {"agent-revoke-on-shutdown": "true", "agent-revoke-grace": "1", "agent-pre-populate-only": "true"},
+		"agent-revoke-on-shutdown has no effect: with auth-type token_file, the agent does not":                                                      {"agent-revoke-on-shutdown": "true", "auth-type": "token_file", "auth-config-token-file-path": "/t", "role": omitted},
+		"agent-json-patch has no effect":                                                                                                             {"agent-json-patch": "[]", "agent-pre-populate-only": "true"},
+		"agent-init-json-patch has no effect":                                                                                                        {"agent-init-json-patch": "[]", "agent-pre-populate": "false"},
+		"agent-run-as-user has no effect":                                                                                                            {"agent-run-as-user": "7", "agent-set-security-context": "false"},
+		"ca-key has no effect":                                                                                                                       {"ca-key": "/a", "ca-cert": "/b"},
+		"role has no effect: auth-config-role":                                                                                                       {"auth-config-role": "other"},
+		"role has no effect: the auth method approle":                                                                                                {"auth-type": "approle", "auth-config-role-id-file-path": "/id"},
+		"agent-cache-enable lets all containers use the agent's token":                                                                               {"agent-cache-enable": "true", "agent-inject-containers": "app"},
 	} {
 		if _, warnings := describe(t, cluster(true), a); len(warnings) != 1 || !strings.HasPrefix(warnings[0], Prefix+want) {
 			t.Errorf("%v: got %q, want %s", a, warnings, want)

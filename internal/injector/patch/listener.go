@@ -44,11 +44,11 @@ func useAutoAuthToken(n *annotationSet, p *pod, cache bool) string {
 		return value
 	}
 	if p.Spec.HostNetwork {
-		n.warn("agent-cache-enable", "starts the listener, but the agent will not add its token to forwarded requests. With hostNetwork, every process on the node could use that token. Set %s to true or false", annotation)
+		n.warn("agent-cache-enable", "starts the listener, but the agent will not add its token to forwarded requests. The pod uses hostNetwork, so adding the token would let every process on the node use it. Set %s to true or false", annotation)
 		return ""
 	}
 	if len(n.getList("agent-inject-containers")) > 0 {
-		n.warn("agent-cache-enable", "lets all containers use the agent's token, including containers that agent-inject-containers does not list. Set %s to true or false", annotation)
+		n.warn("agent-cache-enable", "lets all containers use the agent's token, including containers that agent-inject-containers does not list. Set %s to false to prevent this, or to true to silence this warning", annotation)
 	}
 	return "true"
 }

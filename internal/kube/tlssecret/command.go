@@ -16,14 +16,14 @@ import (
 
 const usage = `Usage: strongroom tls ensure -secret=NAME [options]
 
-  Creates and renews a TLS certificate for servers in Kubernetes, and the CA that signs it. The command changes nothing while the
-  certificate is valid:
+  Creates and renews a TLS certificate for servers in Kubernetes, and the CA that signs it. If everything is up to date, the
+  command changes nothing:
 
       $ strongroom tls ensure -secret=vault-tls -namespace=vault -dns-name=vault.vault.svc \
             -dns-name='*.vault-internal' -ip-address=127.0.0.1
 
   The Secret NAME, of type kubernetes.io/tls, contains tls.crt, tls.key and ca.crt. Clients must trust the CAs in ca.crt. The Secret NAME-ca
-  contains the CA and its key; only this command needs that Secret. Servers load each new certificate from the mounted Secret NAME.
+  contains the CA and its key; only this command needs that Secret. Servers mount the Secret NAME and load each new certificate from it.
 
   A new certificate is created when the old one expires within -renew-before, when the names change, or when you pass -force. The CA is
   valid ten times as long as a certificate. A new CA is added to ca.crt first, and issues certificates only after -renew-before has
@@ -67,7 +67,7 @@ func parseFlags(args []string, help io.Writer) (r Request, kubeconfig string, er
 	flags := flag.NewFlagSet("tls ensure", flag.ContinueOnError)
 	flags.SetOutput(io.Discard) // the error goes to the caller alone
 	flags.StringVar(&r.Name, "secret", "", "`name` of the certificate's Secret; the CA is stored in the Secret NAME-ca")
-	flags.StringVar(&r.Namespace, "namespace", "", "`namespace` of the Secrets; defaults to the namespace of the pod or the kubeconfig")
+	flags.StringVar(&r.Namespace, "namespace", "", "`namespace` of the Secrets; defaults to the namespace of the pod or of the kubeconfig context")
 	flags.Func("dns-name", "DNS `name` for the certificate, or a comma-separated list; may be repeated", func(s string) error {
 		for name := range strings.SplitSeq(s, ",") {
 			if name = strings.TrimSpace(name); name != "" {

@@ -111,7 +111,7 @@ func (o *Options) permits(s Spec) error {
 	raw, err := strconv.ParseBool(s.Options["log_raw"])
 	switch {
 	case s.Type != "file" || len(o.Folders) == 0 || raw || err != nil && s.Options["log_raw"] != "":
-		return invalidf("cannot enable audit device via API: the API allows only file devices without log_raw, unless the server's configuration sets unsafe_allow_api_audit_creation = true. Declare this device in the configuration: audit %q %q { … }",
+		return invalidf("cannot enable audit device via API: by default, the API allows only file devices and refuses log_raw. The server setting unsafe_allow_api_audit_creation = true lifts these limits. Declare this device in the configuration: audit %q %q { … }",
 			s.Type, strings.TrimSuffix(s.Path, "/"))
 	case o.folderOf(path) == "":
 		return invalidf("cannot enable audit device via API: file_path must be in %s, as set by audit_directories in the server's configuration; choose a file there, or change that setting", strings.Join(o.Folders, " or "))

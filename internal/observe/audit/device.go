@@ -90,7 +90,7 @@ func (d *device) submit(record []byte, first int) (*batch, <-chan struct{}, erro
 	case d.closed:
 		return nil, nil, errClosed
 	case !d.began.IsZero() && time.Since(d.began) > d.settings.timeout:
-		return nil, nil, fmt.Errorf("the device has not finished a write for %v", time.Since(d.began).Truncate(time.Second))
+		return nil, nil, fmt.Errorf("a write to the device has been stuck for %v", time.Since(d.began).Truncate(time.Second))
 	case d.pending != nil && len(d.pending.records)+len(record) > maxPending:
 		if d.room == nil {
 			d.room = make(chan struct{})
@@ -149,7 +149,7 @@ func (d *device) wait(ctx context.Context, h *handed, begun time.Time) error {
 		select {
 		case <-h.room:
 		case <-timer.C:
-			return fmt.Errorf("more than %d bytes have been waiting to be written for %v", maxPending, d.settings.timeout)
+			return fmt.Errorf("the device's write queue (%d bytes) is still full after %v", maxPending, d.settings.timeout)
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -192,7 +192,7 @@ func (f *file) accept(opened *os.File, mode fs.FileMode) error {
 		return errors.New("file_path is an executable file: choose another file")
 	case f.trusted:
 	case !f.plain:
-		return errors.New("file_path is not a regular file; only a device that is declared in the server's configuration may use other file types")
+		return errors.New("file_path is not a regular file; only an audit device that is declared in the server's configuration may use other file types")
 	default:
 		if err := looksLikeLog(f.path, info.Size()); err != nil {
 			return err
@@ -215,7 +215,7 @@ func looksLikeLog(path string, size int64) error {
 	}
 	in, err := os.Open(path)
 	if err != nil {
-		return fmt.Errorf("file_path is not empty, and its content cannot be read: %w", cause(err))
+		return fmt.Errorf("file_path names a non-empty file that cannot be read: %w", cause(err))
 	}
 	defer in.Close()
 	head := make([]byte, 512)
@@ -228,7 +228,7 @@ func looksLikeLog(path string, size int64) error {
 			return nil
 		}
 	}
-	return errors.New("file_path contains data that is not an audit log: choose another file")
+	return errors.New("file_path names an existing file that is not an audit log: choose another file")
 }
 
 func (f *file) write(records []byte, _ []int, _ time.Time) error {

@@ -20,7 +20,7 @@ const (
 
 // Report is the last hour of a cluster. Each list has one value for each interval, oldest first; null means no data.
 type Report struct {
-	Start        int64        `json:"start" help:"End of the first interval, in Unix seconds."`
+	Start        int64        `json:"start" help:"Timestamp of the first interval, in Unix seconds. An interval's timestamp marks its end."`
 	Interval     int64        `json:"interval" help:"Seconds."`
 	Requests     []*uint64    `json:"requests" help:"Requests that finished in the interval, summed over all nodes that have data for that interval."`
 	Denied       []*uint64    `json:"denied" help:"Responses with status 403."`

@@ -33,11 +33,11 @@ func Routes(decodePolicy func(string) string) []engine.Route {
 			Fields: append(queryFields(), limit), Answers: engine.Answers{engine.Read: accessreport.Who{}}, Read: scans.run(who),
 		},
 		{
-			Path: "access/explain-self", Help: "Explain why the calling token is allowed or denied a request.", Self: true, AnyNode: true,
+			Path: "access/explain-self", Help: "Explain why a request is allowed or denied for the calling token.", Self: true, AnyNode: true,
 			Fields: queryFields(), Answers: engine.Answers{engine.Read: accessreport.Explanation{}}, Read: call.Handle(explainSelf),
 		},
 		{
-			Path: "access/explain", Help: "Explain why a token or a role is allowed or denied a request.", Sudo: true,
+			Path: "access/explain", Help: "Explain why a request is allowed or denied for a token or a role.", Sudo: true,
 			Fields: append(queryFields(),
 				engine.Field{Name: "token", Help: "The token to check."},
 				engine.Field{Name: "accessor", Help: "Accessor of the token to check."},
@@ -49,7 +49,7 @@ func Routes(decodePolicy func(string) string) []engine.Route {
 			Fields: []engine.Field{
 				{Name: "name", Type: engine.Name, Help: "Name of the policy."},
 				{Name: "policy", Help: "The new rules, in HCL or JSON."},
-				{Name: "secrets", Type: engine.Int, Default: int64(defaultSecrets), Help: "Maximum number of secrets to list for each change. A change is one action that a role, group, entity or token would gain or lose."},
+				{Name: "secrets", Type: engine.Int, Default: int64(defaultSecrets), Help: "Maximum number of secrets to list for each change. A change is one permission, such as read or list, that a role, group, entity or token would gain or lose."},
 				limit,
 			},
 			Answers: engine.Answers{engine.Update: accessreport.DryRun{}},

@@ -131,7 +131,7 @@ func (k *checker) solve(ctx context.Context, p *policy.Policy) []policy.Bindings
 		solutions, complete := r.Solve(k.target.Operation, k.path())
 		if all = append(all, solutions...); !complete || len(all) > defaultLimit {
 			all = all[:min(len(all), defaultLimit)]
-			k.warn("The templates of the policy " + p.Name + " match the path for too many combinations of values, so the report omits some. All existing entities and tokens were still checked.")
+			k.warn("In the policy " + p.Name + ", too many combinations of template values match the path, so the report omits some combinations. All existing entities and tokens were still checked.")
 		}
 	}
 	k.solutions[p] = all

@@ -142,7 +142,7 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 		}
 	}
 	if d.dependsOnEntity(d.policies.pick(names)) {
-		d.warn("Templated rules were checked for existing entities, and for the aliases that logins with each role would create. New entities and groups may match these rules too.")
+		d.warn("Templated rules were checked against existing entities, and against the aliases that each role's future logins would create. New entities and groups may match these rules too.")
 	}
 	changes, err := d.changesOf(ctx, h)
 	if err != nil || len(changes) == 0 {

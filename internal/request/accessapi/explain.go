@@ -117,7 +117,7 @@ func (e *explainer) explainVerdict(grants []accessreport.Grant) {
 	case len(grants) > 0:
 		g := grants[0]
 		e.out.Rules, e.out.Conditions = g.Rules, g.Conditions
-		e.out.Summary = fmt.Sprintf("The role alone does not guarantee access. The matching policy rule applies only %s. Log in with the role, then check the token that you get.", strings.Join(g.Phrases(), " and "))
+		e.out.Summary = fmt.Sprintf("The role alone does not guarantee access. The matching policy rule applies only %s. Log in with the role, then repeat this check with the new token.", strings.Join(g.Phrases(), " and "))
 	case e.holder.token != nil && e.holder.token.Wraps:
 		e.out.Summary = `This is a wrapping token. Run "vault unwrap" to get what it wraps.`
 	default:
@@ -171,7 +171,7 @@ func (e *explainer) explainDenial() {
 	case !e.suffices(rule):
 		e.out.Summary = fmt.Sprintf("The rule %q has the %s capability, but this path also needs sudo.", rule.Path, op)
 	default:
-		e.out.Summary = fmt.Sprintf(`The rule %q has the %s capability, but a templated rule overrides that rule. The template's value is empty or contains "/", "*" or "+".`, rule.Path, op)
+		e.out.Summary = fmt.Sprintf(`The rule %q has the %s capability, but a templated rule overrides that rule. The templated rule uses an identity value that is empty or contains "/", "*", "+" or a control character.`, rule.Path, op)
 	}
 	if rule != nil {
 		e.out.Rules = e.show(rule)

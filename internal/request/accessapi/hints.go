@@ -67,7 +67,7 @@ func (e *explainer) hintAtKV(mount, path string) {
 			r = misplacedAt("data/" + name)
 		}
 		if r != nil {
-			advice += fmt.Sprintf(" That capability has no effect in the rule %q.", r.Path)
+			advice += fmt.Sprintf(" The rule %q grants that capability on the wrong path, where it has no effect.", r.Path)
 		}
 		e.hint("missing_list", r, "%s", advice)
 	case section != "":
@@ -125,7 +125,7 @@ func (e *explainer) hintAtNearest(rules []policy.Rule, path string) {
 	e.hint("nearest_rule", nearest, "The nearest rule is %q.%s", nearest.Path, advice)
 }
 
-const literalStarAdvice = `A "*" is a wildcard only at the end: use "+" for one segment.`
+const literalStarAdvice = `A "*" is a wildcard only at the end of a path: use "+" to match one segment.`
 
 func hasLiteralStar(r *policy.Rule) bool {
 	return strings.Contains(strings.TrimSuffix(r.Pattern(), "*"), "*")
@@ -172,7 +172,7 @@ func (e *explainer) hintAtTemplate(p *policy.Policy, r policy.Rule, path string)
 			reason = fmt.Sprintf("it expands to %q", filled)
 		}
 	} else if e.holder.Kind == accessreport.Role {
-		reason = "no login with this role supplies the values that the template needs, or another rule overrides the templated rule"
+		reason = "either this role's logins do not supply the template's values, or another rule takes precedence"
 	}
 	if accessor := e.unknownAccessor(&r); accessor != "" && !e.holder.self {
 		reason = "no auth method has the accessor " + accessor

@@ -22,8 +22,8 @@ const (
 
 func queryFields() []engine.Field {
 	return []engine.Field{
-		{Name: "path", Required: true, Help: "Either an API path, or a secret's path in the form that the vault kv commands take, such as secret/app."},
-		{Name: "capability", Help: "One of " + capabilities + ". The default is read, or list for a path that ends in a slash."},
+		{Name: "path", Required: true, Help: "Either an API path, or a secret's path as you would pass it to vault kv, such as secret/app."},
+		{Name: "capability", Help: "One of " + capabilities + ". The default is list if the path ends in a slash, and read otherwise."},
 		{Name: "path_type", Help: `How to interpret a KV version 2 path. "kv" inserts data/ or metadata/ after the mount, and "api" uses the path as given. By default, data/ or metadata/ is inserted only where it is missing.`},
 	}
 }
@@ -76,7 +76,7 @@ func readQueryFields(d engine.Data) (op engine.Operation, path string, err error
 	case len(path) > maxPath || strings.ContainsFunc(path, unicode.IsControl):
 		return "", "", engine.Invalidf("path must have at most %d bytes, and no control characters", maxPath)
 	case slices.ContainsFunc(segments, func(s string) bool { return s == "" || s == "." || s == ".." }):
-		return "", "", engine.Invalidf(`path must not have an empty, "." or ".." segment: name a secret, such as secret/app`)
+		return "", "", engine.Invalidf(`path segments must not be empty, "." or "..": give a secret's path, such as secret/app`)
 	case !slices.Contains(strings.Split(capabilities, ", "), string(op)):
 		return "", "", engine.Invalidf("capability must be one of %s", capabilities)
 	case !slices.Contains([]string{"", "kv", "api"}, d.String("path_type")):
@@ -127,7 +127,7 @@ func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileg
 		q.Target = call.Target{Operation: op, Path: path, Canonical: path}
 	}
 	if strings.HasSuffix(path, "*") || strings.Contains(path+"/", "/+/") {
-		q.warnings = append(q.warnings, `The path is not a pattern: "*" and "+" were checked as ordinary characters.`)
+		q.warnings = append(q.warnings, `The path is not a pattern: "*" and "+" were treated as literal characters.`)
 	}
 	q.report = accessreport.Request{Path: below + q.Path, Capability: string(q.Operation)}
 	return q, nil
@@ -141,7 +141,7 @@ func (q *query) warnIfSecretName(ctx context.Context, tx *storage.Tx, name strin
 	}
 	for first, err := range lister.SecretNames(ctx, engineRequest(tx.Store(), q.place, q.mount), name) {
 		if err == nil && (first == name || strings.HasSuffix(name, "/")) {
-			q.warnings = append(q.warnings, fmt.Sprintf("This report treats the path as an API path. %s also has a secret or folder named %q: to check that item, use the -mount flag (path_type=kv in the API).", q.mount.Entry.Path, name))
+			q.warnings = append(q.warnings, fmt.Sprintf("This report treats the path as an API path. However, the mount %s also has a secret or folder named %q. To check that secret or folder instead, use the -mount flag (path_type=kv in the API).", q.mount.Entry.Path, name))
 		}
 		return err
 	}

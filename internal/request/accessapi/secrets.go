@@ -61,7 +61,7 @@ func loadSecrets(ctx context.Context, s *scope, mounts []mounted, prefixes prefi
 				return nil, err
 			}
 			if size += index.add(strings.Clone(name)); size > maxNameBytes {
-				return nil, engine.Invalidf(`the changed rules cover mounts that have too many secrets for a dry run: check individual paths with "vault policy who"`)
+				return nil, engine.Invalidf(`there are too many secrets for a dry run in the mounts that the changed rules cover: check individual paths with "vault policy who"`)
 			}
 		}
 		indexes = append(indexes, index)

@@ -17,7 +17,7 @@ import (
 func findSubject(ctx context.Context, c *call.Call, req *engine.Request, q *query) (*scope, *holder, error) {
 	given := slices.DeleteFunc([]string{"token", "accessor", "role"}, func(name string) bool { return req.Data.String(name) == "" })
 	if len(given) != 1 {
-		return nil, nil, engine.Invalidf("give exactly one of token, accessor and role; for the calling token, read sys/access/explain-self")
+		return nil, nil, engine.Invalidf("give exactly one of token, accessor or role; for the calling token, read sys/access/explain-self")
 	}
 	find := tokenapi.MustExist
 	switch given[0] {
@@ -37,7 +37,7 @@ func findSubject(ctx context.Context, c *call.Call, req *engine.Request, q *quer
 		return nil, nil, err
 	}
 	if place, err := inspect(ctx, c, req, home.Here); err != nil || place == nil {
-		return nil, nil, cmp.Or(err, engine.Errorf(engine.Denied, "permission denied: the token to check belongs to the namespace %s, and you are not allowed to run this report there", home.Here.Path))
+		return nil, nil, cmp.Or(err, engine.Errorf(engine.Denied, "permission denied: the token being checked belongs to the namespace %s, and you are not allowed to run this report there", home.Here.Path))
 	}
 	s := newScope(c, home)
 	h, err := s.tokenHolder(ctx, t)
@@ -59,7 +59,7 @@ func findRole(ctx context.Context, k *checker, name string) (*holder, error) {
 	case err != nil || exact != nil:
 		return exact, err
 	case len(paths) == 0:
-		return nil, engine.Invalidf("this namespace has no role or user named %q that assigns policies: give the name of a role or user, or a path such as auth/kubernetes/role/app. For a role of a plugin auth method, check a token that the role issued", name)
+		return nil, engine.Invalidf("no role or user named %q assigns policies in this namespace: give the name of a role or user, or a path such as auth/kubernetes/role/app. If the role belongs to an auth plugin, give a token issued for that role instead", name)
 	case len(paths) > 1:
 		return nil, engine.Invalidf("several roles are named %q: give one of %s", name, strings.Join(paths, ", "))
 	}

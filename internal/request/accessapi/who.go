@@ -57,7 +57,7 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 func (q *query) caveat() string {
 	switch {
 	case q.mount == nil && !q.privileged:
-		return "The path was checked as an API path, because your token is not allowed to see the mounts in the path's namespace."
+		return "Your token is not allowed to see the mounts in the path's namespace. The path was therefore checked as given, without adding data/ or metadata/ for KV version 2."
 	case q.mount != nil && q.mount.Personal:
 		return "Each token has its own cubbyhole, and cannot read another token's cubbyhole."
 	}

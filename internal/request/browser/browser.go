@@ -95,7 +95,7 @@ func CheckHeader(name string, values []string) error {
 	case strings.HasPrefix(canonical, "X-Vault-"), slices.Contains([]string{"Content-Length", "Content-Type", "Content-Encoding", "Connection", "Transfer-Encoding", "Trailer", "Location", "Set-Cookie"}, canonical):
 		return fmt.Errorf("the header %s is reserved by the server", canonical)
 	case len(values) == 0:
-		return errors.New("header values must be provided: set values to a list of strings")
+		return errors.New("header values must be provided: set the values parameter to a list of strings")
 	}
 	for _, v := range values {
 		if len(v) > 8<<10 || strings.ContainsFunc(v, func(r rune) bool { return r != '\t' && r < ' ' || r == 0x7f }) {

@@ -27,9 +27,9 @@ func Routes() []engine.Route {
 		Answers: engine.Answers{engine.Read: UsableItems{}}, Read: call.Handle(readUsable),
 	}, {
 		// A POST, so that a secret pasted into the search field reaches no URL and no access log.
-		Path: call.Search, Help: "Search the names of secrets, policies, roles and keys that the calling token can see.", Self: true, AnyNode: true,
+		Path: call.Search, Help: "Search the names of secrets, policies, roles and keys. Results include only what the calling token can see.", Self: true, AnyNode: true,
 		Fields: []engine.Field{
-			{Name: "query", Help: "Words to search for. Each word must occur in a result's path or in its kind. Case is ignored."},
+			{Name: "query", Help: "Words to search for. Each word must occur in a result's path or kind (such as secret or role). Case is ignored."},
 			{Name: "limit", Type: engine.Int, Default: int64(defaultLimit), Help: "Maximum number of results, up to 1000."},
 		},
 		Answers: engine.Answers{engine.Update: SearchResults{}}, Write: call.Handle(make(searchSlots, maxSearches).search),

@@ -47,9 +47,9 @@ func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.R
 	case strings.TrimSpace(query) == "":
 		return nil, engine.Invalidf("query is empty: give a part of a name")
 	case len(query) > maxQueryBytes:
-		return nil, engine.Invalidf("query is longer than %d bytes: give only a part of the name", maxQueryBytes)
+		return nil, engine.Invalidf("query is longer than %d bytes: search for only part of a name", maxQueryBytes)
 	case len(strings.Fields(query)) > maxWords:
-		return nil, engine.Invalidf("query has more than %d words: give only a part of the name", maxWords)
+		return nil, engine.Invalidf("query has more than %d words: search for only part of a name", maxWords)
 	case limit < 1 || limit > maxLimit:
 		return nil, engine.Invalidf("limit must be between 1 and %d", maxLimit)
 	}
@@ -65,7 +65,7 @@ func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.R
 	for _, s := range sources(c) {
 		err := s.visit(limited, matches.collector(s))
 		if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-			resp.Warnings = []string{fmt.Sprintf("The search timed out in %s, so some names are missing. Open a folder and filter its list instead.", s.mount.Entry.Path)}
+			resp.Warnings = []string{fmt.Sprintf("The search timed out while listing %s, so some names are missing. Open a folder and filter its list instead.", s.mount.Entry.Path)}
 			break
 		}
 		if err != nil {

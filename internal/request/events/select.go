@@ -50,7 +50,7 @@ func Select(types, namespace string, below []string, filter string) (*Selection,
 		return nil, fmt.Errorf("the event type is empty: specify a type such as kv-v2/data-write, or * for all")
 	}
 	if len(below) > maxNamespaces {
-		return nil, fmt.Errorf("%d namespaces were given, but the limit is %d: use patterns", len(below), maxNamespaces)
+		return nil, fmt.Errorf("%d namespaces were given, but the limit is %d: use the wildcard * to match several namespaces", len(below), maxNamespaces)
 	}
 	for _, pattern := range below {
 		s.namespaces = append(s.namespaces, strings.Trim(s.namespaces[0]+"/"+strings.Trim(pattern, "/"), "/"))
@@ -104,16 +104,16 @@ func checkMatch(n *grammar.MatchExpression) error {
 	switch op := n.Operator; {
 	case n.Selector.Path[0] == "source_plugin_is_local":
 		if op != grammar.MatchEqual && op != grammar.MatchNotEqual {
-			return fmt.Errorf("the filter may only compare %s with true or false, using == or !=", name)
+			return fmt.Errorf("the filter must use == or != to compare %s with true or false", name)
 		}
 		if _, err := strconv.ParseBool(n.Value.Raw); err != nil {
-			return fmt.Errorf("the filter compares the boolean field %s with %q", name, n.Value.Raw)
+			return fmt.Errorf("the filter compares the boolean field %s with %q: use true or false", name, n.Value.Raw)
 		}
 	case op == grammar.MatchIsNil || op == grammar.MatchIsNotNil:
 		return fmt.Errorf("the filter checks whether %s is nil, but a string is never nil: use the operator 'is empty' instead", name)
 	case op == grammar.MatchMatches || op == grammar.MatchNotMatches:
 		if _, err := regexp.Compile(n.Value.Raw); err != nil {
-			return fmt.Errorf("cannot parse the filter's pattern for %s: %w", name, err)
+			return fmt.Errorf("cannot parse the filter's regular expression for the field %s: %w", name, err)
 		}
 	}
 	return nil

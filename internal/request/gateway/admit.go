@@ -62,7 +62,7 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 	case v.Mount == nil:
 		return v, engine.Errorf(engine.NotFound, "no handler for route %q: nothing is mounted there. Check the path and the namespace", v.path)
 	case v.route == nil:
-		return v, engine.Errorf(engine.NotFound, "unsupported path: %s has no %q", v.Mount.Entry.Path, rest)
+		return v, engine.Errorf(engine.NotFound, "unsupported path: the mount %s has no endpoint %q", v.Mount.Entry.Path, rest)
 	}
 	if err := v.ownsNothing(); err != nil {
 		return v, err

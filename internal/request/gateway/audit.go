@@ -33,7 +33,7 @@ type auditor struct {
 // What a client is told when no device can record (status 500, as Vault's).
 const (
 	unrecordedText = "no audit device could record the request, so the request was not served: fix one of the enabled devices; the server's log has each device's error"
-	withheldText   = "no audit device could record the response, so the response was withheld, but the request may have taken effect: fix one of the enabled devices; the server's log has each device's error"
+	withheldText   = "no audit device could record the response, so the response was withheld. The request may have taken effect. Fix one of the enabled devices; the server's log has each device's error"
 )
 
 // recording is the audit of one request. It writes one record before the request acts,
@@ -113,7 +113,7 @@ func (r *recording) unrecorded(err error, text string) error {
 		r.logger.Warn("forwarding a read to the active node, because this node could not write it to the audit log", "error", err)
 		return storage.ErrNotLeader
 	}
-	r.logger.Error("a request was refused or its response was withheld, because it could not be written to the audit log", "error", err)
+	r.logger.Error("writing to the audit log failed, so a request was refused or its response was withheld", "error", err)
 	return &engine.Error{Kind: engine.Internal, Text: text}
 }
 

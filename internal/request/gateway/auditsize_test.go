@@ -115,7 +115,7 @@ func TestPublicRequestsHaveFewValues(t *testing.T) {
 	if got := records(t, c.Take())[0].Request.Data; got["policies"] == nil {
 		t.Errorf("recorded %v", got)
 	}
-	s.Fails(engine.TooLarge, "the request exceeds the limit of 256 values for a request without a token", "", engine.Update, "auth/login/login", login(256))
+	s.Fails(engine.TooLarge, "the body and query together contain more than 256 values, the limit for a request without a token", "", engine.Update, "auth/login/login", login(256))
 	if line := c.Take()[0]; !strings.Contains(line, `"data_omitted":true`) || strings.Contains(line, `"data":`) {
 		t.Errorf("recorded %.500s", line)
 	}

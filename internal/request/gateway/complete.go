@@ -35,7 +35,7 @@ func (l *lender) complete(ctx context.Context, resp *Response) error {
 		if c.wrapped != nil {
 			inner = c.wrapped
 		}
-		inner.Warnings = append(inner.Warnings, fmt.Sprintf("the TTL is %s instead of %s, because the system that issued the secret has shortened the TTL", c.asked.TTL, c.granted.TTL))
+		inner.Warnings = append(inner.Warnings, fmt.Sprintf("the TTL is %s instead of %s, because the system that issued the secret set a shorter lifetime", c.asked.TTL, c.granted.TTL))
 		c.granted.TTL = c.asked.TTL
 	}
 	ctx = context.WithoutCancel(ctx) // the secret exists, whether or not the client still waits

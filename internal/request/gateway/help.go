@@ -58,7 +58,7 @@ func (a *admission) help(ctx context.Context, req *Request, rec *recording) (*Re
 			route, _, ok = m.Router.Match(engine.List, rest)
 		}
 		if !ok || route.RootOnly && !v.Here.Root() {
-			return nil, engine.Errorf(engine.NotFound, "unsupported path: %s has no %q", m.Entry.Path, rest)
+			return nil, engine.Errorf(engine.NotFound, "unsupported path: the mount %s has no endpoint %q", m.Entry.Path, rest)
 		}
 		text = describeRoute(v.path, m.Entry.Path, route)
 		described := openapi.New("")

@@ -37,7 +37,7 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 		return engine.Errorf(engine.Denied, "permission denied: the token was revoked or expired during the request, so no secret was issued")
 	}
 	if err == token.ErrInvalid {
-		return engine.Invalidf("no secret was issued: this request is the token's last use, so the lease would be revoked at once, along with the token. Give the token one more use (num_uses)")
+		return engine.Invalidf("no secret was issued: this request is the token's last use, so the lease would be revoked at once, along with the token. Use a token with a higher num_uses")
 	}
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (l *lender) forget(ctx context.Context, resp *Response) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
 	if err := l.revoker.drop(ctx, lease.Namespace(resp.LeaseID), resp.LeaseID); err != nil {
-		l.logger.Warn("a secret was never created, but its lease cannot be deleted; when that lease expires, the server may wrongly revoke another request's secret", "lease_id", resp.LeaseID, "error", err)
+		l.logger.Warn("cannot delete the lease of a secret that was never created; when that lease expires, the server may wrongly revoke another request's secret", "lease_id", resp.LeaseID, "error", err)
 	}
 }
 

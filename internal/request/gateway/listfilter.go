@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/policy"
 )
 
-var errUnfilterable = engine.Invalidf("the policy sets list_scan_response_keys_filter_path for this path, but that filter works only on a response that is just a list of keys: " +
+var errUnfilterable = engine.Invalidf("the policy sets list_scan_response_keys_filter_path for this path, but that filter requires a response that contains only a list of keys: " +
 	"remove that filter from the policy's rule for this path")
 
 // listFilter removes the keys that the caller cannot use from the response to a list or scan.

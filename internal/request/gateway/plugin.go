@@ -167,7 +167,7 @@ func (l *lender) revokeUnrecorded(ctx context.Context, v *visit, result *engine.
 	defer cancel()
 	req := &engine.Request{Mount: v.Mount.Mount, Server: engine.Origin{Issued: time.Now()}}
 	if err := v.Mount.Engine.(engine.Revoker).Revoke(ctx, req, result.Lease.Revoke); err != nil {
-		l.logger.Error("a plugin created a secret that has no lease, and failed to revoke it: remove the secret from the system that the plugin manages",
+		l.logger.Error("a secret's lease was not stored, and the plugin failed to revoke the secret: remove the secret from the plugin's external system",
 			"path", v.Here.Path+v.path, "request_id", v.req.ID, "error", err)
 	}
 }

@@ -18,7 +18,7 @@ func checkPublicLimits(v *visit) error {
 	case len(v.req.Body) > maxPublicBytes:
 		return engine.Errorf(engine.TooLarge, "the request body exceeds the limit of %d bytes for a request without a token", maxPublicBytes)
 	case overPublicValues(v):
-		return engine.Errorf(engine.TooLarge, "the request exceeds the limit of %d values for a request without a token", maxPublicValues)
+		return engine.Errorf(engine.TooLarge, "the body and query together contain more than %d values, the limit for a request without a token", maxPublicValues)
 	}
 	return nil
 }

@@ -33,10 +33,10 @@ func refuseMistakenRecover(v *visit) error {
 		return nil
 	case slices.ContainsFunc(v.ignored, isID):
 		if v.route.FreeForm { // on other routes, refuseUnsupported accepts an empty one
-			return engine.Invalidf("a snapshot ID is not supported in the body, and the live data was not touched: %s", snapshotAdvice)
+			return engine.Invalidf("a snapshot ID is not supported in the body: %s; the live data was not touched", snapshotAdvice)
 		}
 	case v.req.Query["recover_snapshot_id"] != nil || v.req.Header["X-Vault-Recover-Snapshot-Id"] != nil:
-		return engine.Invalidf("recover_snapshot_id is empty, and the live data was not touched: give the ID of a loaded snapshot")
+		return engine.Invalidf("recover_snapshot_id is empty: give the ID of a loaded snapshot; the live data was not touched")
 	}
 	return nil
 }
@@ -65,7 +65,7 @@ func (v snapshotVisit) checkAccess() error {
 
 // errConstrained: a recover has no parameters to which the constraints could be applied, so it would bypass them.
 var errConstrained = engine.Errorf(engine.Denied, "permission denied: the policy restricts parameters on this path, and a recover operation would bypass those restrictions. "+
-	"Read the value from the snapshot, and write it back instead")
+	"Instead, read the value from the snapshot and write it back")
 
 // recoverSource returns the path on the mount from which v recovers, and its parameters. It authorizes the source of a copy.
 func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request, error) {
@@ -80,7 +80,7 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 	source.Mount = nil
 	rest, params := match(&source)
 	if here != v.Here || source.Mount != v.Mount || source.route != v.route {
-		return nil, engine.Invalidf("the source must be the same kind of item as the destination, and must also be on the mount %s. To copy data elsewhere, read it from the snapshot and write it to the new path", v.Mount.Entry.Path)
+		return nil, engine.Invalidf("the source and the destination must be the same kind of item, and both must be on the mount %s. To copy data elsewhere, read it from the snapshot and write it to the new path", v.Mount.Entry.Path)
 	}
 	source.engReq = &engine.Request{Operation: engine.Read, Path: rest}
 	if err := source.decode(params); err != nil {

@@ -21,7 +21,7 @@ type SnapshotRef struct {
 
 // UnsupportedInSnapshot is the error for a request that names a snapshot on a path that does not support it.
 var UnsupportedInSnapshot = engine.Invalidf("snapshots are not supported for this path and operation, and the live data was not touched. " +
-	"Snapshot reads and recovery support KV secrets, cubbyholes, ACL policies and roles; for anything else, restore the snapshot on another server")
+	"You can read and recover KV secrets, cubbyholes, roles and ACL policies from a snapshot. For anything else, restore the snapshot on another server")
 
 // snapshotVisit is an attempt at a request that names a snapshot.
 type snapshotVisit struct {
@@ -105,7 +105,7 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Stor
 	// Neither may the administrator of a new namespace grant access to the old one of that name.
 	if !v.sudo || tree.ByID(v.Home.Here.ID) == nil {
 		return "", engine.Errorf(engine.Denied, "permission denied: a different mount was at %s when the snapshot was taken. "+
-			"Access to the earlier mount's data requires sudo on this path. Your token must also belong to a namespace that exists in the snapshot", v.Mount.Entry.Path)
+			"Access to the earlier mount's data requires sudo on the path that you requested. Your token must also belong to a namespace that exists in the snapshot", v.Mount.Entry.Path)
 	}
 	if v.system() {
 		return strings.Replace(v.Mount.Prefix, v.Namespace, ns.ID, 1), nil
@@ -127,7 +127,7 @@ func (v snapshotVisit) checkPredecessor(ctx context.Context, old *mount.Entry) e
 	case v.Routing.Has(old.UUID) || stored && !disabled:
 		return engine.Invalidf("the mount %s has been moved since the snapshot was taken: use the mount's current path", old.Path)
 	case old.Type != now.Type:
-		return engine.Invalidf("in the snapshot, the mount at %s has the type %s: enable a mount of that type at that path", old.Path, old.Type)
+		return engine.Invalidf("the mount at %s has type %s in the snapshot, but a different type now: enable a mount of the original type at that path", old.Path, old.Type)
 	case old.Options["version"] == "2" && now.Options["version"] != "2":
 		return engine.Invalidf(`%s is KV version 2 in the snapshot: run "vault kv enable-versioning %[1]s" first`, old.Path)
 	}

@@ -15,14 +15,14 @@ import (
 type entityInput struct {
 	traits
 	Disabled   *bool  `param:"disabled" help:"Reject the entity's tokens without revoking them."`
-	ExternalID string `param:"external_id" help:"Unique ID of the entity in an external system. A write without the id parameter updates the entity that has this external ID."`
+	ExternalID string `param:"external_id" help:"Unique ID of the entity in an external system. If you omit id, a write to identity/entity updates the entity that has this external ID."`
 }
 
 // merger has the parameters of entity/merge.
 type merger struct {
 	From  []string `param:"from_entity_ids" help:"IDs of the entities to merge from."`
 	To    string   `param:"to_entity_id" help:"ID of the entity to merge into."`
-	Force bool     `param:"force" help:"If several of the entities are enrolled in the same MFA method, keep only the first enrolment found. The entity in to_entity_id is checked first."`
+	Force bool     `param:"force" help:"If several of the entities are enrolled in the same MFA method, keep only one enrolment. The enrolment of to_entity_id takes precedence, then those of from_entity_ids in order."`
 	Keep  []string `param:"conflicting_alias_ids_to_keep" help:"IDs of the aliases to keep. Needed when two of the entities each have an alias in the same mount."`
 }
 
@@ -30,7 +30,7 @@ type merger struct {
 // (https://developer.hashicorp.com/vault/api-docs/secret/identity/entity).
 func entityRoutes() []engine.Route {
 	rest := param.Fields[entityInput]()
-	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the entity. If set, it must be the ID of the entity that the path names."}}, rest...)
+	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the entity. If set, it must match the entity named in the path."}}, rest...)
 	made := engine.Answers{engine.Update: engine.Maybe{Data: entityMade{}}}
 	one := engine.Answers{engine.Read: entityInfo{}, engine.Update: engine.Maybe{Data: entityMade{}}, engine.Delete: engine.Nothing{}}
 	return []engine.Route{
@@ -100,7 +100,7 @@ func writeEntityByName(ctx context.Context, c *call.Call, req *engine.Request) (
 		return nil, err
 	}
 	if id := req.Data.String("id"); id != "" && (e == nil || e.ID != id) {
-		return nil, engine.Invalidf("no entity called %q has the ID %q: to rename the entity with that ID, write to identity/entity/id/%[2]s", name, id)
+		return nil, engine.Invalidf("the name %q does not match the entity ID %q: to rename the entity with that ID, write to identity/entity/id/%[2]s", name, id)
 	}
 	return putEntity(ctx, c, req, e, name)
 }

@@ -12,7 +12,7 @@ import (
 
 // groupInput has the parameters of a group, except its ID and name.
 type groupInput struct {
-	Type string `param:"type" help:"Group type: internal or external. An external group gets its members from logins to an auth method. The type cannot be changed."`
+	Type string `param:"type" help:"Group type: internal or external. Membership in an external group is set by an auth method when users log in. The type cannot be changed."`
 	traits
 	Groups   *[]string `param:"member_group_ids" help:"IDs of the groups that are members of this group."`
 	Entities *[]string `param:"member_entity_ids" help:"IDs of the member entities. Only for internal groups."`
@@ -22,7 +22,7 @@ type groupInput struct {
 // (https://developer.hashicorp.com/vault/api-docs/secret/identity/group).
 func groupRoutes() []engine.Route {
 	rest := param.Fields[groupInput]()
-	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the group. If set, it must be the ID of the group that the path names."}}, rest...)
+	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the group. If set, it must match the group named in the path."}}, rest...)
 	made := engine.Answers{engine.Update: engine.Maybe{Data: groupMade{}}}
 	one := engine.Answers{engine.Read: groupInfo{}, engine.Update: engine.Maybe{Data: groupMade{}}, engine.Delete: engine.Nothing{}}
 	return []engine.Route{
@@ -75,7 +75,7 @@ func writeGroupByName(ctx context.Context, c *call.Call, req *engine.Request) (*
 		return nil, err
 	}
 	if id := req.Data.String("id"); id != "" && (g == nil || g.ID != id) {
-		return nil, engine.Invalidf("no group called %q has the ID %q: to rename the group with that ID, write to identity/group/id/%[2]s", name, id)
+		return nil, engine.Invalidf("the name %q does not match the group ID %q: to rename the group with that ID, write to identity/group/id/%[2]s", name, id)
 	}
 	return putGroup(ctx, c, req, g, name)
 }

@@ -27,7 +27,7 @@ const (
 )
 
 // errNotLoaded is not a NotFound: clients would report that the snapshot lacks the path.
-var errNotLoaded = engine.Invalidf("no snapshot with this ID is loaded, and the live data was not touched. " +
+var errNotLoaded = engine.Invalidf("no snapshot with this ID is loaded; the live data was not touched. " +
 	`A snapshot is unloaded after 72 hours, or earlier on a seal, restore, restart or change of the active node. Load the snapshot again with "vault operator raft snapshot load"`)
 
 // Config is what a Slot needs of its node.

@@ -74,7 +74,7 @@ func (c Config) unseal(ctx context.Context, s store) (storage.Store, error) {
 	}
 	root, err := c.Decrypt(barrier.RootKeyPath, box.Value)
 	if err != nil {
-		return nil, fmt.Errorf("loaded: open the snapshot's root key: %w", err)
+		return nil, fmt.Errorf("loaded: decrypt the snapshot's root key: %w", err)
 	}
 	defer clear(root)
 	b := barrier.New(s)

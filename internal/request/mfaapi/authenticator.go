@@ -26,10 +26,10 @@ func (a *API) authenticatorRoutes() []engine.Route {
 		Path: "mfa/authenticators/{method_id}", Help: "Set up or replace the caller's authenticator app. A request without the secret parameter returns a new secret and stores nothing.", Self: true,
 		Fields: []engine.Field{
 			methodField(),
-			{Name: "secret", Help: "The new secret, in base32. Take it from the URL that this endpoint returns when you omit this parameter."},
-			{Name: "code", Help: "Current code for the new secret."},
-			{Name: "current_code", Help: "Code from the app being replaced. To add an app for another MFA method, send a code from an app that the caller already has."},
-			{Name: "current_method_id", Help: "ID of the method that current_code belongs to. Only needed when adding an app."},
+			{Name: "secret", Help: "The new secret, in base32. To get one, first call this endpoint without secret and code. The returned URL contains the secret."},
+			{Name: "code", Help: "Code that the app generates from the new secret."},
+			{Name: "current_code", Help: "Code from the app being replaced. If you are adding an app for another MFA method, send a code from one of your existing apps."},
+			{Name: "current_method_id", Help: "ID of the method that current_code belongs to. Only needed to add an app when the caller already has one for another method."},
 		},
 		Answers: engine.Answers{engine.Update: engine.Maybe{Data: mfa.Enrolment{}}}, Write: call.Handle(a.setUpAuthenticator),
 	}}

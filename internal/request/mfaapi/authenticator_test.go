@@ -55,7 +55,7 @@ func TestReplaceAuthenticator(t *testing.T) {
 		s.Fails(engine.Invalid, "current_code is required", token, engine.Update, path, app.setup("", ""))
 		s.Fails(engine.Denied, "invalid", token, engine.Update, path, app.setup("", app.code(0)))
 		s.Fails(engine.Invalid, "code is invalid", token, engine.Update, path, fmt.Sprintf(`{"secret":%q,"code":"1","current_code":%q}`, app.secret, old.code(0)))
-		s.Fails(engine.Invalid, "20 bytes in base32", token, engine.Update, path, `{"secret":"AAAAAAAA","code":"1"}`)
+		s.Fails(engine.Invalid, "20 bytes, encoded in base32", token, engine.Update, path, `{"secret":"AAAAAAAA","code":"1"}`)
 		s.Fails(engine.Invalid, "is the same as your current app's secret", token, engine.Update, path, old.setup("", old.code(0)))
 		old.allowSelfEnrolment(false)
 		s.Fails(engine.Denied, "does not allow self-enrolment", token, engine.Update, path, app.setup("", old.code(0)))

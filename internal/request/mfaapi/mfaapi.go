@@ -150,7 +150,7 @@ const anyType = ""
 // because the type is part of the request path.
 func checkType(m *mfa.Method, methodType string) error {
 	if methodType != anyType && m.Type() != methodType {
-		return engine.Invalidf("there is no MFA method %q of type %s: its type is %s, so use the paths under identity/mfa/method/%[3]s", m.ID, methodType, m.Type())
+		return engine.Invalidf("there is no MFA method %q of type %s: the method exists, but its type is %s, so use the paths under identity/mfa/method/%[3]s", m.ID, methodType, m.Type())
 	}
 	return nil
 }

@@ -294,7 +294,7 @@ func TestSelfEnrolment(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		const path = "identity/mfa/method/totp/self-enroll"
 		body := func(id string) string { return `{"mfa_request_id":"` + id + `","mfa_method_id":"` + p.method + `"}` }
-		p.s.Fails(engine.Denied, "this user cannot self-enrol in this method", "", engine.Update, path, body(p.beginLogin()))
+		p.s.Fails(engine.Denied, "this login does not offer self-enrolment in this method", "", engine.Update, path, body(p.beginLogin()))
 		p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/"+p.method, `{"enable_self_enrollment":true}`)
 		p.s.Fails(engine.Denied, "has a second factor", "", engine.Update, path, body(p.beginLogin()))
 		p.s.Must(p.s.Root, engine.Update, "identity/mfa/method/totp/admin-destroy", `{"method_id":"`+p.method+`","entity_id":"`+p.entity+`"}`)

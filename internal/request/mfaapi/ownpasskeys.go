@@ -27,7 +27,7 @@ func (a *API) ownPasskeyRoutes() []engine.Route {
 				{Name: "name", Help: "Name of the new passkey. Send the name with the third write, which stores the passkey."},
 			},
 			Answers: engine.Answers{engine.List: engine.Named[ownKey]{}, engine.Update: engine.Maybe{Data: passkey.Options{}}}, List: call.Handle(listOwnPasskeys), Write: call.Handle(a.addOwnPasskey)},
-		{Path: "mfa/passkeys/{id}", Help: "Delete one of the caller's passkeys. A user's only remaining passkey in an MFA method cannot be deleted.", Fields: []engine.Field{{Name: "id", Help: "ID of the passkey, as shown in the list at identity/mfa/passkeys."}},
+		{Path: "mfa/passkeys/{id}", Help: "Delete one of the caller's passkeys. The caller cannot delete their last passkey for an MFA method.", Fields: []engine.Field{{Name: "id", Help: "ID of the passkey, as shown in the list at identity/mfa/passkeys."}},
 			Answers: engine.Answers{engine.Delete: engine.Nothing{}}, Delete: call.Handle(deleteOwnPasskey)},
 	}
 }
@@ -81,5 +81,5 @@ func deleteOwnPasskey(ctx context.Context, c *call.Call, req *engine.Request) (*
 			return nil, c.Person(c.Identity.Entity).DeletePasskey(ctx, k)
 		}
 	}
-	return nil, engine.Invalidf("you have no passkey with this ID: list identity/mfa/passkeys")
+	return nil, engine.Invalidf("you have no passkey with this ID: to see your passkeys, list identity/mfa/passkeys")
 }

@@ -17,7 +17,7 @@ func (a *API) secretRoutes() []engine.Route {
 		{Path: "mfa/method/totp/self-enroll", Help: "Generate a TOTP secret during login, for a user who has none yet.", Public: true, Answers: engine.Answers{engine.Update: mfa.Enrolment{}},
 			Fields: []engine.Field{{Name: "mfa_request_id", Help: "Request ID from the login response."}, {Name: "mfa_method_id", Help: "ID of the method."}}, Write: call.Handle(a.enrolAtLogin)},
 		{Path: "mfa/method/totp/admin-generate", Help: "Generate a TOTP secret for an entity.", Fields: entityFields, Answers: responses, Write: call.Handle(adminGenerate)},
-		{Path: "mfa/method/totp/admin-destroy", Help: "Delete an entity's TOTP secret, which invalidates its codes.", Fields: entityFields, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(destroy(mfa.TOTP))},
+		{Path: "mfa/method/totp/admin-destroy", Help: "Delete an entity's TOTP secret. Codes generated from that secret stop working.", Fields: entityFields, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(destroy(mfa.TOTP))},
 	}
 }
 

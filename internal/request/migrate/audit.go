@@ -52,7 +52,7 @@ func (r settingsImporter) importAuditDevice(ctx context.Context, ns *oldNamespac
 	spec := audit.Spec{Path: d.Path, Type: d.Type, Description: d.Description, Options: d.Options, Local: d.Local, ID: "imported/" + d.UUID, Salt: slices.Clone(salt)}
 	err = w.do(ctx, func(tx *storage.Tx) error { return r.Audit.AdoptDevice(ctx, tx, spec) })
 	if rejection, ok := errors.AsType[*audit.Invalid](err); ok {
-		r.report.Alert(apiPath, fmt.Sprintf("not imported, so this audit device will record nothing on this cluster: %s. Fix the problem, then enable the device with this command: %s", strings.ReplaceAll(rejection.Text, "\n", "; "), d.enableCommand()))
+		r.report.Alert(apiPath, fmt.Sprintf("not imported: %s. This audit device will record nothing on this cluster. Fix the problem, then enable the device with this command: %s", strings.ReplaceAll(rejection.Text, "\n", "; "), d.enableCommand()))
 		return nil
 	}
 	r.report.Counts["audit devices"]++

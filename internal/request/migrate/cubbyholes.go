@@ -75,7 +75,7 @@ func (r tokenImporter) importWrapped(ctx context.Context, ns *oldNamespace, w *b
 	}
 	payload, err := gateway.Keep([]byte(wrapped.Response))
 	if err != nil {
-		r.report.AddLoss(ns.path+"auth/token/accessors/"+t.Accessor, "the wrapping token is not imported: its response cannot be read. Wrap the response again")
+		r.report.AddLoss(ns.path+"auth/token/accessors/"+t.Accessor, "the wrapping token is not imported: the response that it wraps cannot be read. Wrap the response again")
 		return false, nil
 	}
 	t.Path = cmp.Or(wrapped.Path, t.Path) // a rewrap changes the token's path, but clients check the original creation path

@@ -78,7 +78,7 @@ func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWrit
 		return nil // saveTables writes the mount table; audit settings are not imported from an export
 	case "quota":
 		if name == "rules" && nsID == namespace.RootID {
-			p.report.AddLoss("sys/quotas", "not imported: quotas apply to the whole cluster. Set them in the root namespace")
+			p.report.AddLoss("sys/quotas", "not imported: quotas apply to the whole cluster, so an import into a namespace skips them. Set them in the root namespace")
 		}
 		return nil
 	case "policy":

@@ -106,7 +106,7 @@ func (r identityImporter) importEntity(ctx context.Context, tx *storage.Tx, ns *
 	r.report.Counts["entities"]++
 	err := ns.identities.Entities.Adopt(ctx, tx, e)
 	if nameErr, ok := errors.AsType[*identity.NameError](err); ok {
-		r.report.Alert(ns.path+"identity/entity/id/"+e.ID, fmt.Sprintf("the entity %q is renamed and disabled, so its tokens and logins are refused: %v. Give the entity a valid name and set disabled=false", e.Name, nameErr))
+		r.report.Alert(ns.path+"identity/entity/id/"+e.ID, fmt.Sprintf("the entity %q is renamed and disabled: %v. Its tokens and logins are refused. Give the entity a valid name and set disabled=false", e.Name, nameErr))
 		e.Name, e.Disabled = "entity_"+e.ID, true
 		err = ns.identities.Entities.Adopt(ctx, tx, e)
 	}
@@ -120,7 +120,7 @@ func (r identityImporter) importGroup(ctx context.Context, tx *storage.Tx, ns *o
 	r.report.Counts["groups"]++
 	err := ns.identities.Groups.Adopt(ctx, tx, g)
 	if nameErr, ok := errors.AsType[*identity.NameError](err); ok && !ns.policies.usesGroupNames {
-		r.report.AddLoss(ns.path+"identity/group/id/"+g.ID, fmt.Sprintf("the group %q is renamed to group_%s: %v. The group keeps its members and policies, but identity tokens show the new name", g.Name, g.ID, nameErr))
+		r.report.AddLoss(ns.path+"identity/group/id/"+g.ID, fmt.Sprintf("the group %q is renamed to group_%s because its name cannot be used: %v. The group keeps its members and policies, but identity tokens show the new name", g.Name, g.ID, nameErr))
 		g.Name = "group_" + g.ID
 		err = ns.identities.Groups.Adopt(ctx, tx, g)
 	}
@@ -195,7 +195,7 @@ func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, me
 			case typeURL == typeLocalAliases && string(name) == typeEntity: // a replica's copy of an entity
 				return nil
 			case string(name) != typeURL:
-				return engine.Invalidf("nothing was imported: the old identity store contains a record of type %q, which this server cannot read and which may restrict access", name)
+				return engine.Invalidf("nothing was imported: this server cannot read a record of type %q in the old identity store. Skipping the record might remove an access restriction", name)
 			}
 			return visit(string(id), message)
 		})

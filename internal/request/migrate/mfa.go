@@ -144,7 +144,7 @@ func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err erro
 		case list != nil:
 			*list = append(*list, string(f.Bytes))
 		default:
-			return engine.Invalidf("nothing was imported: the MFA login enforcement %q has a setting that this server does not support; create the enforcement again without that setting", e.Name)
+			return engine.Invalidf("nothing was imported: the MFA login enforcement %q has a setting that this server does not support; on the old server, create the enforcement again without that setting", e.Name)
 		}
 		return nil
 	})

@@ -40,7 +40,7 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 		description := map[bool]string{true: "auth method, so its clients cannot log in", false: "secrets engine"}[m.Table == "auth"]
 		m.lossReason = fmt.Sprintf("not imported: this server has no %q %s", e.Type, description)
 		if !mount.Reserved(r.Mounts.Types(), e.Type) {
-			m.lossReason += ". To import the mount, first register its plugin under the name of the mount's type"
+			m.lossReason += ". To import the mount, first register its plugin, using the mount's type as the plugin name"
 		}
 		if unused, err := r.isUnusedBuiltin(ns, m); unused || err != nil {
 			return err
@@ -66,7 +66,7 @@ func unknownTuningReason(m *oldMount) string {
 // because its data is not imported through a takeover.Importer.
 func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) error {
 	if len(m.Config.unknown) > 0 { // a built-in mount cannot be left out of the import
-		return engine.Invalidf("nothing was imported: the built-in mount %s%s cannot be skipped, and %s", ns.path, e.Path, unknownTuningReason(m))
+		return engine.Invalidf("nothing was imported: the built-in mount %s%s can be neither skipped nor imported, because %s", ns.path, e.Path, unknownTuningReason(m))
 	}
 	existing, ok := ns.table.Find(e.Path)
 	if !ok {

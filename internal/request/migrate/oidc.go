@@ -186,11 +186,11 @@ func convertKeyPair(k *jose.JSONWebKey, algorithm string) (p oidc.Pair, err erro
 	if private, ok := k.Key.(crypto.Signer); ok {
 		public = private.Public()
 		if p.Private, err = x509.MarshalPKCS8PrivateKey(private); err != nil {
-			return p, errors.New("its key type is not supported")
+			return p, errors.New("the signing key's type is not supported")
 		}
 	}
 	if p.Public, err = x509.MarshalPKIXPublicKey(public); err != nil {
-		return p, errors.New("its key type is not supported")
+		return p, errors.New("the signing key's type is not supported")
 	}
 	return p, nil
 }

@@ -85,9 +85,9 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 		r.report.Alert(apiPath, fmt.Sprintf("the policy cannot be parsed: %v. Until you rewrite the policy, every request by a token with this policy is denied", parseErr))
 	case !p.Expiration.IsZero():
 		text = denyPaths(parsed.Policy)
-		r.report.Alert(apiPath, "the policy would expire at "+p.Expiration.UTC().Format(time.RFC3339)+", but policies cannot expire on this server. Instead, the imported policy denies every path that the old policy names. To restore access, write the policy again without an expiry. Delete the policy yourself when it should expire")
+		r.report.Alert(apiPath, "the policy would expire at "+p.Expiration.UTC().Format(time.RFC3339)+", but policies cannot expire on this server. The imported policy therefore denies every path listed in the old policy. To restore access, write the policy again without an expiry. Then delete the policy yourself when that access should end")
 	case len(parsed.Denied) > 0:
-		r.report.Alert(apiPath, fmt.Sprintf("the policy uses a feature that this server cannot enforce. Until you rewrite the policy, its tokens are denied access to %s. The policy's other rules still apply", strings.Join(parsed.Denied, ", ")))
+		r.report.Alert(apiPath, fmt.Sprintf("the policy uses a feature that this server cannot enforce. Until you rewrite the policy, tokens that have it are denied access to %s. The policy's other rules still apply", strings.Join(parsed.Denied, ", ")))
 	case parseErr != nil:
 		r.report.Note(apiPath, fmt.Sprintf("the policy works as before, but this server will reject the same text if you write the policy again: %v", parseErr))
 	case len(parsed.Rules) > 0:
@@ -118,7 +118,7 @@ func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Stor
 	case name == "default":
 		return engine.Invalidf("nothing was imported: the policy \"default\" was changed in %s, and an import never overwrites a changed policy. First replace that policy with the old server's default policy", r.dest.displayName())
 	default:
-		return engine.Invalidf("nothing was imported: %s has another policy named %q, and imported tokens and roles would get its permissions. Rename or delete the existing policy", r.dest.displayName(), name)
+		return engine.Invalidf("nothing was imported: %s already has another policy named %q, and imported tokens and roles would get that policy's permissions. Rename or delete the existing policy", r.dest.displayName(), name)
 	}
 	acls.Adopt(tx, name, text)
 	r.report.Counts["policies"]++
@@ -147,7 +147,7 @@ func (r *importRun) importPasswordPolicies(ctx context.Context, ns *oldNamespace
 		}
 		name := strings.TrimPrefix(key, prefix)
 		if _, err := password.Parse(p.Policy); err != nil {
-			r.report.AddLoss(ns.path+"sys/policies/password/"+name, "not imported, so passwords cannot be generated from it: "+err.Error())
+			r.report.AddLoss(ns.path+"sys/policies/password/"+name, "not imported, so passwords cannot be generated from it. This server cannot parse the policy: "+err.Error())
 			continue
 		}
 		r.report.Counts["password policies"]++

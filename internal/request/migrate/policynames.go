@@ -25,7 +25,7 @@ func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace)
 	check := func(holder string, named []string) error {
 		for _, name := range existing {
 			if slices.ContainsFunc(named, func(pattern string) bool { return matchesPolicy(pattern, name) }) {
-				return engine.Invalidf("nothing was imported: %s refers to the policy %q, which exists in %s but not on the old server. After the import, that reference would grant the permissions of this cluster's policy. First rename or delete the policy on this cluster",
+				return engine.Invalidf("nothing was imported: %s refers to the policy %q, which exists in %s but not on the old server. After the import, that reference would grant the policy's permissions, which it did not grant on the old server. First rename or delete the policy on this cluster",
 					holder, name, r.dest.displayName())
 			}
 		}

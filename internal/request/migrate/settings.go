@@ -97,7 +97,7 @@ func (r *source) reportUnread(prefix, apiPath string, report func(path, reason s
 		counts[featureName(strings.TrimPrefix(key, prefix))]++
 	}
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
-		report(apiPath, fmt.Sprintf("not imported: this server cannot read the stored data for %q (number of records: %d). Check whether you use that feature", name, counts[name]))
+		report(apiPath, fmt.Sprintf("not imported: this server cannot read the stored data for the feature %q (number of records: %d). Check whether you use that feature", name, counts[name]))
 	}
 	return r.snapshot.Skip(prefix)
 }

@@ -36,8 +36,8 @@ func (r identityImporter) checkTemplates(ctx context.Context, ns *oldNamespace) 
 	}
 	for _, p := range ns.policies.templated {
 		if n := affected[p.Name]; n > 0 {
-			r.report.AddLoss(ns.path+"sys/policies/acl/"+p.Name, fmt.Sprintf("a template grants nothing on this server if the value that is filled in is empty or contains /, * or +. Entities with such a value: %d (for example, %q). "+
-				"If these entities have this policy, change the policy so that each template fills in only one path segment", n, example[p.Name]))
+			r.report.AddLoss(ns.path+"sys/policies/acl/"+p.Name, fmt.Sprintf("a template grants nothing on this server if the substituted value is empty or contains /, * or +. Entities with such a value: %d (for example, the entity %q). "+
+				"If these entities have this policy, change the policy so that each template's value is a single path segment", n, example[p.Name]))
 		}
 	}
 	return nil

@@ -237,7 +237,7 @@ func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *cl
 	}
 	assigned, err := app.isAssigned(ctx, req.Storage, user)
 	if err == nil && !assigned {
-		return nil, &oauthError{"access_denied", "no assignment of the client includes this user"}, nil
+		return nil, &oauthError{"access_denied", "this user is not in any of the client's assignments"}, nil
 	}
 	return user, nil, err
 }

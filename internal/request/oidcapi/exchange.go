@@ -57,7 +57,7 @@ func (a *API) exchangeRoutes() []engine.Route {
 	}
 }
 
-var errInvalidGrant = oauthError{"invalid_grant", "the code is unknown, expired or already used, or does not match the client, redirect_uri or code_verifier"}
+var errInvalidGrant = oauthError{"invalid_grant", "the code is unknown, expired or already used, or it does not match the client, redirect_uri or code_verifier"}
 
 func (a *API) exchange(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	in, err := param.Decode[tokenRequest](req.Data)

@@ -182,7 +182,7 @@ func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) 
 		configured = a.addr
 	}
 	if configured == "" {
-		return "", engine.Errorf(engine.Unavailable, "the address of this server is unknown: set issuer, or set api_addr in the server configuration")
+		return "", engine.Errorf(engine.Unavailable, "the address of this server is unknown: set the OIDC issuer parameter, or set api_addr in the server configuration")
 	}
 	return configured + "/v1/" + c.Here.Path + "identity/oidc", nil
 }

@@ -313,7 +313,7 @@ func TestAssignments(t *testing.T) {
 	}
 	write("oidc/assignment/staff", `{}`)
 	write("oidc/client/app", `{"assignments":"staff"}`)
-	wantDenied("no assignment")
+	wantDenied("not in any of the client's assignments")
 	group := activetest.Data(t, p.s.Must(p.s.Root, engine.Update, "identity/group", `{"name":"g","member_entity_ids":"`+entity+`"}`))["id"].(string)
 	write("oidc/assignment/staff", `{"group_ids":"`+group+`"}`)
 	code, _, _ := p.authorize()

@@ -53,7 +53,7 @@ type MFAMethod struct {
 	ID           string `json:"id"`
 	UsesPasscode bool   `json:"uses_passcode"`
 	Name         string `json:"name,omitempty"`
-	SelfEnrol    bool   `json:"self_enrollment_enabled,omitempty" help:"True if the user has no second factor for this constraint yet, and may enroll in this method. To enroll, use identity/mfa/method/TYPE/self-enroll."`
+	SelfEnrol    bool   `json:"self_enrollment_enabled,omitempty" help:"True if the user may enroll in this method and has not yet enrolled in any of the constraint's methods. To enroll, use identity/mfa/method/TYPE/self-enroll."`
 }
 
 // WrapInfo is where a wrapped answer is.

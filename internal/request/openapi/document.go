@@ -56,7 +56,7 @@ func (d *Document) Object() schema.Object {
 		"openapi": "3.0.2",
 		"info": schema.Object{
 			"title": "Strongroom API",
-			"description": "HTTP API of a Strongroom server, compatible with Vault's. All routes are prefixed with `/v1/`. A request with `X-Vault-Wrap-TTL` " +
+			"description": "HTTP API of a Strongroom server, compatible with the Vault API. All routes are prefixed with `/v1/`. A request with `X-Vault-Wrap-TTL` " +
 				"returns only `wrap_info`, and its `data` and `auth` are null.",
 			"version": cmp.Or(d.version, "0.0.0"),
 			"license": schema.Object{"name": "Mozilla Public License 2.0", "url": "https://www.mozilla.org/en-US/MPL/2.0"},

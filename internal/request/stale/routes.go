@@ -30,9 +30,9 @@ type staleSecret struct {
 }
 
 type staleSecrets struct {
-	Secrets      []staleSecret     `json:"secrets" help:"The stale secrets, sorted by path. A secret has one entry for each reason that it is reported."`
+	Secrets      []staleSecret     `json:"secrets" help:"The stale secrets, sorted by path. A secret that is stale for several reasons has one entry per reason."`
 	Total        int               `json:"total" help:"Number of entries, including those beyond the limit."`
-	Checked      int               `json:"checked" help:"Number of secrets that were checked. Only secrets that the caller may see are checked."`
+	Checked      int               `json:"checked" help:"Number of secrets that were checked. A secret is skipped if the caller may not read its metadata or learn its name."`
 	Truncated    bool              `json:"truncated"`
 	Counts       map[string]int    `json:"counts" help:"Number of entries for each reason."`
 	TrackedSince map[string]string `json:"tracked_since" help:"For each mount, the date when read tracking started."`
@@ -41,7 +41,7 @@ type staleSecrets struct {
 // Routes returns the route of sys/kv/stale.
 func (m *Monitor) Routes() []engine.Route {
 	return []engine.Route{{
-		Path: "kv/stale", Help: "List the KV secrets that are expired, due for rotation or unread. The list also includes secrets that contain an expiring certificate.",
+		Path: "kv/stale", Help: "List the KV secrets that have expired, are due for rotation, or have not been read recently. The list also includes secrets that contain an expiring certificate.",
 		Fields: []engine.Field{
 			{Name: "path", Help: "A mount, folder or secret, such as secret/apps. The default is all KV mounts."},
 			{Name: "unread_days", Type: engine.Int, Default: int64(defaultUnreadDays), Help: "Report secrets that were not read for this many days. 0 turns this off."},
@@ -57,7 +57,7 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 	limit, unreadDays := req.Data.Int("limit"), req.Data.Int("unread_days")
 	switch within := req.Data.Duration("expires_within"); {
 	case within > 0 && within < time.Hour: // such as 30, which means seconds
-		return nil, engine.Invalidf("expires_within must be 0 or at least an hour: add a unit, as in 30d")
+		return nil, engine.Invalidf("expires_within must be 0 or at least an hour; a number without a unit means seconds, so add a unit, as in 30d")
 	case limit < 1 || limit > maxLimit:
 		return nil, engine.Invalidf("limit must be between 1 and %d", maxLimit)
 	case unreadDays < 0:
@@ -97,7 +97,7 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 	out.truncate(int(limit))
 	resp := &engine.Response{Data: out}
 	if tooRecent != nil {
-		resp.Warnings = []string{fmt.Sprintf("Reads have not been tracked long enough to report unread secrets in these mounts: %s", strings.Join(tooRecent, ", "))}
+		resp.Warnings = []string{fmt.Sprintf("Reads have not been tracked long enough in these mounts, so their unread secrets cannot be reported yet: %s", strings.Join(tooRecent, ", "))}
 	}
 	if out.Checked == 0 {
 		resp.Warnings = append(resp.Warnings, `No secret was checked. Make sure that the path does not include the data/ segment or a "*" wildcard. The token needs the list and read capabilities on the secrets' metadata.`)

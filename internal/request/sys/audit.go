@@ -72,7 +72,7 @@ type searchInput struct {
 	Type       string `param:"type" help:"Return only records of this type: request or response."`
 	Operation  string `param:"operation" help:"Return only records of this operation, such as update."`
 	PathPrefix string `param:"path_prefix" help:"Return only records whose path starts with this prefix."`
-	Name       string `param:"name" help:"Filter the records by caller. A caller matches if this value is its entity ID, or occurs in its display name or metadata."`
+	Name       string `param:"name" help:"Filter the records by caller. The value must equal the caller's entity ID, or occur in the caller's display name or metadata."`
 	Request    string `param:"request_id" help:"Return only records with this request ID."`
 	ErrorsOnly bool   `param:"errors_only" help:"Return only records of failed requests."`
 	Limit      int64  `param:"limit" default:"100" help:"Maximum number of records, up to 1000."`

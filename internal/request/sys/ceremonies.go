@@ -42,7 +42,7 @@ func ceremonyRoutes() []engine.Route {
 	for _, base := range []string{"rekey", "rekey-recovery-key"} {
 		routes = append(routes, seen(route(base+"/init", "Start, read or cancel a rekey.", rekey, RekeyStatus{})),
 			route(base+"/update", "Submit a key share for the rekey.", share, rekeyed{}),
-			seen(route(base+"/verify", "Submit a new key share to verify the rekey.", share, VerifyStatus{})))
+			seen(route(base+"/verify", "Submit one of the new key shares to verify the rekey.", share, VerifyStatus{})))
 	}
 	return routes
 }

@@ -58,9 +58,9 @@ type SealStatus struct {
 	ClusterID        string `json:"cluster_id,omitempty"`
 
 	SharesUnseal *bool         `json:"shares_unseal,omitempty" help:"Whether the recovery keys alone can unseal the cluster and decrypt every snapshot. Omitted if there are no recovery keys."`
-	Seals        []SealBackend `json:"seals,omitempty" help:"The health of each seal on this node. Omitted if key shares are the only seal."`
+	Seals        []SealBackend `json:"seals,omitempty" help:"The health of each seal on this node. Omitted if Shamir is the only seal."`
 
-	VaultData string   `json:"vault_data,omitempty" help:"Set only while Vault's data in the storage directory prevents the node from serving requests. 'found' means that the data is waiting to be imported. 'conflict' means that you must choose between Vault's data and this server's data."`
+	VaultData string   `json:"vault_data,omitempty" help:"Present only while Vault's data in the storage directory prevents the node from serving requests. 'found' means that the data is waiting to be imported. 'conflict' means that you must choose between Vault's data and this server's data."`
 	Warnings  []string `json:"warnings,omitempty" help:"Problems that the node has found, and how to resolve them."`
 
 	Restore *RestoreStatus `json:"restore,omitempty" help:"Progress of a restore. This field is set if the node has no data yet and its configuration has a restore block. It is also set after a restore, until the node is unsealed."`
@@ -110,7 +110,7 @@ type Founded struct {
 	RecoveryKeys    []string `json:"recovery_keys,omitempty" help:"The shares of the recovery key. Set only if the cluster has an auto seal."`
 	RecoveryKeysB64 []string `json:"recovery_keys_base64,omitempty"`
 	RootToken       string   `json:"root_token"`
-	KeysAlsoUnseal  bool     `json:"keys_also_unseal,omitempty" help:"True if the cluster has an auto seal, but the returned key shares can also unseal the cluster and decrypt its snapshots."`
+	KeysAlsoUnseal  bool     `json:"keys_also_unseal,omitempty" help:"True if the returned key shares can unseal the cluster and decrypt its snapshots even though the cluster has an auto seal."`
 }
 
 // DecodedToken is a token that was encoded for a one-time password, in an envelope of its own.

@@ -43,14 +43,14 @@ type reportInput struct {
 	Cluster   string          `param:"cluster,required" help:"Name of the Kubernetes cluster."`
 	Instance  string          `param:"instance,required" help:"Unique name of the operator process that sends the report."`
 	Reset     bool            `param:"reset" help:"Discard the earlier reports from this instance."`
-	Resources json.RawMessage `param:"resources" help:"Up to 1000 objects with the fields kind, namespace, name, paths, state, version and synced. Each object describes one Kubernetes resource. To make the server forget a resource, send its object without paths. An empty list changes nothing."`
+	Resources json.RawMessage `param:"resources" help:"Up to 1000 objects with the fields kind, namespace, name, paths, state, version and synced. Each object describes one Kubernetes resource. If an object has no paths, the server forgets that resource. An empty list changes nothing."`
 }
 
 // consumerQuery has the filters of a search for resources.
 type consumerQuery struct {
 	Prefix  string `param:"prefix" help:"Return only resources that use a path with this prefix."`
 	Search  string `param:"search" help:"Substring to search for in the cluster, kind, namespace/name, state or path."`
-	Cluster string `param:"cluster" help:"Return only resources in this cluster."`
+	Cluster string `param:"cluster" help:"Return only resources in the Kubernetes cluster with this name."`
 	Kind    string `param:"kind" help:"Return only resources of this kind."`
 	State   string `param:"state" help:"Return only resources in this state."`
 }
@@ -81,11 +81,11 @@ func (r consumerRoutes) report(ctx context.Context, c *call.Call, req *engine.Re
 	var entries []consumer.Entry
 	if in.Resources != nil {
 		if json.Unmarshal(in.Resources, &entries) != nil {
-			return nil, engine.Invalidf("resources must be a list of objects with kind, namespace, name, paths, state, version and synced")
+			return nil, engine.Invalidf("resources must be a list of objects with the fields kind, namespace, name, paths, state, version and synced")
 		}
 	}
 	if len(entries) > consumer.MaxBatch {
-		return nil, engine.Invalidf("a report can have at most %d resources, but this one has %d: send the remaining resources in further reports that do not set reset", consumer.MaxBatch, len(entries))
+		return nil, engine.Invalidf("a report can have at most %d resources, but this one has %d: split it, and do not set reset=true after the first report", consumer.MaxBatch, len(entries))
 	}
 	out := r.registry.Report(consumer.Report{
 		Namespace: c.Namespace, Reporter: cmp.Or(c.Token.EntityID, c.Token.Accessor, c.Token.DisplayName), Name: c.Token.DisplayName,

@@ -50,7 +50,7 @@ func (r leaseRoutes) routes() []engine.Route {
 		{Path: "leases/count", Help: "Count leases of a type.", Fields: kind, Answers: engine.Answers{engine.Read: irrevocableCount{}}, Read: call.Handle(countIrrevocable)},
 		{Path: "leases/lookup", Help: "Look up a lease. A LIST request returns the top-level prefixes of the lease IDs.", Fields: append(auth.ListFields(), id), Write: call.Handle(lookupLease), List: call.Handle(listLeases),
 			Answers: engine.Answers{engine.Update: engine.TopLevel{Data: leaseInfo{}}, engine.List: engine.Keys{}}},
-		{Path: "leases/lookup/{prefix...}", Help: "List the IDs of the leases and tokens under a prefix.", Sudo: true, Fields: append(auth.ListFields(), prefix), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listLeases)},
+		{Path: "leases/lookup/{prefix...}", Help: "List the lease IDs under a prefix, including those of tokens.", Sudo: true, Fields: append(auth.ListFields(), prefix), Answers: engine.Answers{engine.List: engine.Keys{}}, List: call.Handle(listLeases)},
 		{Path: "leases/tidy", Help: "Clean up leftover data of expired and revoked tokens.", Answers: engine.Answers{engine.Update: engine.Accepted{}}, Write: call.Handle(tokenapi.Tidy)},
 	}
 	renewed := engine.Answers{engine.Update: engine.Envelope{}}

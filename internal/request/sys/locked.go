@@ -18,7 +18,7 @@ type lockoutRoutes struct{ guard *lockout.Guard }
 func (r lockoutRoutes) routes() []engine.Route {
 	return []engine.Route{
 		{Path: "locked-users", Help: "List the users who are locked out after too many failed logins.", Read: call.Handle(r.listLocked), Answers: engine.Answers{engine.Read: lockedUsers{}},
-			Fields: []engine.Field{{Name: "mount_accessor", Help: "List only the users of the auth method with this accessor."}}},
+			Fields: []engine.Field{{Name: "mount_accessor", Help: "Accessor of an auth method. Only that method's users are listed."}}},
 		{Path: "locked-users/{mount_accessor}/unlock/{alias_identifier...}", Help: "Unlock a user who is locked out.", Write: call.Handle(r.unlock), Answers: engine.Answers{engine.Update: engine.Nothing{}},
 			Fields: []engine.Field{
 				{Name: "mount_accessor", Help: "Accessor of the auth method."},

@@ -321,7 +321,7 @@ func (r mountRoutes) enable(ctx context.Context, c *call.Call, table *mount.Tabl
 		return err
 	}
 	if t, ok := r.mounts.Type(kind, e.Auth()); ok && t.Auth != e.Auth() {
-		return engine.Invalidf("plugin not found in the catalog: %s (it is %s)", kind, map[bool]string{true: "an auth method: use auth enable", false: "a secrets engine: use secrets enable"}[t.Auth])
+		return engine.Invalidf("plugin not found in the catalog: %s (it is %s)", kind, map[bool]string{true: `an auth method: use "vault auth enable"`, false: `a secrets engine: use "vault secrets enable"`}[t.Auth])
 	}
 	if err := r.mounts.Check(e); err != nil {
 		return err
@@ -365,7 +365,7 @@ func (r mountRoutes) tune(ctx context.Context, c *call.Call, table *mount.Table,
 	e.Description = in.Description
 	for k, v := range in.Options {
 		if k == "version" && e.Options["version"] == "2" && v != "2" {
-			return engine.Invalidf("cannot downgrade mount from \"2\" to \"1\"")
+			return engine.Invalidf("cannot downgrade mount from version 2 to version 1")
 		}
 		if e.Type == "kv" && k == "version" && v == "2" && e.Options[k] != v {
 			e.Upgraded = time.Now().UnixNano()
@@ -410,7 +410,7 @@ func configure(e *mount.Entry, body []byte) error {
 	if kind := data.String("token_type"); kind == "" {
 		in.TokenType = e.Config.TokenType
 	} else if !e.Auth() || e.Type == "token" {
-		return engine.Invalidf("'token_type' can only be modified on auth mounts other than auth/token/")
+		return engine.Invalidf("'token_type' can only be modified on auth mounts, and not on auth/token/")
 	} else if err := token.CheckMountType(kind); err != nil {
 		return err
 	}

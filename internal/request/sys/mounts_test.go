@@ -17,7 +17,7 @@ func TestMounts(t *testing.T) {
 	s.Prepare()
 	s.Fails(engine.Invalid, "path is already in use at secret/", s.Root, engine.Update, "sys/mounts/secret/deeper", `{"type":"kv"}`)
 	s.Fails(engine.Invalid, "plugin not found in the catalog", s.Root, engine.Update, "sys/mounts/x", `{"type":"nonesuch"}`)
-	s.Fails(engine.Invalid, "use auth enable", s.Root, engine.Update, "sys/mounts/x", `{"type":"login"}`)
+	s.Fails(engine.Invalid, `use "vault auth enable"`, s.Root, engine.Update, "sys/mounts/x", `{"type":"login"}`)
 	s.Fails(engine.Invalid, "cannot disable", s.Root, engine.Delete, "sys/mounts/sys", "")
 	s.Must(s.Root, engine.Update, "sys/mounts/secret/tune", `{"default_lease_ttl":"1h","max_lease_ttl":"2h","description":"d"}`)
 	if got := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/mounts/secret/tune", "")); got["default_lease_ttl"] != 3600.0 || got["max_lease_ttl"] != 7200.0 {

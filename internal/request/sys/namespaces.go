@@ -19,7 +19,7 @@ import (
 // namespaceRoutes serve sys/namespaces
 // (https://developer.hashicorp.com/vault/api-docs/system/namespaces).
 func namespaceRoutes() []engine.Route {
-	path := engine.Field{Name: "path", Help: "Name of the namespace, which is a direct child of the request's namespace."}
+	path := engine.Field{Name: "path", Help: "Name of a direct child of the request's namespace."}
 	subpath := engine.Field{Name: "subpath", Help: "Path of a namespace, relative to the request's namespace. The default is the request's namespace."}
 	unlock := engine.Field{Name: "unlock_key", Help: "The key that was returned when the namespace was locked. A root token can unlock the namespace without this key."}
 	metadata := engine.Field{Name: "custom_metadata", Type: engine.Object, Help: "Custom metadata for the namespace. In a PATCH, null removes a key."}
@@ -83,7 +83,7 @@ func listNamespaces(ctx context.Context, c *call.Call, _ *engine.Request) (*engi
 func named(req *engine.Request) (string, error) {
 	name := strings.Trim(req.Data.String("path"), "/")
 	if strings.Contains(name, "/") {
-		return "", engine.Invalidf("%q is not a direct child of this namespace: use X-Vault-Namespace (-namespace) to send the request to that namespace's parent", name)
+		return "", engine.Invalidf("%q is not a direct child of this namespace: use X-Vault-Namespace (-namespace) to send the request to the target namespace's parent", name)
 	}
 	return name, nil
 }

@@ -68,7 +68,7 @@ func (in registration) plugin() (p catalog.Plugin, err error) {
 	}
 	switch words := strings.Fields(in.Command); {
 	case len(words) == 0:
-		return p, engine.Invalidf("command is missing: name the plugin's file in plugin_directory")
+		return p, engine.Invalidf("command is missing: set it to the name of the plugin's binary in plugin_directory")
 	case len(words) > 1 && len(p.Args) > 0:
 		return p, engine.Invalidf("arguments were given in both command and args: put all arguments into args")
 	default:
@@ -132,7 +132,7 @@ func (r pluginRoutes) register(ctx context.Context, c *call.Call, req *engine.Re
 	case err != nil: // it may need something that only a real mount gives it
 		resp = &engine.Response{Warnings: []string{"The plugin is registered, but it failed to start when the server tried to read its version: " + err.Error()}}
 	case p.Version != "" && reported.Version != "" && p.Version != reported.Version:
-		return nil, engine.Invalidf("the plugin reports the version %s, not %s: leave version out, or correct it", reported.Version, p.Version)
+		return nil, engine.Invalidf("the plugin reports the version %s, not %s: correct or omit the version parameter", reported.Version, p.Version)
 	}
 	id.Type, p.Version = cmp.Or(id.Type, reported.Type), cmp.Or(p.Version, reported.Version)
 	if err := r.refuseBuiltin(id); err != nil {

@@ -21,7 +21,7 @@ type reloadInput struct {
 }
 
 type reloadScope struct {
-	Scope string `param:"scope" help:"Scope of the reload: empty or global. Both have the same effect, because only the active node runs plugins."`
+	Scope string `param:"scope" help:"Scope of the reload: \"global\" or an empty string. Both have the same effect, because only the active node runs plugins."`
 }
 
 type reloaded struct {
@@ -31,7 +31,7 @@ type reloaded struct {
 func (r pluginRoutes) reloadRoutes() []engine.Route {
 	answers := engine.Answers{engine.Update: engine.TopLevel{Data: reloaded{}}}
 	return []engine.Route{
-		{Path: "plugins/reload/backend/status", Help: "Kept for compatibility: a reload has already finished when the reload request returns.", Fields: []engine.Field{{Name: "reload_id", Help: "ID that the reload returned."}},
+		{Path: "plugins/reload/backend/status", Help: "Kept for compatibility: reloads are synchronous, so there is no status to report.", Fields: []engine.Field{{Name: "reload_id", Help: "ID that the reload returned."}},
 			Answers: engine.Answers{engine.Read: engine.Never{}}, Read: noReload},
 		{Path: "plugins/reload/backend", Help: "Restart the plugins of the given mounts. If you name a plugin instead, that plugin is restarted in this namespace and in all descendant namespaces.", External: true,
 			Fields: param.Fields[reloadInput](), Answers: answers, Write: call.Handle(r.reloadBackend)},
@@ -41,7 +41,7 @@ func (r pluginRoutes) reloadRoutes() []engine.Route {
 }
 
 func noReload(context.Context, *engine.Request) (*engine.Response, error) {
-	return nil, engine.Errorf(engine.NotFound, "no reload is in progress: a reload has already finished when the reload request returns")
+	return nil, engine.Errorf(engine.NotFound, "no reload is in progress: a reload always finishes before its request returns")
 }
 
 func (r pluginRoutes) reloadBackend(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -50,7 +50,7 @@ func (r pluginRoutes) reloadBackend(ctx context.Context, c *call.Call, req *engi
 	case err != nil:
 		return nil, err
 	case (in.Plugin == "") == (len(in.Mounts) == 0):
-		return nil, engine.Invalidf("exactly one of plugin and mounts must be given")
+		return nil, engine.Invalidf("set either the plugin parameter or the mounts parameter, but not both")
 	case in.Plugin != "":
 		return r.reloadPlugin(ctx, c, req, catalog.ID{Name: in.Plugin})
 	}

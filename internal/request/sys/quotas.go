@@ -77,7 +77,7 @@ type quotaConfigInput struct {
 // ruleInput has the parameters that all quotas share; nil means not given.
 type ruleInput struct {
 	Path        *string `param:"path" help:"A namespace (team-a/), a mount (secret/), a path, or a prefix (secret/data/*). Empty means the root namespace."`
-	Role        *string `param:"role" help:"Apply the quota only to logins that use this role. The path must be an auth method's mount."`
+	Role        *string `param:"role" help:"Apply the quota only to logins that use this role. If you set role, path must be an auth method's mount."`
 	Inheritable *bool   `param:"inheritable" help:"If the path is a namespace, also limit the namespaces below it."`
 }
 
@@ -235,7 +235,7 @@ func checkQuotaPath(ctx context.Context, c *call.Call, r *quota.Rule) (whole boo
 	n, below := c.Tree.Resolve("", literal)
 	if child := c.Tree.Child(n, below); child != nil && !strings.Contains(strings.TrimSuffix(below, "/"), "/") {
 		if r.Path = child.Path; glob || r.Role != "" {
-			return false, engine.Invalidf("path: a namespace cannot be combined with \"*\" or a role: use the namespace (%q) by itself, or name a mount in that namespace", child.Path)
+			return false, engine.Invalidf("path: a quota on a whole namespace cannot use \"*\" or a role: use the namespace (%q) by itself, or name a mount in that namespace", child.Path)
 		}
 		return true, nil
 	}

@@ -74,7 +74,7 @@ type rotateConfig struct {
 
 // rotateInput has the parameters of automatic key rotation.
 type rotateInput struct {
-	MaxOperations int64         `param:"max_operations" help:"Number of encryptions after which the key is rotated, from 1,000,000 to 3,865,470,566."`
+	MaxOperations int64         `param:"max_operations" help:"Number of encryptions after which the key is rotated. The allowed range is 1,000,000 to 3,865,470,566."`
 	Interval      time.Duration `param:"interval" help:"Age at which the key is rotated. It must be at least 24h, or 0 to disable rotation by age."`
 	Enabled       bool          `param:"enabled" default:"true" help:"Whether the key is rotated automatically."`
 }

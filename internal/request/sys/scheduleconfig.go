@@ -20,9 +20,9 @@ type snapshotPlan struct {
 	OnChange      time.Duration `param:"on_change" help:"Take an extra snapshot this long after a change to secrets, keys, policies, roles or mounts. 0 disables these extra snapshots."`
 	PathPrefix    string        `param:"path_prefix" help:"If storage_type is local, the absolute path of a directory on each node. If storage_type is aws-s3, the prefix of the object names in the bucket."`
 	FilePrefix    string        `param:"file_prefix" help:"Prefix of the file names. The default is vault-snapshot."`
-	Retain        int64         `param:"retain" help:"Number of recent snapshots to keep. The default is 1. If on_change or any retain_* parameter is set, the schedule also keeps the last snapshot of each recent interval. In that case, retain also sets the number of intervals."`
+	Retain        int64         `param:"retain" help:"Number of recent snapshots to keep. The default is 1. If on_change or any retain_* parameter is set, the schedule also keeps the last snapshot of each interval, for this many recent intervals."`
 	Thinning      schedule.Thinning
-	LocalMaxSpace int64 `param:"local_max_space" help:"Maximum total size of a local schedule's snapshots on each node, in bytes. 0 is unlimited."`
+	LocalMaxSpace int64 `param:"local_max_space" help:"For local storage: the maximum total size of this schedule's snapshots on each node, in bytes. 0 is unlimited."`
 	S3            schedule.S3
 	Autoload      bool   `param:"autoload_enabled" help:"Must be false, because snapshots are not loaded automatically. To load a snapshot, use sys/storage/raft/snapshot-auto/snapshot-load/NAME."`
 	Credentials   string `param:"credentials_source,readonly" help:"Where the bucket's credentials come from. Empty for a local schedule."`
@@ -139,9 +139,9 @@ func (in snapshotPlan) validateSchedule() error {
 	case t.Recent < 0 || t.Hourly < 0 || t.Daily < 0 || t.Weekly < 0:
 		return engine.Invalidf("retain_recent, retain_hourly, retain_daily and retain_weekly cannot be negative")
 	case in.OnChange > 0 && t.Recent < schedule.MinRecent:
-		return engine.Invalidf("if on_change is set, retain_recent must be at least %.0fm: otherwise the snapshots that a few writes trigger would push out all older snapshots", schedule.MinRecent.Minutes())
+		return engine.Invalidf("if on_change is set, retain_recent must be at least %.0fm: writes trigger snapshots, so with a lower value a few writes could push out all older snapshots", schedule.MinRecent.Minutes())
 	case in.FilePrefix == "" || len(in.FilePrefix) > 128 || strings.ContainsFunc(in.FilePrefix, func(r rune) bool { return r == '/' || r < ' ' || r == 0x7f }):
-		return engine.Invalidf("file_prefix must be a valid file name prefix of 1 to 128 bytes")
+		return engine.Invalidf("file_prefix must be 1 to 128 bytes long, without slashes or control characters")
 	case in.Autoload:
 		return engine.Invalidf("autoload_enabled is not supported: to load a snapshot, use sys/storage/raft/snapshot-auto/snapshot-load/NAME")
 	}

@@ -24,7 +24,7 @@ func (s scheduleRoutes) routes() []engine.Route {
 			Read:    call.Handle(readPlan), Write: call.Handle(s.writePlan), Delete: call.Handle(deletePlan)},
 		{Path: auto + "status/{name}", Help: "Read the status of a snapshot schedule.", Fields: name, Answers: engine.Answers{engine.Read: snapshotPlanStatus{}}, Read: s.status},
 		{Path: auto + "snapshots/{name}", Help: "List the snapshots in a schedule's storage, newest first.", Fields: name, Answers: engine.Answers{engine.Read: storedSnapshots{}}, Read: call.Handle(s.snapshots)},
-		{Path: auto + "resume/{name}", Help: "Resume a schedule that was paused because this cluster is a restored copy.", Sudo: true, Fields: name, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(resumePlan)},
+		{Path: auto + "resume/{name}", Help: "Resume a paused schedule. A schedule pauses if this cluster is a restored copy and the original cluster still writes to the bucket.", Sudo: true, Fields: name, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(resumePlan)},
 		{Path: auto + "summary", Help: "Check whether there is a recent off-site backup.", Answers: engine.Answers{engine.Read: backupSummary{}}, Read: s.summary},
 	}
 }
@@ -38,9 +38,9 @@ type snapshotPlanStatus struct {
 	NextStart         time.Time `json:"next_snapshot_start"`
 	Start             time.Time `json:"snapshot_start"`
 	URL               string    `json:"snapshot_url"`
-	BehindSeconds     int64     `json:"behind_seconds" help:"Age of the oldest change that no valid snapshot contains. 0 if there is no such change."`
+	BehindSeconds     int64     `json:"behind_seconds" help:"Age of the oldest change that is not yet in a valid snapshot. 0 if there is no such change."`
 	StorageType       string    `json:"storage_type"`
-	Paused            bool      `json:"paused" help:"Whether the schedule is paused. It pauses if this cluster is a restored copy, and the original cluster still writes to the bucket."`
+	Paused            bool      `json:"paused" help:"Whether the schedule is paused. It pauses if this cluster is a restored copy of a cluster that still writes to the bucket."`
 }
 
 type storedSnapshots struct {
@@ -58,8 +58,8 @@ type storedSnapshot struct {
 
 type backupSummary struct {
 	Offsite       bool   `json:"offsite" help:"Whether any schedule writes to a bucket."`
-	Last          string `json:"last_offsite_snapshot" help:"Time of the newest valid snapshot in a bucket, in RFC 3339 format. Empty if there is none."`
-	BehindSeconds int64  `json:"behind_seconds" help:"Age of the oldest change that is not yet backed up to a bucket. 0 if there is no such change, or no bucket."`
+	Last          string `json:"last_offsite_snapshot" help:"Time of the newest valid snapshot in any bucket, in RFC 3339 format. Empty if there is none."`
+	BehindSeconds int64  `json:"behind_seconds" help:"Age of the oldest change that is not yet backed up to a bucket. 0 if there is no such change, or if no schedule writes to a bucket."`
 	Healthy       bool   `json:"healthy" help:"Whether every schedule that writes to a bucket has a recent snapshot, and is neither paused nor failing. False if no schedule writes to a bucket."`
 	Problem       string `json:"problem" help:"Why healthy is false."`
 }

@@ -60,7 +60,7 @@ type SealChange struct {
 	Complete bool       `json:"complete"`
 	Plan     []SealStep `json:"plan" api:"null"`
 	Warnings []string   `json:"warnings" api:"null"`
-	Waiting  []string   `json:"waiting_nodes,omitempty" help:"With a per-node seal, each node must store its own copy of the unseal key. This field lists the nodes that have not yet confirmed their copy. It is set only after the seal change completes."`
+	Waiting  []string   `json:"waiting_nodes,omitempty" help:"With a per-node seal, each node must store its own copy of the unseal key. This field lists the nodes that have not yet confirmed their copy. The field is set only after the seal change completes."`
 }
 
 // The values of SealStep.Action.

@@ -4,7 +4,7 @@ package tokenapi
 
 // tokenInfo is a token as look-ups answer it.
 type tokenInfo struct {
-	ID               string            `json:"id" help:"The token itself. Empty if the request did not include the token."`
+	ID               string            `json:"id" help:"The token itself. Empty if the request did not include this token, as in a lookup by accessor."`
 	Accessor         string            `json:"accessor"`
 	DisplayName      string            `json:"display_name"`
 	EntityID         string            `json:"entity_id"`

@@ -18,7 +18,7 @@ import (
 // creation has the parameters of auth/token/create, create-orphan and create/ROLE.
 type creation struct {
 	ID              string            `param:"id" help:"Value of the new token. Only a caller with a root token can set this parameter."`
-	Policies        []string          `param:"policies" help:"Policies of the token. The default is the caller's policies. If the token role has a list of allowed policies, the default is the role's allowed_policies instead."`
+	Policies        []string          `param:"policies" help:"Policies of the token. The default is the caller's policies. If the token role sets allowed_policies or allowed_policies_glob, the default is allowed_policies instead."`
 	Meta            map[string]string `param:"meta" help:"Metadata to attach to the token."`
 	NoParent        bool              `param:"no_parent" help:"Create an orphan token, which has no parent."`
 	NoDefaultPolicy bool              `param:"no_default_policy" help:"Do not add the default policy."`
@@ -28,7 +28,7 @@ type creation struct {
 	ExplicitMaxTTL  time.Duration     `param:"explicit_max_ttl" help:"Hard limit on the token's lifetime, including renewals."`
 	Period          time.Duration     `param:"period" help:"Makes the token periodic: each renewal resets its lifetime to this period. The token can be renewed indefinitely, unless it has an explicit_max_ttl."`
 	DisplayName     string            `param:"display_name" help:"Display name of the token."`
-	NumUses         int64             `param:"num_uses" help:"Number of requests that the token allows. 0 is unlimited."`
+	NumUses         int64             `param:"num_uses" help:"Number of requests that the token is valid for. 0 is unlimited."`
 	Type            string            `param:"type" help:"Token type: \"service\" or \"batch\". Batch tokens are not stored."`
 	EntityAlias     string            `param:"entity_alias" help:"Name of the entity alias to associate with the token. The request must use a token role that allows this alias."`
 }
@@ -234,7 +234,7 @@ func mayHave(maker *token.Token, here bool, spec *token.Spec, role *token.Role, 
 	}
 	for _, p := range want {
 		if !slices.Contains(own, p) {
-			return engine.Invalidf("your token does not have the policy %q, so it cannot grant that policy: use a token role that allows the policy, or get sudo on auth/token/create. If you call auth/token/create-orphan, you need sudo on that path as well", p)
+			return engine.Invalidf("your token does not have the policy %q, so it cannot grant that policy. Use a token role that allows the policy, or get sudo on auth/token/create (and on auth/token/create-orphan, if you call that path)", p)
 		}
 	}
 	return nil

@@ -99,7 +99,7 @@ func parseOptions(args []string, stderr io.Writer) (options, error) {
 	case err != nil:
 		return o, fmt.Errorf("%w; \"operator diagnose -h\" lists the options", err)
 	case flags.NArg() > 0 || len(o.paths) == 0:
-		return o, errors.New("specify the server's configuration with -config=PATH; no other arguments are accepted")
+		return o, errors.New("specify the server's configuration with -config=PATH; positional arguments are not accepted")
 	}
 	return o, nil
 }

@@ -238,7 +238,7 @@ func TestPeerProblems(t *testing.T) {
 		joins += fmt.Sprintf("retry_join { leader_api_addr = %q }\n", s.URL)
 	}
 	_, out := diagnose(t, "cluster_addr = \"https://127.0.0.1:1\"\nstorage \"raft\" {\npath = \"d\"\n"+joins+"}\n"+listener(freeAddress(t), ""))
-	wantLines(t, out, "belong to different clusters", `its seal is "transit", but this node's is "shamir"`, "[ failure ] Leader: its cluster port is unreachable",
+	wantLines(t, out, "belong to different clusters", `that node's seal is "transit", but this node's is "shamir"`, "[ failure ] Leader: its cluster port is unreachable",
 		"[ failure ] "+servers[3].URL, "Set leader_ca_cert_file", "other nodes connect to 127.0.0.1:1, but this node listens on port")
 	if n := strings.Count(out, "[ warning ] Clock"); n != 2 {
 		t.Errorf("%d clocks differ, want 2:\n%s", n, out)

@@ -20,7 +20,7 @@ const maxSkew = 2 * time.Second
 // checkPeers asks the nodes of retry_join. The list of members is in the database, which only the server may open.
 func checkPeers(ctx context.Context, c *server.Config) []result {
 	if c.Storage.Type != "raft" {
-		return []result{skipped("Cluster", "storage %q has a single node", c.Storage.Type)}
+		return []result{skipped("Cluster", "storage %q supports only a single node", c.Storage.Type)}
 	}
 	joins := c.Storage.RetryJoin
 	peers, clusters := make([]result, len(joins)), make([]string, len(joins))
@@ -51,7 +51,7 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 		return []result{failure("cluster_address", "%s is also the address of a listener", l.ClusterAddress).advise("Use a separate port as the cluster port.")}
 	}
 	if dial(ctx, local) == nil && dial(ctx, localAddress(l.Address)) != nil { // the server itself would have both ports
-		return []result{failure("cluster_address", "another process listens on %s", l.ClusterAddress).advise("Stop that process, or choose another port in cluster_address and cluster_addr.")}
+		return []result{failure("cluster_address", "another process listens on %s", l.ClusterAddress).advise("Stop that process, or change the port in both the listener's cluster_address and the top-level cluster_addr.")}
 	}
 	u, _ := url.Parse(c.ClusterAddr) // LoadConfig has checked it, and those of retry_join
 	boundHost, boundPort, _ := net.SplitHostPort(l.ClusterAddress)
@@ -94,7 +94,7 @@ func checkPeer(ctx context.Context, c *server.Config, j server.RetryJoin) (resul
 		checks = append(checks, warning("Clock", "that node's clock differs from this node's by %s", skew.Round(time.Second)).advise(clockAdvice))
 	}
 	if own := sealType(c); state.Initialized && !state.Migration && state.SealType != own {
-		checks = append(checks, warning("Seal", "its seal is %q, but this node's is %q", state.SealType, own).advise("Give all nodes the same seal blocks, unless you are changing the seals."))
+		checks = append(checks, warning("Seal", "that node's seal is %q, but this node's is %q", state.SealType, own).advise("Give all nodes the same seal blocks, unless you are changing the seals."))
 	}
 	return section(name, append(checks, checkLeader(ctx, state)...)...), state.ClusterID
 }

@@ -45,7 +45,7 @@ func checkSeal(ctx context.Context, s server.SealStanza) result {
 	case err != nil:
 		return failure(name, "%v", err).advise("Correct the seal block, and run diagnose with the same environment variables as the server.")
 	case s.Type == seal.Shamir && s.Multi && !s.Disabled:
-		return success(name, "key holders can unseal this server if \"vault status\" shows no pending change for this seal")
+		return success(name, "key holders can unseal this server, provided that this seal has no pending change (check with \"vault status\")")
 	case auto == nil:
 		return success(name, "its settings are valid")
 	}

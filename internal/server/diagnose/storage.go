@@ -26,7 +26,7 @@ func checkStorage(ctx context.Context, c *server.Config) []result {
 	}
 	existing := nearestExisting(s.Path)
 	if !isDirectory(existing) {
-		return []result{failure("Directory", "%s is not a directory that this user can reach", existing).advise("Correct the path setting in the storage block, or fix the directory's permissions.")}
+		return []result{failure("Directory", "%s is not a directory, or the current user cannot access it", existing).advise("Correct the path setting in the storage block, or fix the directory's permissions.")}
 	}
 	dir := inplace.DataDir(s.Path)
 	out := []result{checkDirectory("Directory", existing)}
@@ -57,7 +57,7 @@ func checkOwners(dir string) (out []result) {
 		}
 		switch err := unix.Access(path, unix.R_OK|unix.W_OK); {
 		case errors.Is(err, fs.ErrPermission):
-			out = append(out, failure("Owner", "this user cannot read and write %s", path).advise("Run diagnose as the server's user. If you already are that user, run: chown -R USER %s", dir))
+			out = append(out, failure("Owner", "the current user lacks read or write access to %s", path).advise("Run diagnose as the server's user. If you already are that user, run: chown -R USER %s", dir))
 		case os.Geteuid() == 0 && owner != 0 && uid != owner:
 			out = append(out, warning("Owner", "%s has a different owner than its directory", path).advise("Run: chown -R %d %s", owner, dir))
 		default:

@@ -15,7 +15,7 @@ func checkTLS(l server.Listener, api *url.URL) (out []result) {
 	host, port, _ := net.SplitHostPort(l.Address)
 	advertised := api.Port() == port && (!isLoopback(host) || isLoopback(api.Hostname()))
 	if advertised && (api.Scheme == "http") != l.TLS.Disable {
-		out = append(out, warning("api_addr", "%s has this listener's port, but not this listener's scheme", api).advise("In api_addr, use http if tls_disable is true, and https otherwise. Ignore this warning if clients connect through a proxy."))
+		out = append(out, warning("api_addr", "%s points to this listener's port, but its scheme does not match the listener's TLS setting", api).advise("In api_addr, use http if tls_disable is true, and https otherwise. Ignore this warning if clients connect through a proxy."))
 	}
 	switch {
 	case l.TLS.Disable && isLoopback(host):

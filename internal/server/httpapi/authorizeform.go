@@ -18,7 +18,7 @@ func formed(w http.ResponseWriter, r *http.Request) bool {
 	}
 	r.Body = http.MaxBytesReader(w, r.Body, maxAuthorizeForm)
 	if err := r.ParseForm(); err != nil {
-		writeErrors(w, http.StatusBadRequest, "this page accepts a form of at most 64 KiB")
+		writeErrors(w, http.StatusBadRequest, "the form data is malformed or larger than 64 KiB")
 		return true
 	}
 	w.Header().Set("Location", r.URL.EscapedPath()+"?"+r.Form.Encode())

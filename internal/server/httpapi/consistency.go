@@ -51,7 +51,7 @@ func present(n *node.Node, x *exchange) error {
 	for _, state := range states {
 		cluster, wanted, err := decodeIndex(state)
 		if err != nil {
-			return engine.Invalidf("the %s header does not contain a value that this server returned: %v", indexHeader, err)
+			return engine.Invalidf("the %s header must be a value from an earlier response, but %v", indexHeader, err)
 		}
 		if cluster == id && wanted > index {
 			return errStateMissing

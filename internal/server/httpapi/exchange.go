@@ -100,7 +100,7 @@ func reading(query url.Values) (engine.Operation, error) {
 		}
 		asked, err := strconv.ParseBool(text)
 		if err != nil {
-			return engine.Read, engine.Invalidf("%s=%.20s in the query: it must be true or false", op, text)
+			return engine.Read, engine.Invalidf("%s=%.20s in the query: the value must be true or false", op, text)
 		}
 		if asked {
 			return op, nil
@@ -142,7 +142,7 @@ func (x *exchange) check() error {
 
 func checkPath(path string) error {
 	if path == "" || len(path) > 4096 || !utf8.ValidString(path) || strings.ContainsFunc(path, func(r rune) bool { return r < ' ' || r == 0x7f }) {
-		return engine.Invalidf("the path must be printable UTF-8 of 1 to 4096 bytes")
+		return engine.Invalidf("the path must be printable UTF-8 and 1 to 4096 bytes long")
 	}
 	for seg := range strings.SplitSeq(strings.TrimSuffix(path, "/"), "/") {
 		if seg == "" || seg == "." || seg == ".." {

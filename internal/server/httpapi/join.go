@@ -60,7 +60,7 @@ func (q joinRequest) target() (_ join.Target, problem string) {
 			return join.Target{}, "leader_api_addr and auto_join cannot both be set: keep one"
 		}
 		if join.ReadsFile(q.AutoJoin) {
-			return join.Target{}, "auto_join: kubeconfig refers to a file on the server, so you can use kubeconfig only in a retry_join block of the server's configuration"
+			return join.Target{}, "auto_join: a join request may not name a file on the server; you can use kubeconfig only in a retry_join block of the server's configuration"
 		}
 		target, err := join.Discover(q.AutoJoin, q.AutoJoinScheme, q.AutoJoinPort, t)
 		if err != nil {

@@ -144,7 +144,7 @@ func TestPeerUnsealRefused(t *testing.T) {
 		{"another pod of the set", "does not match the node ", func(*unseal.Peers) { api.set("token-of-vault-2", "vault", "vault", "vault-7") }},
 		{"another set", "does not belong to the StatefulSet", func(*unseal.Peers) { api.set("token-of-vault-2", "vault", "vault", "web-2") }},
 		{"expired", "rejected the token", func(p *unseal.Peers) { p.Token = func() (string, error) { return "unknown", nil } }},
-		{"token is malformed", "spaces or control", func(p *unseal.Peers) { p.Token = func() (string, error) { return "a b", nil } }},
+		{"token is malformed", "spaces, control characters", func(p *unseal.Peers) { p.Token = func() (string, error) { return "a b", nil } }},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			p := other(t)

@@ -274,7 +274,7 @@ func TestChangeOfSealsNeedsSudoAndIsAudited(t *testing.T) {
 	p.want(403, "", "DELETE", applyPath, token, "")
 	p.want(403, "", "PUT", "sys/rekey-recovery-key/first", token, `{"secret_shares":1,"secret_threshold":1}`)
 	h.change("add a, keep shamir", newStaticSeal(t, "a"), keyShares)
-	p.want(400, "marked as having no recovery keys, and this cluster is not", "PUT", "sys/rekey-recovery-key/first", h.root, `{"secret_shares":1,"secret_threshold":1}`)
+	p.want(400, "marked as having no recovery keys, but this cluster has no such mark", "PUT", "sys/rekey-recovery-key/first", h.root, `{"secret_shares":1,"secret_threshold":1}`)
 	text, err := os.ReadFile(file)
 	if err != nil || strings.Count(string(text), `"path":"`+approvePath+`"`) != 6 {
 		t.Fatalf("not a request and a response for each share: %v\n%s", err, text)
@@ -321,7 +321,7 @@ func TestSelfInitializedClusterGetsItsFirstRecoveryKeys(t *testing.T) {
 	}
 	h.shares = keys.Keys
 	give(h.peers, "sys/rekey-recovery-key/verify", keys.VerificationNonce, h.shares[:3])
-	p.want(400, "marked as having no recovery keys, and this cluster is not", "PUT", first, h.root, body)
+	p.want(400, "marked as having no recovery keys, but this cluster has no such mark", "PUT", first, h.root, body)
 	h.change("keep a, add shamir", a, keyShares)
 	h.opensWith(keyShares)
 }

@@ -82,10 +82,10 @@ func sealRemedy(sealType, problem string) string {
 	}
 	return strings.TrimSpace(map[string]string{
 		"unreachable":  "Check the seal's address or device, and check that the seal's service is running.",
-		"timeout":      "Check the load of the seal's service, and the network path to that service.",
-		"refused":      "Check the seal's credentials and permissions, or its PIN or PCRs.",
+		"timeout":      "Check the load on the seal's service, and check the network path to that service.",
+		"refused":      "Check the seal's credentials and permissions, its PKCS#11 PIN, or its TPM PCRs.",
 		"key missing":  "Restore or enable the seal's key, or replace the seal.",
-		"wrong key":    "Give the seal its original key again, or replace the seal.",
+		"wrong key":    "Restore the seal's original key, or replace the seal.",
 		"bad response": "Check that the seal's address or device is the right one.",
 		"bad settings": "Correct the seal's stanza, or the files that the stanza names.",
 	}[problem] + " " + seeLog)
@@ -110,7 +110,7 @@ func sealedAdvice(report unseal.Report, threshold, shares int) string {
 	})
 	switch {
 	case mayUnseal:
-		return "This node unseals automatically, unless it was sealed on purpose. In that case, restart the node, or " + enter + "."
+		return "This node normally unseals automatically. If it was sealed on purpose, restart it, or " + enter + "."
 	case report.SharesUnseal:
 		return "This node is waiting for a working seal, or for key shares. To unseal it now, " + enter + "."
 	}

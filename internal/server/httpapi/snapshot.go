@@ -61,7 +61,7 @@ func requireToken(x *exchange, session node.Session) error {
 // withoutRetry keeps streamed from passing on a request whose body has been read.
 func withoutRetry(err error) error {
 	if errors.Is(err, storage.ErrNotLeader) || errors.Is(err, barrier.ErrSealed) {
-		return engine.Errorf(engine.Unavailable, "the active node changed while it was reading the request; nothing was done: try again")
+		return engine.Errorf(engine.Unavailable, "the active node changed while the request was being read; nothing was done: try again")
 	}
 	return err
 }
@@ -137,7 +137,7 @@ func (s *snapshots) pass(x *exchange, leader member.Leader) bool {
 		if body.takeBack() {
 			return false
 		}
-		s.logger.Warn("the leader was lost during a snapshot upload", "request_id", x.id, "leader", leader.NodeID, "error", err)
+		s.logger.Warn("the connection to the leader was lost during a snapshot upload", "request_id", x.id, "leader", leader.NodeID, "error", err)
 		writeErrors(x.w, http.StatusBadGateway, "the leader was lost during the upload; the snapshot may or may not have been restored: check the cluster's data before you repeat the upload")
 		return true
 	}

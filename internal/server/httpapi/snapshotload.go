@@ -44,7 +44,7 @@ func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 	if r.URL.RawQuery != "" {
 		query, err := url.ParseQuery(r.URL.RawQuery)
 		if err != nil && strings.Contains(r.URL.RawQuery, "snapshot") {
-			return ref, engine.Invalidf("the query is malformed, so the live data was not touched: %v", err)
+			return ref, engine.Invalidf("the query string is malformed and might name a snapshot, so the live data was not touched: %v", err)
 		}
 		reads, recovers = query["read_snapshot_id"], slices.Concat(recovers, query["recover_snapshot_id"])
 	}
@@ -56,7 +56,7 @@ func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 	reads, recovers, sources = distinct(reads), distinct(recovers), distinct(sources)
 	switch {
 	case len(reads) > 1 || len(recovers) > 1 || len(sources) > 1:
-		return ref, engine.Invalidf("the request specifies several snapshots or source paths, so the live data was not touched: specify at most one of each")
+		return ref, engine.Invalidf("the request specifies several snapshots or source paths: specify at most one of each; the live data was not touched")
 	case len(reads) > 0 && !isRead(r.Method), len(recovers) > 0 && !isWrite(r.Method):
 		return ref, engine.Invalidf("the snapshot parameter does not match the HTTP method, so the live data was not touched: use read_snapshot_id only to read or list, and recover_snapshot_id only to write")
 	case len(recovers) == 0 && (missing || len(sources) > 0):

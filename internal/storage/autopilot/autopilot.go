@@ -76,7 +76,7 @@ func (p present) AddVoter(id raft.ServerID, addr raft.ServerAddress, _ uint64, t
 		return refused{err}
 	}
 	if !slices.ContainsFunc(now.Configuration().Servers, func(s raft.Server) bool { return s.ID == id && s.Address == addr }) {
-		return refused{fmt.Errorf("%s was removed in the meantime", id)}
+		return refused{fmt.Errorf("%s was removed before it could become a voter", id)}
 	}
 	return p.Raft.AddVoter(id, addr, now.Index(), timeout) // in that very configuration, or not at all
 }

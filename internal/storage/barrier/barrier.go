@@ -27,13 +27,13 @@ const KeyringPath = "core/keyring"
 // Errors of this package.
 var (
 	ErrSealed  = errors.New("barrier: sealed")
-	ErrCorrupt = errors.New("barrier: a stored value is damaged or was moved")
+	ErrCorrupt = errors.New("barrier: a stored value is damaged or was moved from another storage path")
 	// ErrNoKeyring: this store has never been initialized, or has not caught up yet.
 	ErrNoKeyring = errors.New("barrier: no keyring is stored")
 	// ErrReplaced: the stored keyring was replaced by one that this node's keys do
 	// not open, as by restoring another cluster's snapshot. The barrier has sealed
 	// itself: the root key of what is stored now opens it.
-	ErrReplaced = fmt.Errorf("%w automatically: the stored keyring belongs to another cluster, or its root key is damaged; unseal with the keys of the restored data", ErrSealed)
+	ErrReplaced = fmt.Errorf("%w automatically: the stored keyring belongs to another cluster, or the stored root key is damaged; unseal with the keys of the restored data", ErrSealed)
 )
 
 // Barrier is a storage.Store that encrypts; while sealed every call returns

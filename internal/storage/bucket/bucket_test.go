@@ -68,7 +68,7 @@ func TestProbeNamesTheCause(t *testing.T) {
 		"token":             {change: func(c *config) { c.SessionToken = "expired-token" }, cause: bucket.ErrCredentials, text: "token [redacted]"},
 		"region":            {options: options{Region: "eu-west-1"}, change: func(c *config) { c.Region = "" }, cause: bucket.ErrRegion, text: `set it to "eu-west-1"`},
 		"clock":             {options: options{ClockOffset: 90*time.Minute + 30*time.Second}, cause: bucket.ErrClock, text: "clock differs from the object store's clock by 1h30m"},
-		"unknown CA":        {options: options{TLS: true}, change: func(c *config) { c.CACert = "" }, cause: bucket.ErrCertificate, text: "configure the certificate of the CA"},
+		"unknown CA":        {options: options{TLS: true}, change: func(c *config) { c.CACert = "" }, cause: bucket.ErrCertificate, text: "configure the issuing CA's certificate"},
 		"host name":         {options: options{TLS: true}, change: replace("127.0.0.1", "localhost"), cause: bucket.ErrCertificate, text: "use a host name"},
 		"TLS missing":       {change: replace("http:", "https:"), cause: bucket.ErrEndpoint, text: "does not use TLS"},
 		"no write":          {fault: fault{Action: s3test.Refuse, Op: s3test.Put}, cause: bucket.ErrPermission, text: "permission to write"},

@@ -100,7 +100,7 @@ func checkBucketName(name string) error {
 		return errors.New("the bucket name is missing")
 	}
 	if s3utils.CheckValidBucketName(name) != nil || strings.Contains(name, ":") {
-		return errors.New("the bucket name is invalid: use only the name, of 3 to 63 letters, digits, dots and hyphens")
+		return errors.New("the bucket name is invalid: use 3 to 63 letters, digits, dots and hyphens, not a URL or a path")
 	}
 	return nil
 }
@@ -163,7 +163,7 @@ func (c Config) endpoint() (*url.URL, error) {
 	}
 	// R2's dashboard shows the endpoint with the bucket appended.
 	if path := strings.Trim(u.Path, "/"); path != "" && path != trim(c.Bucket) {
-		return nil, fmt.Errorf("the endpoint must have no path other than the bucket's name: use %s://%s", u.Scheme, u.Host)
+		return nil, fmt.Errorf("the endpoint's path must be empty or the bucket's name: use %s://%s", u.Scheme, u.Host)
 	}
 	u = &url.URL{Scheme: u.Scheme, Host: strings.ToLower(u.Host)}
 	// Backblaze's and Amazon's consoles show it with the bucket in front.

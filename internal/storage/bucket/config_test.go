@@ -65,7 +65,7 @@ func TestOpenRefuses(t *testing.T) {
 		{bucket.Config{Prefix: "a\nb"}, "control characters"},
 		{bucket.Config{Endpoint: "https://id:" + secret + "@host.example"}, "must have the form"},
 		{bucket.Config{Endpoint: "s3://backups"}, "must have the form"},
-		{bucket.Config{Endpoint: "https://host.example/other"}, "no path other than the bucket's name"},
+		{bucket.Config{Endpoint: "https://host.example/other"}, "path must be empty or the bucket's name"},
 		{bucket.Config{Region: "EU (Ireland)"}, "region is invalid"},
 		{bucket.Config{SecretAccessKey: secret}, "incomplete"},
 		{bucket.Config{SessionToken: secret}, "incomplete"},

@@ -171,7 +171,7 @@ func (c *credentialChain) container(ctx context.Context) (credentials.Value, err
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, address, nil)
 	if err != nil || !isContainerEndpoint(req.URL) {
-		return credentials.Value{}, errors.New("its URI must use https, or a loopback or link-local address")
+		return credentials.Value{}, errors.New("the endpoint's URI must use https, unless its host is a loopback or link-local address")
 	}
 	if file := env("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); file != "" {
 		content, err := os.ReadFile(file)

@@ -81,7 +81,7 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 		if r.Region != "" && r.Region != b.config.Region {
 			return fail(ErrRegion, "the region %q is wrong; set it to %q", b.config.Region, b.credentials.sanitize(r.Region))
 		}
-		return fail(ErrRegion, "the region %q is wrong; set it to the bucket's region, which is auto for R2", b.config.Region)
+		return fail(ErrRegion, "the region %q is wrong; set it to the bucket's region (for Cloudflare R2, use \"auto\")", b.config.Region)
 	case is(codeNotS3):
 		return notS3(b.endpoint.Host, r.StatusCode)
 	case is("RequestTimeTooSkewed", "ExpiredRequest"), skew.Abs() > 15*time.Minute && mentions("date", "time", "expired"):
@@ -91,7 +91,7 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 	case is("ExpiredToken", "InvalidToken", "InvalidTokenId", "TokenRefreshRequired"):
 		return fail(ErrCredentials, "the session token from %s is invalid or has expired; renew it", b.credentials.source())
 	case is("InvalidAccessKeyId", "Unauthorized"), r.StatusCode == http.StatusUnauthorized, !is("NoSuchKey") && mentions("no such key", "access key"):
-		return fail(ErrCredentials, "%s does not accept the access key from %s; check the key and the endpoint", b.endpoint.Host, b.credentials.source())
+		return fail(ErrCredentials, "%s does not accept the access key that came from %s; check the key and the endpoint", b.endpoint.Host, b.credentials.source())
 	case is("NoSuchBucket"):
 		return fail(ErrNoBucket, "the bucket %q does not exist at %s; check its name, or create it", b.config.Bucket, b.endpoint.Host)
 	case is("NoSuchUpload"):
@@ -116,7 +116,7 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 	}
 	host, detail := b.endpoint.Host, b.credentials.sanitize(err.Error())
 	if failure, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		remedy := "configure the certificate of the CA that issued it"
+		remedy := "configure the issuing CA's certificate"
 		if _, ok := errors.AsType[x509.HostnameError](failure.Err); ok {
 			remedy = "use a host name that the certificate is valid for"
 		} else if invalid, ok := errors.AsType[x509.CertificateInvalidError](failure.Err); ok && invalid.Reason == x509.Expired {
@@ -134,14 +134,14 @@ func (b *Bucket) explainNetwork(err error) *causeError {
 		return &causeError{ErrEndpoint, fmt.Sprintf("%s does not speak HTTP; check the endpoint's scheme and port", host)}
 	}
 	if op, ok := errors.AsType[*net.OpError](err); ok && (op.Op == "dial" || op.Op == "proxyconnect") {
-		return &causeError{ErrUnavailable, fmt.Sprintf("cannot connect to %s; check the endpoint's address, and that firewalls and network policies allow it (%s)", host, detail)}
+		return &causeError{ErrUnavailable, fmt.Sprintf("cannot connect to %s; check the endpoint's address, and make sure that firewalls and network policies allow the connection (%s)", host, detail)}
 	}
 	if strings.HasPrefix(detail, "Connection closed by foreign host") {
 		detail = "closed by the server"
 	}
 	remedy := "check the network and try again"
 	if b.endpoint.Scheme == "http" { // some TLS servers just reset a plain connection
-		remedy = "check the network, and whether the server requires TLS"
+		remedy = "check the network, and check whether the server requires TLS"
 	}
 	return &causeError{ErrUnavailable, fmt.Sprintf("the connection to %s failed; %s (%s)", host, remedy, detail)}
 }

@@ -15,7 +15,7 @@ const probeTimeout = 15 * time.Second
 // A failure to delete is only a warning, because locked buckets and tokens that cannot delete still keep backups.
 func (b *Bucket) Probe(ctx context.Context) (warnings []string, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, probeTimeout, &causeError{ErrUnavailable,
-		fmt.Sprintf("no response from %s within %v; check the endpoint's address, and that firewalls and network policies allow it", b.endpoint.Host, probeTimeout)})
+		fmt.Sprintf("no response from %s within %v; check the endpoint's address, and make sure that firewalls and network policies allow the connection", b.endpoint.Host, probeTimeout)})
 	defer cancel()
 	content := rand.Text()
 	key := b.Prefix() + "strongroom-probe-" + content[:10]

@@ -144,7 +144,7 @@ func WithKey(unwrapped secret.Bytes) Unwrapper {
 	}
 }
 
-var errWrongUnwrappedKey = fmt.Errorf("%w: the unwrapped key does not match this data. Run 'vault operator import' on this data, and unwrap the key that it prints", ErrSeal)
+var errWrongUnwrappedKey = fmt.Errorf("%w: the unwrapped key does not match this data. Run 'vault operator import' on this data, and follow the command's instructions to unwrap the key", ErrSeal)
 
 // readWrapped reads the seal-encrypted record at path.
 func (s *Snapshot) readWrapped(path string) (Wrapped, error) {

@@ -154,7 +154,7 @@ func readEitherBackend(path string) (*Dir, error) {
 		return readFileDir(path)
 	}
 	return nil, damagedDir("%s has data from both the raft and the file backend. Check which backend is set in Vault's configuration. "+
-		"Then use the path %s (raft) or %s (file), or move the other backend's data out of the directory", path, filepath.Join(path, stateFile), filepath.Join(path, coreDir))
+		"Then specify %s for raft, or %s for the file backend. Alternatively, move the unused backend's data out of the directory", path, filepath.Join(path, stateFile), filepath.Join(path, coreDir))
 }
 
 // Close releases the directory.

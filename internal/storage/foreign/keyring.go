@@ -58,7 +58,7 @@ func (s Seal) combine(shares [][]byte) (secret.Bytes, error) {
 		return nil, damagedRecord("the seal configuration has an invalid key threshold (%d)", s.Threshold)
 	}
 	if len(shares) < s.Threshold {
-		return nil, fmt.Errorf("%w: %d of its %d unseal keys are needed, and %d were given", ErrKeys, s.Threshold, s.Shares, len(shares))
+		return nil, fmt.Errorf("%w: %d of that cluster's %d unseal keys are needed, and %d were given", ErrKeys, s.Threshold, s.Shares, len(shares))
 	}
 	if s.Threshold == 1 {
 		return append(secret.Bytes{}, shares[0]...), nil
@@ -80,7 +80,7 @@ func (s *Snapshot) Unseal(shares [][]byte) error {
 		return ErrMultiSeal
 	}
 	if !c.Shamir() {
-		return fmt.Errorf("%w: it is an auto seal of type %q, and recovery keys cannot decrypt the data. Run 'vault operator import' without keys to see what is required", ErrSeal, c.Type)
+		return fmt.Errorf("%w: it is an auto seal of type %q, and recovery keys cannot decrypt the data. To see what is required, run 'vault operator import' without keys", ErrSeal, c.Type)
 	}
 	key, err := c.combine(shares)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-var errChanged = fmt.Errorf("%w: its files changed while they were read. Stop Vault or OpenBao first", ErrInUse)
+var errChanged = fmt.Errorf("%w: the files changed while they were being read. Stop Vault or OpenBao first", ErrInUse)
 
 // Stream returns the records in the format of a Raft snapshot. Close the stream before you close the Dir.
 //

@@ -78,7 +78,7 @@ type verifyingReader struct {
 func (c *Catalog) open(ctx context.Context, s Snapshot, progress func(done, total int64)) (io.ReadCloser, error) {
 	r, err := c.bucket.Get(ctx, s.Key)
 	if errors.Is(err, bucket.ErrNotFound) && s.Receipt != nil {
-		return nil, damaged(s, "the bucket does not have it")
+		return nil, damaged(s, "its file is missing from the bucket")
 	}
 	if err != nil {
 		return nil, err

@@ -42,7 +42,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	}
 	candidates := filter(all, q.matches)
 	if len(candidates) == 0 {
-		return Snapshot{}, refuse(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; that prefix has snapshots of these clusters: %s", c.URL(), describeClusters(all))
+		return Snapshot{}, refuse(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; that location has snapshots of these clusters: %s", c.URL(), describeClusters(all))
 	}
 	if slices.ContainsFunc(candidates, func(s Snapshot) bool { return s.ClusterID != candidates[0].ClusterID }) {
 		return Snapshot{}, refuse(ErrAmbiguous, "%s has snapshots of several clusters: %s; choose one with -cluster-id (cluster_id in a restore block), or name a snapshot",
@@ -54,7 +54,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	}
 	s.Previous = previous(s, filter(l.Snapshots, q.matches))
 	if slices.ContainsFunc(l.Lost, func(lost Snapshot) bool { return lost.Key == s.Key }) {
-		return Snapshot{}, damaged(s, "its upload receipt is in the bucket, but the snapshot itself is missing")
+		return Snapshot{}, damaged(s, "its upload receipt (a .json file) is in the bucket, but the snapshot itself is missing")
 	}
 	if s.Receipt, err = c.Receipt(ctx, s); errors.Is(err, bucket.ErrNotFound) {
 		err = damaged(s, "its upload receipt (a .json file) has just been deleted")
@@ -68,7 +68,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 func (c *Catalog) selectExact(ctx context.Context, key string, q Query) (Snapshot, error) {
 	s, err := c.find(ctx, key)
 	if err == nil && (!q.matches(s) || !q.At.IsZero() && s.Created.IsZero()) {
-		return Snapshot{}, refuse(ErrNoMatch, "the snapshot name %s does not match the requested time or cluster ID; omit the time and cluster ID when you name a snapshot", s.URL)
+		return Snapshot{}, refuse(ErrNoMatch, "the name of the snapshot %s does not match the requested time or cluster ID; omit the time and cluster ID when you name a snapshot", s.URL)
 	}
 	return s, err
 }

@@ -127,7 +127,7 @@ func (r *Record) Value(pack func(mountType string, record json.RawMessage) ([]by
 	}
 	switch {
 	case encodings != 1:
-		return nil, damaged("the record %q needs exactly one of \"record\", \"json\", \"text\" and \"base64\"", r.Key)
+		return nil, damaged("the record %q needs exactly one of the fields \"record\", \"json\", \"text\" and \"base64\"", r.Key)
 	case r.Record != nil:
 		value, err := pack(r.Type, r.Record)
 		if err != nil {

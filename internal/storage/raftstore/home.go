@@ -177,7 +177,7 @@ func (h *home) record(of *state, meta *raft.SnapshotMeta) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.current.Load() != of {
-		return errors.New("raftstore: the state was replaced while its snapshot was taken")
+		return errors.New("raftstore: the state was replaced while a snapshot of it was being taken")
 	}
 	if h.manifest.Snapshot != nil && h.manifest.Snapshot.Index > meta.Index {
 		return nil

@@ -55,7 +55,7 @@ func (l *leadership) settle() (term uint64, ok bool) {
 		}
 		if last := l.peer.raft.LastIndex(); err == nil && l.peer.fsm.applied.Load() > last {
 			// New entries would pass for repetitions, and be answered without being applied.
-			l.peer.fsm.fail(fmt.Errorf("this node is the leader, but its log ends at entry %d, while its state has already applied entry %d: %w", last, l.peer.fsm.applied.Load(), errCorrupt))
+			l.peer.fsm.fail(fmt.Errorf("this node is the leader, but its log ends at entry %d, although its state machine has already applied entry %d: %w", last, l.peer.fsm.applied.Load(), errCorrupt))
 			return 0, false
 		}
 		if err == nil {

@@ -117,7 +117,7 @@ func (c checkedLog) GetLog(index uint64, l *raft.Log) (err error) {
 	}()
 	switch err := c.WAL.GetLog(index, l); {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.ErrShortBuffer), errors.Is(err, types.ErrCorrupt):
-		return fmt.Errorf("log entry %d cannot be found in its file (%w): %w", index, err, errCorrupt)
+		return fmt.Errorf("log entry %d cannot be found in its WAL segment file (%w): %w", index, err, errCorrupt)
 	case err != nil:
 		return err
 	}
@@ -164,9 +164,9 @@ func mend(log raft.LogStore, m manifest, applied uint64) error {
 	}
 	switch {
 	case last < applied && applied > max(m.Received, snapshot):
-		return fmt.Errorf("raftstore: the log ends at %d although entry %d was applied: %w", last, applied, errCorrupt)
+		return fmt.Errorf("raftstore: the log ends at entry %d, but entry %d was applied: %w", last, applied, errCorrupt)
 	case last > 0 && first > snapshot+1:
-		return fmt.Errorf("raftstore: the log begins at entry %d, but the state is only known to be complete up to entry %d: %w", first, snapshot, errCorrupt)
+		return fmt.Errorf("raftstore: the log begins at entry %d, but the state is known to be complete only up to entry %d: %w", first, snapshot, errCorrupt)
 	case last > 0 && last < snapshot:
 		// A state was received and the crash came before Raft emptied the log.
 		if err := log.DeleteRange(first, last); err != nil {

@@ -132,7 +132,7 @@ func (s *state) eachExisting(visit func(key, stored []byte, staged bool) error) 
 			return err
 		}
 		if len(stored) < versionSize {
-			return fmt.Errorf("a value of %d bytes: %w", len(stored), errCorrupt)
+			return fmt.Errorf("a stored value is too short (%d bytes): %w", len(stored), errCorrupt)
 		}
 		if err := visit(key, stored, staged); err != nil {
 			return err

@@ -92,7 +92,7 @@ func parsePeers(b []byte) (c raft.Configuration, err error) {
 		if _, wrongType := errors.AsType[*json.UnmarshalTypeError](err); wrongType { // its text describes Go's types
 			err = errors.New("a value has the wrong type")
 		}
-		return c, fmt.Errorf(`it is not a list such as [{"id": "node1", "address": "10.0.0.1:8201", "non_voter": false}]: %w`, err)
+		return c, fmt.Errorf(`the file is not a list such as [{"id": "node1", "address": "10.0.0.1:8201", "non_voter": false}]: %w`, err)
 	}
 	if _, err := d.Token(); err != io.EOF {
 		return c, errors.New("there is extra data after the list")
@@ -105,7 +105,7 @@ func parsePeers(b []byte) (c raft.Configuration, err error) {
 		case p.Address == "":
 			return c, fmt.Errorf("%q has no address (host:port of its cluster listener)", p.ID)
 		case !isHostPort(p.Address):
-			return c, fmt.Errorf("the address of %q must be the host and port of its cluster listener, without https://, such as 10.0.0.1:8201", p.ID)
+			return c, fmt.Errorf("the address of %q must be the host and port of its cluster listener, such as 10.0.0.1:8201 (without https://)", p.ID)
 		case ids[p.ID]:
 			return c, fmt.Errorf("%q appears twice", p.ID)
 		case addresses[p.Address]:

@@ -81,7 +81,7 @@ func repairTail(dir string, meta types.MetaStore, files types.VFS) (err error) {
 	// A failed fsync can mark its pages as clean, so they are written again.
 	_, err = f.WriteAt(b[:tail.end], 0)
 	if err = errors.Join(err, f.Sync()); err != nil {
-		return fmt.Errorf("sync the sealed log file %s: %w", name, err)
+		return fmt.Errorf("sync the completed log file %s: %w", name, err)
 	}
 	next := *last
 	last.SealTime, last.MaxIndex, last.IndexStart = time.Now(), last.BaseIndex+uint64(len(tail.offsets))-1, tail.index
@@ -89,7 +89,7 @@ func repairTail(dir string, meta types.MetaStore, files types.VFS) (err error) {
 	index.NextSegmentID++
 	index.Segments = append(index.Segments, next)
 	if err := meta.CommitState(index); err != nil {
-		return fmt.Errorf("create the log file after %s: %w", name, err)
+		return fmt.Errorf("create the log file that follows %s: %w", name, err)
 	}
 	return nil
 }

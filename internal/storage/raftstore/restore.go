@@ -178,7 +178,7 @@ func (r *restorer) lastEntry(ctx context.Context, id, count uint64, keep func(st
 		}
 	}
 	if len(entry) > storage.MaxBatch {
-		return nil, fmt.Errorf("%w: the list of keys to keep during the restore takes %d bytes", storage.ErrTooLarge, len(entry))
+		return nil, fmt.Errorf("%w: the list of storage keys that the restore must keep is %d bytes long", storage.ErrTooLarge, len(entry))
 	}
 	return entry, nil
 }

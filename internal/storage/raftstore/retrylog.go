@@ -97,15 +97,15 @@ func (l *retryLog) change(must bool, do func(checkedLog) error) error {
 		err := l.attempt(do)
 		switch {
 		case err == nil && try > 0:
-			l.logger.Info("the log is writable again")
+			l.logger.Info("the Raft log is writable again")
 			return nil
 		case err == nil, try > 0 && !must:
 			return err
 		case try == 0:
-			l.logger.Error("cannot write to the log; retrying in a new file", "error", err)
+			l.logger.Error("cannot write to the Raft log; retrying in a new file", "error", err)
 			continue
 		case try%60 == 1:
-			l.logger.Error("cannot write to the log; this node is waiting until the log is writable", "error", err)
+			l.logger.Error("cannot write to the Raft log; this node is waiting until the log is writable", "error", err)
 		}
 		select {
 		case <-time.After(pause):
@@ -145,7 +145,7 @@ func (l *retryLog) mend() error {
 		err = checkedLog{fresh}.DeleteRange(told+1, last)
 	}
 	if err != nil {
-		return errors.Join(fmt.Errorf("raftstore: truncate entries that were not stored: %w", err), fresh.Close())
+		return errors.Join(fmt.Errorf("raftstore: truncate log entries left by a failed write: %w", err), fresh.Close())
 	}
 	// A log that is shorter now is one whose end was cut off although the cut was
 	// reported as failed: then change is about to cut it off again.

@@ -59,7 +59,7 @@ func (s snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	if now, err := readStaging(r.snap); err != nil || now.id != 0 {
 		// What a restore has gathered does not travel, so a follower that went on
 		// from here could not follow its end. Raft tries again soon.
-		return nil, nil, errors.Join(errors.New("raftstore: cannot send the state while a restore is in progress"), err, r.Close())
+		return nil, nil, errors.Join(errors.New("raftstore: cannot send a snapshot while a restore is in progress"), err, r.Close())
 	}
 	meta := *recorded
 	meta.Size = size

@@ -69,11 +69,11 @@ func readPlace(r pebble.Reader) (place, error) {
 	v, err := readMeta(r, placeKey, 9)
 	switch {
 	case err != nil:
-		return place{}, fmt.Errorf("raftstore: read the data location: %w", err)
+		return place{}, fmt.Errorf("raftstore: read the record of the data's key prefix: %w", err)
 	case v == nil:
 		return place{prefix: firstPrefix}, nil
 	case v[0] != firstPrefix && v[0] != secondPrefix:
-		return place{}, fmt.Errorf("raftstore: the data location is invalid: %w", errCorrupt)
+		return place{}, fmt.Errorf("raftstore: the record of the data's key prefix is invalid: %w", errCorrupt)
 	}
 	return place{v[0], binary.BigEndian.Uint64(v[1:])}, nil
 }
@@ -90,7 +90,7 @@ func readMeta(r pebble.Reader, key []byte, size int) ([]byte, error) {
 	}
 	defer closer.Close()
 	if len(v) != size {
-		return nil, fmt.Errorf("a record of %d bytes, not %d: %w", len(v), size, errCorrupt)
+		return nil, fmt.Errorf("a record has %d bytes instead of %d: %w", len(v), size, errCorrupt)
 	}
 	return append([]byte(nil), v...), nil
 }
@@ -226,7 +226,7 @@ func (s *state) get(key string, use func(version uint64, value []byte)) error {
 		}
 		defer closer.Close()
 		if len(v) < versionSize {
-			return fmt.Errorf("a value of %d bytes: %w", len(v), errCorrupt)
+			return fmt.Errorf("a stored value is too short (%d bytes): %w", len(v), errCorrupt)
 		}
 		use(at.version(binary.BigEndian.Uint64(v)), v[versionSize:])
 		return nil

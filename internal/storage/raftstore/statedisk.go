@@ -30,7 +30,7 @@ func (t *trouble) report(err error) {
 	t.fresh = true
 	if time.Since(t.logged) >= troubleEvery {
 		t.logged = time.Now()
-		t.logger.Error("state: a background job of the database failed and will be retried; the Raft log keeps all entries until that job succeeds", "error", err)
+		t.logger.Error("state: a background job in the node's local database failed and will be retried; the Raft log keeps all entries until that job succeeds", "error", err)
 	}
 }
 

@@ -142,7 +142,7 @@ func (s *Store) flushes() {
 		}
 		if now := s.fsm.applied.Load(); now != done {
 			if err := s.Flush(); err != nil {
-				s.logger.Warn("cannot flush the state to disk; the log keeps all entries until a flush succeeds", "error", err)
+				s.logger.Warn("cannot flush the state to disk; the Raft log keeps all entries until a flush succeeds", "error", err)
 				continue
 			}
 			done = now

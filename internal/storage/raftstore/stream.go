@@ -104,7 +104,7 @@ func (r *stateReader) fill() {
 		k := r.iter.Key()[1:]
 		v, err := r.iter.ValueAndErr()
 		if err == nil && len(v) < versionSize {
-			err = fmt.Errorf("a value of %d bytes: %w", len(v), errCorrupt)
+			err = fmt.Errorf("a stored value is too short (%d bytes): %w", len(v), errCorrupt)
 		}
 		if err != nil {
 			r.err = fmt.Errorf("raftstore: stream the state: %w", err)
@@ -164,7 +164,7 @@ func newStateWriter(s *state) *stateWriter {
 
 func (w *stateWriter) put(key, stored []byte) error {
 	if err := setDeferred(w.batch, firstPrefix, key, stored); err != nil {
-		return fmt.Errorf("raftstore: store a received state: %w", err)
+		return fmt.Errorf("raftstore: store a received snapshot: %w", err)
 	}
 	if w.batch.Len() > 1<<20 {
 		return w.commit()
@@ -190,7 +190,7 @@ func setDeferred[K string | []byte](b *pebble.Batch, prefix byte, key K, values 
 
 func (w *stateWriter) commit() error {
 	if err := w.batch.Commit(pebble.NoSync); err != nil {
-		return fmt.Errorf("raftstore: store a received state: %w", err)
+		return fmt.Errorf("raftstore: store a received snapshot: %w", err)
 	}
 	w.batch = w.state.db.NewBatch()
 	return nil
@@ -202,14 +202,14 @@ func (w *stateWriter) finish() error {
 		return err
 	}
 	if err := w.batch.Set(appliedKey, binary.BigEndian.AppendUint64(nil, w.applied), nil); err != nil {
-		return fmt.Errorf("raftstore: store a received state: %w", err)
+		return fmt.Errorf("raftstore: store a received snapshot: %w", err)
 	}
 	if err := w.commit(); err != nil {
 		return err
 	}
 	w.abandon()
 	if err := w.state.db.Flush(); err != nil {
-		return fmt.Errorf("raftstore: flush a received state: %w", err)
+		return fmt.Errorf("raftstore: flush a received snapshot: %w", err)
 	}
 	return nil
 }

@@ -54,7 +54,7 @@ func (m *sealingMeta) CommitState(state types.PersistentState) error {
 		if !ok {
 			var err error
 			if start, err = sealSegment(m.dir, m.files, s); err != nil {
-				return fmt.Errorf("seal the log file %s: %w", segment.FileName(s), err)
+				return fmt.Errorf("finalize the Raft log file %s: %w", segment.FileName(s), err)
 			}
 		}
 		state.Segments[i].IndexStart, indexStarts[s.ID] = start, start
@@ -79,7 +79,7 @@ func sealSegment(dir string, files types.VFS, s types.SegmentInfo) (indexStart u
 	}
 	tail := scanTail(b)
 	if s.BaseIndex+uint64(len(tail.offsets)) <= s.MaxIndex {
-		return 0, fmt.Errorf("it is damaged near byte %d, before entry %d: %w", tail.stop, s.MaxIndex, errCorrupt)
+		return 0, fmt.Errorf("the file is damaged near byte %d, before entry %d: %w", tail.stop, s.MaxIndex, errCorrupt)
 	}
 	if tail.index != 0 { // synced by the append that filled the file; after a failed write, repairTail has run instead
 		return tail.index, nil

@@ -60,8 +60,8 @@ func (s *Scheduler) Probe(ctx context.Context, p Plan) (warnings []string, err e
 	}
 	if i := slices.IndexFunc(listing.Snapshots, func(one offsite.Snapshot) bool { return one.ClusterID != id }); i >= 0 {
 		other := listing.Snapshots[i]
-		warnings = append(warnings, fmt.Sprintf("%s has snapshots of another cluster (ID %s, newest from %s). This schedule never deletes those snapshots, "+
-			"but you will have to specify a cluster ID to restore from this prefix. If you meant to restore that cluster, delete this schedule. Otherwise, use another path_prefix.",
+		warnings = append(warnings, fmt.Sprintf("%s has snapshots of another cluster (cluster ID %s, newest snapshot taken at %s). This schedule never deletes those snapshots, "+
+			"but you will have to specify a cluster ID to restore from this prefix. If you meant to restore that cluster instead of backing up this one, delete this schedule. Otherwise, use another path_prefix.",
 			catalog.URL(), other.ClusterID, other.Created.Format(time.RFC3339)))
 	}
 	return warnings, nil

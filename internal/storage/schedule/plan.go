@@ -47,7 +47,7 @@ type Plan struct {
 // S3 says how to reach a plan's bucket.
 type S3 struct {
 	Bucket               string `json:"bucket" param:"aws_s3_bucket,trim" help:"Name of the bucket."`
-	Region               string `json:"region,omitempty" param:"aws_s3_region,trim" help:"Region of the bucket; auto for Cloudflare R2."`
+	Region               string `json:"region,omitempty" param:"aws_s3_region,trim" help:"Region of the bucket. For Cloudflare R2, use \"auto\"."`
 	Endpoint             string `json:"endpoint,omitempty" param:"aws_s3_endpoint,trim" help:"URL of the S3 service, if it is not Amazon's."`
 	AccessKeyID          string `json:"access_key_id,omitempty" param:"aws_access_key_id,trim,writeonly" help:"Access key ID. If unset, the server uses its AWS_* environment variables or the pod's identity."`
 	SecretAccessKey      string `json:"secret_access_key,omitempty" param:"aws_secret_access_key,trim,writeonly" help:"Secret access key."`

@@ -7,7 +7,7 @@ import (
 
 // Thinning says which snapshots a plan keeps besides its Retain newest.
 type Thinning struct {
-	Recent time.Duration `json:"recent,omitempty" param:"retain_recent" help:"Keep every snapshot that is newer than this duration. If on_change is set, the default is 1h."`
+	Recent time.Duration `json:"recent,omitempty" param:"retain_recent" help:"Keep every snapshot for at least this long. If on_change is set, the default is 1h."`
 	Hourly int64         `json:"hourly,omitempty" param:"retain_hourly" help:"Keep the last snapshot of each hour for this many hours. If on_change is set, the default is 24."`
 	Daily  int64         `json:"daily,omitempty" param:"retain_daily" help:"Keep the last snapshot of each day for this many days. If on_change is set, the default is 7."`
 	Weekly int64         `json:"weekly,omitempty" param:"retain_weekly" help:"Keep the last snapshot of each week for this many weeks. If on_change is set, the default is 8."`

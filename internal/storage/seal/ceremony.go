@@ -99,7 +99,7 @@ func (c *Ceremony) AddNew(share []byte, threshold int) (Key, error) {
 		want = secret.KeySize
 	}
 	if len(share) != want {
-		return nil, fmt.Errorf("'key' must be a valid hex or base64 string of %d bytes; this value has %d bytes: copy the whole unseal key", want, len(share))
+		return nil, fmt.Errorf("'key' must be a valid hex or base64 string of %d bytes; this value decodes to %d bytes: copy the whole unseal key", want, len(share))
 	}
 	for _, s := range c.shares {
 		if subtle.ConstantTimeCompare(s, share) == 1 {

@@ -59,7 +59,7 @@ func Enabled(seals []Named) []Named {
 }
 
 // ErrOnlyPerNode means that no seal of a set would open the data on another machine.
-var ErrOnlyPerNode = errors.New("a TPM cannot be the only type of seal, because volumes can move and hardware can fail: add seal \"shamir\" or another seal")
+var ErrOnlyPerNode = errors.New("a TPM cannot be the only type of seal, because it cannot unseal the data if the volume moves or the hardware fails: add seal \"shamir\" or another seal")
 
 // Sealing is the result of Enroll. The caller stores it in one batch, and then calls Zero.
 type Sealing struct {

@@ -170,7 +170,7 @@ func (t *Transit) Renew(ctx context.Context, report func(error)) {
 			report(errors.New("the token cannot be renewed; replace it before it expires: " + answer.Error()))
 			return
 		case err != nil:
-			report(fmt.Errorf("the token was not renewed; trying again: %w", err))
+			report(fmt.Errorf("failed to renew the token (will retry): %w", err))
 			wait = min(cmp.Or(2*wait, time.Second), time.Minute)
 			continue
 		case !out.Auth.Renewable || out.Auth.Duration <= 0:

@@ -45,7 +45,7 @@ func (e *transitError) Error() string {
 
 // explain adds the kind of failure and its remedy.
 func (e *transitError) explain() error {
-	kind, remedy := ErrRefused, "check key_name, and that the key's type can encrypt"
+	kind, remedy := ErrRefused, "check that key_name is correct and that the key's type supports encryption"
 	switch {
 	case e.status == http.StatusForbidden, e.status == http.StatusUnauthorized:
 		remedy = "the transit server rejected the token; check that the token is valid, that its policy grants update on the key's encrypt and decrypt paths, and that the key exists"
@@ -84,7 +84,7 @@ func decryptError(err error) error {
 func transportError(err error) error {
 	network, _ := errors.AsType[net.Error](err)
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
-	kind, remedy := ErrUnreachable, "check the address setting, and that the server is running"
+	kind, remedy := ErrUnreachable, "check that the address setting is correct and the transit server is running"
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), network != nil && network.Timeout():
 		kind, remedy = ErrTimeout, "check the transit server's load and the network path to that server"

@@ -141,7 +141,7 @@ func (a *archive) next(name string) (int64, error) {
 		return 0, a.classify(err)
 	}
 	if h.Name != name || h.Typeflag != tar.TypeReg {
-		return 0, damaged("the archive contains another file where %s should be", name)
+		return 0, damaged("the archive contains a different file where %s should be", name)
 	}
 	for key := range h.PAXRecords {
 		if strings.HasPrefix(key, "GNU.sparse") { // it would be longer than what was written

@@ -11,7 +11,7 @@ async function report(resources) {
 
 export async function consumers(note) {
   let page = await enter(keys.root, '/kubernetes')
-  await page.getByText('No operator reports to this server').waitFor()
+  await page.getByText('No operator is reporting to this server').waitFor()
   await page.getByText('controller.manager.reportAs=prod').waitFor()
   await both(page, 'kubernetes-off')
 
@@ -48,7 +48,7 @@ export async function consumers(note) {
   await page.getByRole('searchbox').fill('app/web')
   await until('two are left', async () => await rows.count() === 2)
   await page.getByText('2 resources.').waitFor()
-  await page.getByText('A resource is therefore listed only after the operator has signed in for it').waitFor()
+  await page.getByText('A resource is therefore listed only after the operator has obtained that token').waitFor()
   await both(page, 'kubernetes')
 
   await rows.filter({ hasText: 'late' }).getByRole('link', { name: 'secret/data/app/web' }).click()

@@ -196,7 +196,7 @@ export async function seal(note) {
     await rekey.getByText(`${i} of ${t}`).waitFor()
     await prove(key)
   }
-  await page.getByText('The new keys are active').waitFor()
+  await page.getByText('The new shares are active').waitFor()
   check(!(await api('GET', 'sys/rekey/init')).started, 'it is not over')
   keys.shares.splice(0, keys.shares.length, ...fresh)
   note(`${fresh.length} new shares, proven`)

@@ -77,7 +77,7 @@ export async function withoutShares() {
   await loseKeys(node)
 
   const page = await open(node.url + '/')
-  await page.getByRole('heading', { name: 'This node is waiting for its seal' }).waitFor()
+  await page.getByRole('heading', { name: 'This node is waiting to auto-unseal' }).waitFor()
   await page.getByText('The recovery keys cannot unseal the node by themselves').waitFor()
   equal(await page.locator('form').count(), 0, 'forms that ask for shares in vain')
   await both(page, 'seals-waiting')

@@ -54,7 +54,7 @@ export async function clipboard() {
     await page.getByRole('button', { name: 'Copy note' }).click()
     await until('it is copied', async () => await text() === 'old')
     if (meanwhile) await page.evaluate((t) => navigator.clipboard.writeText(t), meanwhile)
-    await page.getByText('The clipboard is cleared in one minute').last().waitFor()
+    await page.getByText('The clipboard will be cleared in one minute').last().waitFor()
     await page.clock.fastForward('01:01')
     if (meanwhile) equal(await text(), meanwhile, 'the clipboard after a minute')
     else await until('the clipboard is emptied', async () => await text() === '')

@@ -40,7 +40,7 @@ type Permit<P extends string> = At<P, { [K in keyof Writes]: PermitFor<K> }>
 export type Sent<P extends string, Options> = [At<P, Writes>] extends [never]
   ? [path: never]
   : [Permit<P>] extends [never]
-    ? // biome-ignore lint/complexity/noBannedTypes: anything fits it, if nothing must be there
+    ? // biome-ignore lint/complexity/noBannedTypes: {} extends the body's type only if no field is required
       {} extends At<P, Writes>['takes']
       ? [body?: At<P, Writes>['takes'] | Formed, options?: Options]
       : [body: At<P, Writes>['takes'] | Formed, options?: Options]

@@ -74,7 +74,7 @@ export async function create<T>(record: NewRecord, send: (checked: Checked) => P
 /** Refuses a name that would lead to another route, such as "alice/password" or "../config". */
 export function checkName(name: string, nested = false) {
   if (name.split('/').some((part) => ['', '.', '..'].includes(part)) || (!nested && name.includes('/')))
-    throw new Error(nested ? 'No segment of the name may be empty, “.” or “..”.' : 'A name cannot contain “/”, or be “.” or “..”.')
+    throw new Error(nested ? 'No segment of the name may be empty, “.” or “..”.' : 'A name cannot contain “/”, and cannot be “.” or “..”.')
 }
 
 /** Whether the record exists; undefined if the token may neither read nor list it. */

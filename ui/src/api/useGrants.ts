@@ -3,7 +3,10 @@ import { allows, type Capability, capabilities } from './queries'
 
 export type May = (path: string, what: Capability) => boolean
 
-/** Tells what the token may do at several paths below a mount. Undefined while that loads, so that a page can choose its tabs once. */
+/**
+ * Returns a function that checks the token's capabilities on `paths` below a mount. Returns undefined until the capabilities
+ * have loaded, so that a page chooses its tabs only once.
+ */
 export function useGrants(mount: string, paths: string[]): May | undefined {
   const { data, isPending } = useQuery(capabilities(paths.map((path) => mount + path)))
   return isPending ? undefined : (path, what) => allows(data?.[mount + path], what)

@@ -58,7 +58,7 @@ export function ConfigForm({
     for (const field of lost)
       await guard.confirm({
         title: `Delete the stored ${field}?`,
-        text: `Saving replaces the whole configuration, and “${words(field)}” is empty. Sign-ins that need this value will fail. To keep the value, cancel, and enter the value again.`,
+        text: `Saving replaces the whole configuration, and “${words(field)}” is empty. Sign-ins that need this value will fail. To keep the value, cancel this dialog and enter the value again.`,
         action: 'Save without it',
       })
     const answer = await writeFields(path, merges ? form.changes() : form.replacing(now), checked)

@@ -25,7 +25,7 @@ export function Explanation({ query, subject }: { query: AccessQuery; subject?: 
               <RuleList rules={rules} namespace={namespace} />
             </div>
           ))}
-          {data.suggestion && <Snippet title="A rule that would allow it" text={data.suggestion} />}
+          {data.suggestion && <Snippet title="A rule that would allow this request" text={data.suggestion} />}
         </div>
       )}
     </Loaded>

@@ -140,8 +140,8 @@ export interface FormLayout {
   needs?: string[] // of a new one
   skip: string[]
   tall?: (field: string) => boolean
-  begin?: Record<string, unknown> // values that a new one begins with
-  fixed?: Record<string, unknown> // what is sent with a new one besides
+  begin?: Record<string, unknown> // initial values of a new record
+  fixed?: Record<string, unknown> // values sent with a new record, in addition to the form's fields
   hints?: Hints
   param?: string // the name's placeholder in the OpenAPI document, if it is not {name}
   nested?: boolean // the name may contain slashes
@@ -171,7 +171,7 @@ export function Settings({
     </div>
   )
   const maybe = (
-    <Allowed path={`${under}new`} what="create" to={`not create a ${one} with an arbitrary name`}>
+    <Allowed path={`${under}new`} what="create" to={`not create a ${one} unless a policy allows the name that you choose`}>
       {null}
     </Allowed>
   )
@@ -256,7 +256,7 @@ function Form({
       >
         {!name && <TextField label="Name" value={called} onChange={setCalled} code required autoFocus />}
         {!name && may === false && (
-          <Lacks to={to ? `not create a ${one} with this name` : `not create a ${one} with an arbitrary name`} what={what} path={to ? path : `${under}NAME`} />
+          <Lacks to={to ? `not create a ${one} with this name` : `not create a ${one} unless a policy allows the name that you choose`} what={what} path={to ? path : `${under}NAME`} />
         )}
         {!name && checkName?.(to)}
         {above}

@@ -13,7 +13,7 @@ export async function copy(text: string, what: string, secret = false) {
   }
   what = capital(what)
   const cleared = secret && (await mayRead())
-  toast(cleared ? `${what} copied. The clipboard is cleared in one minute.` : `${what} copied.`)
+  toast(cleared ? `${what} copied. The clipboard will be cleared in one minute.` : `${what} copied.`)
   if (cleared) setTimeout(() => void forget(text).catch(() => {}), 60_000)
   return true
 }

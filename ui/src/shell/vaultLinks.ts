@@ -16,7 +16,7 @@ const sections: Record<string, string> = {
 const segment = (text: string) => encodeURIComponent(text)
 const below = (text: string) => text.split('/').map(segment).join('/')
 
-/** The page for what follows /ui/vault/ in an address; its segments may be encoded. */
+/** Maps a URL of Vault's UI to a page of this UI. `rest` is the path after /ui/vault/, and may be percent-encoded. */
 export function fromVault(rest: string): string {
   const [section = '', mount, kind, ...tail] = rest
     .replace(/\/+$/, '')

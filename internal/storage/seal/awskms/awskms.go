@@ -59,7 +59,7 @@ func New(c Config) (*Seal, error) {
 	case (c.AccessKey == "") != (len(c.SecretKey) == 0):
 		return nil, errors.New("access_key and secret_key must be set together: set both, or remove both to use the pod's identity")
 	case c.Region != "" && !regionName.MatchString(c.Region):
-		return nil, fmt.Errorf("region: %q is not an AWS region, such as eu-west-1", c.Region)
+		return nil, fmt.Errorf("region: %q is not an AWS region: use a name such as eu-west-1", c.Region)
 	}
 	if region := KeyRegion(c.KeyID); region != "" {
 		if c.Region != "" && c.Region != region {

@@ -71,7 +71,7 @@ func parseEndpoint(endpoint string) (*url.URL, error) {
 	}
 	u, err := url.Parse(endpoint)
 	if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil || u.RawQuery != "" {
-		return nil, errors.New("must be a URL without credentials or a query, such as https://kms.eu-west-1.amazonaws.com")
+		return nil, errors.New("must be a URL such as https://kms.eu-west-1.amazonaws.com, without credentials or a query")
 	}
 	return u, nil
 }

@@ -26,7 +26,7 @@ import (
 
 const (
 	sourceInstance  = "the EC2 instance's role"
-	sourceVariables = "AWS_ACCESS_KEY_ID, which snapshot buckets also use"
+	sourceVariables = "AWS_ACCESS_KEY_ID, which is also used for snapshot buckets"
 )
 
 // findCredentials returns the first source that is configured. If that one fails, no other is tried:
@@ -91,7 +91,7 @@ func (c *client) webIdentity(tokenFile string) (aws.CredentialsProvider, error) 
 	case role == "":
 		return nil, errors.New("a web identity token file is configured, but neither role_arn nor AWS_ROLE_ARN is set")
 	case tokenFile == "":
-		return nil, errors.New("AWS_ROLE_ARN is set, but AWS_WEB_IDENTITY_TOKEN_FILE is not. To assume a role with other credentials, set role_arn instead")
+		return nil, errors.New("AWS_ROLE_ARN is set, but AWS_WEB_IDENTITY_TOKEN_FILE is not. To assume a role without a web identity token, unset AWS_ROLE_ARN and set role_arn")
 	}
 	return stscreds.NewWebIdentityRoleProvider(c.stsClient(nil), role, stscreds.IdentityTokenFile(tokenFile),
 		func(o *stscreds.WebIdentityRoleOptions) { o.RoleSessionName = c.sessionName() }), nil

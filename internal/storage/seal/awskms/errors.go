@@ -80,7 +80,7 @@ func (c *client) kmsError(operation string, err error) error {
 	case seal.ErrRefused:
 		remedy = fmt.Sprintf("Check that the credentials (%s) are valid and allow kms:%s on the key, and that this machine's clock is right", c.source, operation)
 	case seal.ErrNoKey:
-		remedy = "Check kms_key_id and the region. Enable the key, or cancel its deletion. The key must be a symmetric encryption key"
+		remedy = "Check kms_key_id and the region. Enable the key if it is disabled, and cancel its deletion if one is scheduled. The key must be a symmetric encryption key"
 	case secret.ErrOpen:
 		remedy = "Check that the KMS key that encrypted this data is in this region and AWS account"
 	}
@@ -102,7 +102,7 @@ func (c *client) credentialsError(err error) error {
 			ignored = "AWS_ACCESS_KEY_ID is ignored, because AWS_ENDPOINT_URL or a similar variable points to a storage service outside AWS. "
 		}
 		return fmt.Errorf("no AWS credentials are configured, and the instance metadata service returned none (%s). "+
-			"%sGive the pod an identity, or set access_key and secret_key: %w", c.redact(cause), ignored, seal.ErrRefused)
+			"%sGive the pod an IAM role, or set access_key and secret_key: %w", c.redact(cause), ignored, seal.ErrRefused)
 	}
 	return fmt.Errorf("cannot get AWS credentials from %s (%s). Fix that source of credentials; the seal does not fall back to another source: %w", c.source, c.redact(cause), class)
 }

@@ -56,7 +56,7 @@ func (s *Seal) wrapKey(ctx context.Context, dataKey []byte) (ciphertext []byte, 
 	// The host is not compared: behind an endpoint, the vault still uses its own name.
 	key, version := path.Split(out.KeyID)
 	if len(out.Value) == 0 || !restkms.ValidVersion(version) || !strings.HasSuffix(strings.ToLower(key), "/keys/"+strings.ToLower(s.key)+"/") {
-		return nil, "", s.failed("wrapkey", restkms.BadResponse(s.vault, "no ciphertext from the configured key"))
+		return nil, "", s.failed("wrapkey", restkms.BadResponse(s.vault, "no ciphertext, or an unexpected key ID"))
 	}
 	return out.Value, version, nil
 }
@@ -118,7 +118,7 @@ func explain(e *restkms.StatusError, operation string) error {
 	case e.Status == http.StatusNotFound && e.Code != "":
 		return e.Explain(errNotFound, "Check vault_name and key_name. If the key was deleted, recover it with 'az keyvault key recover'")
 	case e.Status == http.StatusUnauthorized:
-		return e.Explain(seal.ErrRefused, "Check that tenant_id is the key vault's tenant, and that the seal's \"resource\" setting matches the type of key vault")
+		return e.Explain(seal.ErrRefused, "Check that tenant_id is the key vault's tenant, and that the seal's \"resource\" setting is the key vault's DNS suffix")
 	case e.Status == http.StatusForbidden:
 		return e.Explain(seal.ErrRefused, "Check that the server's identity has permission for "+operation+", and that the key permits this operation. Also check the key vault's firewall")
 	case e.Status == http.StatusBadRequest && e.Code == "BadParameter" && (operation == "unwrapkey" || operation == "verify"):

@@ -69,7 +69,7 @@ func (c Credentials) WithEnvironment(getenv func(string) string) (Credentials, e
 	case "managedidentitycredential":
 		c.Method = managedIdentity
 	default:
-		return c, errors.New("the server does not run commands to get credentials: AZURE_TOKEN_CREDENTIALS must be prod, EnvironmentCredential, WorkloadIdentityCredential or ManagedIdentityCredential")
+		return c, errors.New("AZURE_TOKEN_CREDENTIALS must be prod, EnvironmentCredential, WorkloadIdentityCredential or ManagedIdentityCredential; the server does not run commands, such as the Azure CLI, to get credentials")
 	}
 	if getenv("AZURE_USERNAME") != "" && c.Method == "" && c.method() == managedIdentity {
 		return c, errors.New("AZURE_USERNAME is not supported: use a client secret, a certificate, workload identity or a managed identity")

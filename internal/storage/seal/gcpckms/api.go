@@ -47,7 +47,7 @@ func (s *Seal) encrypt(ctx context.Context, plaintext []byte) (ciphertext []byte
 	_, version, _ = strings.Cut(out.Name, "/locations/"+inProject+"/cryptoKeyVersions/")
 	switch {
 	case !out.VerifiedPlaintext || !out.VerifiedAAD:
-		err = restkms.BadResponse(s.endpoint, "a response that does not confirm the request's checksums")
+		err = restkms.BadResponse(s.endpoint, "no confirmation that it verified the request's checksums")
 	case len(out.Ciphertext) == 0 || out.CiphertextCRC32C.String() != checksum(out.Ciphertext):
 		err = restkms.BadResponse(s.endpoint, "a ciphertext that does not match its checksum")
 	case !restkms.ValidVersion(version):
@@ -85,7 +85,7 @@ func explain(e *restkms.StatusError) error {
 	case e.Status == http.StatusUnauthorized:
 		return e.Explain(seal.ErrRefused, "Check that this machine's clock is correct, and that the service account and its key are enabled")
 	case e.Status == http.StatusForbidden:
-		return e.Explain(seal.ErrRefused, "Grant the server's identity the role roles/cloudkms.cryptoKeyEncrypterDecrypter on the key")
+		return e.Explain(seal.ErrRefused, "Grant roles/cloudkms.cryptoKeyEncrypterDecrypter on the key to the server's identity")
 	case e.Code == "NOT_FOUND":
 		return e.Explain(seal.ErrNoKey, "Check project, region, key_ring and crypto_key")
 	case e.Code == "FAILED_PRECONDITION" && strings.Contains(e.Message, "is not enabled"):

@@ -39,7 +39,7 @@ func (c Config) WithEnvironment(getenv func(string) string) Config {
 func (c Config) identity() restkms.Identity {
 	if c.Credentials == "" {
 		return restkms.Identity{
-			Name:   "the metadata server, because neither the seal's \"credentials\" setting nor GOOGLE_APPLICATION_CREDENTIALS is set",
+			Name:   "the metadata server (used because neither the seal's \"credentials\" setting nor GOOGLE_APPLICATION_CREDENTIALS is set)",
 			Remedy: "Attach a service account to the machine, or set up Workload Identity for the pod",
 			Fetch:  c.tokenFromMetadata,
 		}

@@ -152,7 +152,7 @@ func (s *Seal) UnwrapForeign(ctx context.Context, b seal.Blob) ([]byte, error) {
 	}
 	plaintext, err := s.decrypt(ctx, ciphertext, nil)
 	if errors.Is(err, secret.ErrOpen) && b.KeyID != "" {
-		err = fmt.Errorf("%w. According to its metadata, the data was encrypted with the key %.300q", err, b.KeyID)
+		err = fmt.Errorf("%w. The stored metadata says that the data was encrypted with the key %.300q", err, b.KeyID)
 	}
 	return plaintext, err
 }

@@ -53,7 +53,7 @@ func Parse(p map[string]string) (Config, error) {
 	var err error
 	switch {
 	case c.Library == "":
-		return c, errors.New("lib is missing: set it to the path of the token's PKCS#11 library")
+		return c, errors.New("lib is missing: set it to the path of the HSM's PKCS#11 library")
 	case p["slot"] == "" && c.TokenLabel == "" && c.Serial == "":
 		return c, errors.New("no token is specified: set token_label, slot or serial")
 	case c.PIN == "":
@@ -62,7 +62,7 @@ func Parse(p map[string]string) (Config, error) {
 	if p["slot"] != "" {
 		slot, err := parseNumber(p["slot"])
 		if err != nil {
-			return c, errors.New("slot must be a decimal number, or a hexadecimal one with 0x")
+			return c, errors.New("slot must be a decimal number, or a hexadecimal number that starts with 0x")
 		}
 		c.Slot = &slot
 	}

@@ -74,7 +74,7 @@ func (s *Seal) interrupted(cause error) error {
 	if errors.Is(cause, context.Canceled) {
 		return fmt.Errorf("seal: %s: %w: %w", s.Type(), seal.ErrUnreachable, cause)
 	}
-	return fmt.Errorf("seal: %s: %w: the plugin did not respond in time; check its device or service (%w)", s.Type(), seal.ErrTimeout, cause)
+	return fmt.Errorf("seal: %s: %w: the plugin did not respond in time; check the device or service that the plugin uses (%w)", s.Type(), seal.ErrTimeout, cause)
 }
 
 // callLocked repeats a failed call once on a new process if the old one was reused: it may have crashed, or lost its session, while idle.
@@ -151,7 +151,7 @@ func (s *Seal) fail(ctx context.Context, cause error) error {
 	err := fmt.Errorf("seal: %s: %w: %s", s.Type(), kind, redact(message, in.secrets))
 	switch {
 	case slices.ContainsFunc(wrongPINCodes(), mentionedIn(cause)):
-		err = fmt.Errorf("%w. To avoid locking the HSM token, the server does not try this PIN again: correct the PIN, or restart the server", err)
+		err = fmt.Errorf("%w. To avoid locking the HSM token, the server does not try this PIN again: correct the PIN, or restart the server to retry the same PIN", err)
 		s.config.Rejected.errors.Store(in.pin, err)
 	case kind == seal.ErrTimeout && ctx.Err() != nil:
 		return s.interrupted(ctx.Err())

@@ -118,7 +118,7 @@ func (c *conn) exchange(command []byte) ([]byte, error) {
 	case tag == tagTPM12:
 		return nil, failure(seal.ErrBadResponse, "the device is a TPM 1.2, but this seal needs a TPM 2.0: switch the TPM to 2.0 in the firmware's settings, or use another seal")
 	case tag != tpm2.TPMSTNoSessions && tag != tpm2.TPMSTSessions, size < int64(n), size > maxResponse:
-		return nil, failure(seal.ErrBadResponse, "the device did not send a TPM 2.0 response: check the device setting")
+		return nil, failure(seal.ErrBadResponse, "the device did not send a TPM 2.0 response: check the seal's \"device\" setting")
 	}
 	if _, err := io.ReadFull(c.file, response[n:size]); err != nil {
 		return nil, ioError(err)

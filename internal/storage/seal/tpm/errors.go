@@ -62,7 +62,7 @@ func ioError(err error) error {
 	if errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, syscall.ETIME) {
 		return context.DeadlineExceeded
 	}
-	return failure(seal.ErrUnreachable, "the connection failed (%v): check the kernel log, or check swtpm", err)
+	return failure(seal.ErrUnreachable, "the connection failed (%v): check the kernel log, or check swtpm if you use it", err)
 }
 
 // openError explains why the device cannot be opened.
@@ -71,17 +71,17 @@ func (d device) openError(err error) error {
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return err
 	case errors.Is(err, fs.ErrPermission) && d.socket:
-		return failure(seal.ErrRefused, "user %d may not connect to the socket: set uid, gid or mode in swtpm's --server option", os.Getuid())
+		return failure(seal.ErrRefused, "user %d is not allowed to connect to the socket: set uid, gid or mode in swtpm's --server option", os.Getuid())
 	case errors.Is(err, syscall.EPERM):
 		return failure(seal.ErrRefused, "the device cgroup denies access: a pod needs a device plugin or privileged mode, and a systemd unit needs DeviceAllow=%s", d.path)
 	case errors.Is(err, fs.ErrPermission):
-		return failure(seal.ErrRefused, "user %d may not open the device: add the user to the device's group (usually tss), or add that group's ID to the pod's supplementalGroups", os.Getuid())
+		return failure(seal.ErrRefused, "user %d is not allowed to open the device: add the user to the device's group (usually tss), or add that group's ID to the pod's supplementalGroups", os.Getuid())
 	case d.socket && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED)):
 		return failure(seal.ErrUnreachable, "no process listens on this socket: start swtpm, or set device to %s", DefaultDevice)
 	case errors.Is(err, fs.ErrNotExist):
-		return failure(seal.ErrUnreachable, "the device does not exist: enable the TPM 2.0 in the firmware or the VM, and pass the device into the container or the systemd unit, as docs/operations/auto-unseal.md shows (a TPM 1.2 is not supported)")
+		return failure(seal.ErrUnreachable, "the device does not exist: enable the TPM 2.0 in the firmware or the VM (TPM 1.2 is not supported). Then pass the device into the container or the systemd unit, as docs/operations/auto-unseal.md shows")
 	case errors.Is(err, syscall.EBUSY):
 		return failure(seal.ErrUnreachable, "another process has the device open: use %s, which several processes can share", DefaultDevice)
 	}
-	return failure(seal.ErrUnreachable, "the device cannot be opened (%v): check the kernel log, or check swtpm", err)
+	return failure(seal.ErrUnreachable, "the device cannot be opened (%v): check the kernel log, or check swtpm if you use it", err)
 }

@@ -38,7 +38,7 @@ func parsePCRs(list string) ([]uint8, error) {
 		case err != nil || index >= pcrCount:
 			return nil, fmt.Errorf(`pcrs: %q is not a list of numbers from 0 to 23, such as "7" or "0,2,7"`, list)
 		case index == debugPCR || index == applicationPCR:
-			return nil, fmt.Errorf("pcrs: any process can reset PCR %d, so that PCR provides no protection: remove it from the list", index)
+			return nil, fmt.Errorf("pcrs: PCR %d provides no protection, because any process can reset it: remove it from the list", index)
 		}
 		pcrs = append(pcrs, uint8(index))
 	}
@@ -96,7 +96,7 @@ func (c *conn) readPCR(index uint8) (pcr, error) {
 		return pcr{}, failure(seal.ErrRefused, "the TPM has no PCR %d in its SHA-256 bank: enable that bank in the firmware's settings, or remove the pcrs setting", index)
 	}
 	if len(digests) != 1 || len(digests[0].Buffer) != sha256.Size {
-		return pcr{}, fmt.Errorf("PCR %d is not a single SHA-256 digest", index)
+		return pcr{}, fmt.Errorf("the TPM did not return exactly one SHA-256 digest for PCR %d", index)
 	}
 	return pcr{index, [sha256.Size]byte(digests[0].Buffer)}, nil
 }
@@ -109,7 +109,7 @@ func (c *conn) readMeasuredPCRs(list []uint8) (pcrs []pcr, err error) {
 			return nil, err
 		}
 		if p == (pcr{index: index}) || bytes.Equal(p.value[:], bytes.Repeat([]byte{0xff}, sha256.Size)) {
-			return nil, failure(seal.ErrRefused, "nothing was measured into PCR %d, so that PCR provides no protection: enable measured boot, or remove the PCR from the pcrs setting", index)
+			return nil, failure(seal.ErrRefused, "nothing was measured into PCR %d, so this PCR provides no protection: enable measured boot, or remove the PCR from the pcrs setting", index)
 		}
 		pcrs = append(pcrs, p)
 	}

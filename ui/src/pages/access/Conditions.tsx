@@ -1,6 +1,6 @@
 import type { Grant } from '../../api/generated'
 
-const restrictions = { parameters: 'with certain parameters', wrapping: 'with response wrapping', list_filter: 'for keys that pass the filter' }
+const restrictions = { parameters: 'with certain parameters', wrapping: 'with response wrapping', list_filter: 'for keys that pass the policy’s list filter' }
 
 /** The template values and constraints that limit an access. */
 export function Conditions({ grant }: { grant: Pick<Grant, 'if' | 'restrictions'> }) {

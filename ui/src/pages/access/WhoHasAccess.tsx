@@ -22,7 +22,7 @@ export function WhoHasAccess({ query }: { query: AccessQuery }) {
             <p className="muted break" role="status">
               {data.total.toLocaleString('en')} {data.total === 1 ? 'result' : 'results'} for {data.capability} on <code>{data.path}</code>
             </p>
-            {data.open && <Note>This path is accessible without a policy. The list shows only those who are also granted access by a policy.</Note>}
+            {data.open && <Note>This path is accessible without a policy. The list shows only the access that policies grant.</Note>}
             <Warnings of={warnings} />
             <ReportRows
               label="Who has access"

@@ -58,7 +58,7 @@ export function Passkeys({ namespace }: { namespace: string }) {
           onClose={() => setDeleting(undefined)}
           run={(confirmed) => remove(`identity/mfa/passkeys/${deleting.id}`, confirmed, { namespace }).then(changed)}
         >
-          You can no longer sign in with this passkey. Delete it on your device too.
+          You will no longer be able to sign in with this passkey. Delete it on your device too.
         </Confirm>
       )}
     </Card>

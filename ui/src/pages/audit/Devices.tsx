@@ -72,7 +72,7 @@ export function Devices() {
               run={(confirmed) => remove(`sys/audit/${ending.path.replace(/\/$/, '')}`, confirmed).then(changed)}
               onClose={() => end(undefined)}
             >
-              This device no longer records requests. The device’s hash key is deleted, so you can no longer search the existing log for a hashed value.
+              This device will stop recording requests. Its hash key will be deleted, so you can no longer search the existing log for a hashed value.
             </Confirm>
           )}
         </div>
@@ -117,8 +117,8 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
       >
         {allowed === false ? (
           <p className="muted">
-            The API can create files only in the standard audit log directories, such as /var/log/vault. Define any other audit device in the server
-            configuration.
+            The API can create files only in the standard audit log directories, such as /var/log/vault. To log anywhere else, define the audit device in
+            the server configuration.
           </p>
         ) : (
           <Select

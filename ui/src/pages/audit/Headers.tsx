@@ -59,7 +59,7 @@ export function Headers() {
               onClose={() => end('')}
               run={(confirmed) => remove(`${path}/${ending}`, confirmed).then(changed)}
             >
-              New records no longer contain this header.
+              New audit records will not contain this header.
             </Confirm>
           )}
         </div>

@@ -193,7 +193,7 @@ export function Log({ holds, onHolds }: { holds: string; onHolds: (text: string)
             ]}
             empty={
               <Empty icon="list" title="No records match">
-                {found.hasNextPage ? <p>None in the records searched so far.</p> : <p>Choose a longer period or remove a filter.</p>}
+                {found.hasNextPage ? <p>Not all records have been searched yet.</p> : <p>Choose a longer period or remove a filter.</p>}
               </Empty>
             }
           />

@@ -87,7 +87,7 @@ export const kinds: Record<string, Kind> = {
     items: [{ path: 'users', param: '{username}', one: 'user', many: 'users', first: ['password'], needs: ['password'], hints }],
   },
   ldap: {
-    about: 'People sign in with their password from a directory, such as OpenLDAP or Active Directory.',
+    about: 'People sign in with the password that they have in a directory, such as OpenLDAP or Active Directory.',
     config: true,
     merges: true,
     settings: ['url', 'certificate', 'binddn', 'bindpass', 'userdn', 'userattr', 'groupdn', 'groupfilter', 'token_policies', 'token_ttl'],

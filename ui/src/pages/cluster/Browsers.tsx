@@ -86,7 +86,7 @@ function Cors() {
               <Check checked={credentials ?? now.allow_credentials ?? false} onChange={setCredentials}>
                 Allow client certificates
               </Check>
-              {lines(text).includes('*') && <Note kind="warn">Every website that a user opens can then send requests to this server.</Note>}
+              {lines(text).includes('*') && <Note kind="warn">With *, any website that a user opens can send requests to this server.</Note>}
             </ActForm>
             {ending && (
               <Confirm
@@ -95,7 +95,7 @@ function Cors() {
                 onClose={() => end(false)}
                 run={(confirmed) => remove('sys/config/cors', confirmed).then(changed)}
               >
-                Requests from other origins are refused.
+                Requests from other origins will be refused.
               </Confirm>
             )}
           </Card>
@@ -144,7 +144,7 @@ function Headers() {
             id={(h) => h.name}
             empty={
               <Empty icon="code" title="No custom headers">
-                <p>For example, add Strict-Transport-Security if the whole domain uses TLS.</p>
+                <p>If the whole domain uses TLS, consider adding Strict-Transport-Security.</p>
               </Empty>
             }
             columns={[
@@ -193,7 +193,7 @@ function Headers() {
               onClose={() => end('')}
               run={(confirmed) => remove(`${path}/${ending}`, confirmed).then(changed)}
             >
-              The UI no longer sends this header.
+              The UI will no longer send this header.
             </Confirm>
           )}
         </Card>

@@ -98,7 +98,7 @@ function Ceremony({
                 state.verification_required &&
                   (proving
                     ? 'in progress: the old shares stay valid until the new ones are verified'
-                    : 'the new shares must be entered before they become valid'),
+                    : 'the new shares become valid only after they are entered'),
               ],
             ]}
           />
@@ -238,7 +238,7 @@ export function Rekey({ recovery, n, t }: { recovery: boolean; n: number; t: num
         update={`${at}/update`}
         verify={`${at}/verify`}
         done={setMade}
-        verified={() => toast('The new keys are active. The old shares no longer work.')}
+        verified={() => toast('The new shares are active. The old shares no longer work.')}
         start={(started) => (
           <ActForm
             action="Start"

@@ -34,7 +34,7 @@ export function Nodes() {
           {pilot &&
             (sealed > 0 && pilot.healthy ? (
               <Note kind="warn">
-                All nodes are up to date, but {sealed} of {rows.length} are sealed and cannot serve requests or take over.
+                Raft replication is healthy on all nodes, but {sealed} of {rows.length} are sealed and cannot serve requests or take over.
               </Note>
             ) : pilot.healthy ? (
               <Note kind="good">

@@ -22,7 +22,7 @@ function useConnection(mount: string, collection: string, role: string) {
   const name = names?.find((n) => n === wanted) ?? ''
   const mayRead = useMay(name && `${mount}${connections.id}/${name}`, 'read')
   const { data: connection } = useQuery({ ...record(mount, connections.id, name), enabled: mayRead })
-  const description = names?.length === 0 ? 'There are no connections yet. Create one first.' : 'The database in which the users are managed.'
+  const description = names?.length === 0 ? 'There are no connections yet. Create one first.' : 'The database in which this role manages users.'
   return {
     type: typeOf(connection?.plugin_name),
     only,
@@ -49,7 +49,7 @@ export function Role({ mount, name }: { mount: string; name: string }) {
           <TypeSelect
             type={example}
             onChange={type ? undefined : choose}
-            hint="Determines which example statements this form shows. If you choose a connection, its database type is used."
+            hint="Determines which example statements this form shows. If you choose a connection, the examples follow that connection’s database type."
           />
         ),
         first: ['db_name', 'creation_statements', 'default_ttl', 'max_ttl'],
@@ -71,7 +71,7 @@ export function Role({ mount, name }: { mount: string; name: string }) {
             ['User', <Copyable text={c.username} what="user" />],
             ['Password', <Hidden text={c.password} what="password" />],
           ]}
-          revocation={(c) => ({ text: `The database user ${c.username} is deleted.`, done: 'Revoked. The database user was deleted.' })}
+          revocation={(c) => ({ text: `The database user ${c.username} will be deleted.`, done: 'Revoked. The database user was deleted.' })}
         />
       )}
     </RecordPage>

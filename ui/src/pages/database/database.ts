@@ -7,7 +7,7 @@ export const connections: Collection = {
   one: 'connection',
   about: 'A database’s address, and the account that manages the database’s users.',
   deleted:
-    'The server can no longer delete the users created through this connection. The leases of those users remain until you create a connection with the same name.',
+    'The server can no longer delete the users created through this connection. The leases of those users remain, and revocation fails until you create a connection with the same name.',
 }
 export const roles: Collection = {
   id: 'roles',

@@ -62,7 +62,7 @@ function Enforcements() {
       one="rule"
       may={may}
       none={known.length ? 'Nobody needs a second factor.' : 'Create a method first.'}
-      gone="A login will need only the password, unless it matches another rule."
+      gone="Logins that match no other rule will need only the password."
       columns={[
         {
           head: 'Any of',

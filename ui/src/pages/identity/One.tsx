@@ -84,7 +84,7 @@ function Shown({ of, it }: { of: Of; it: Entity | Group }) {
           }}
         >
           {of === 'entity'
-            ? 'The entity’s policies and group memberships are removed immediately. The next sign-in creates a new entity that does not have those policies and memberships.'
+            ? 'The entity immediately loses its policies and group memberships. The next sign-in creates a new entity that does not have those policies and memberships.'
             : 'Members lose the group’s policies on their next request.'}
         </Confirm>
       )}
@@ -122,7 +122,7 @@ function Form({ of, it, may, onDone }: { of: Of; it: Entity | Group; may: boolea
           await write(path, body(), (await reread(path)).checked)
           setSaved(typed)
           await onDone()
-          toast('Saved. The change applies from the next request.')
+          toast('Saved. The change takes effect on the next request.')
         }}
       >
         <div className="form-grid">
@@ -303,7 +303,7 @@ function GroupAlias({ it, may, onDone }: { it: Group; may: boolean; onDone: () =
           ]}
         />
       ) : (
-        <p className="muted">An external group gets its members from a group in an auth method. Choose the auth method and that group.</p>
+        <p className="muted">An external group gets its members from a group that an auth method reports, such as an LDAP group. Choose the method and one of its groups.</p>
       )}
       {ask === 'change' && <AliasForm of="group" it={it} alias={alias} onClose={() => setAsk(undefined)} onDone={onDone} />}
       {ask === 'remove' && alias && (

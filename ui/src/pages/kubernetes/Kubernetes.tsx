@@ -50,7 +50,7 @@ export default function Kubernetes() {
               mounts={have?.secret}
               empty={
                 <Empty icon="search" title="No matches">
-                  <p>No reported resource has this text in its name, kind, cluster or paths.</p>
+                  <p>No reported resource matches your search and state filter.</p>
                 </Empty>
               }
             />
@@ -100,8 +100,8 @@ function Recent({ since }: { since: string }) {
 /** What cannot be here, so that nobody takes this page for all there is. */
 const Absent = () => (
   <p className="small muted">
-    The operator reports each resource with that resource’s own token. A resource is therefore listed only after the operator has signed in for it.{' '}
-    <code>kubectl get vault -A</code> lists all resources with their errors.
+    To report a resource to this server, the operator uses that resource’s own token. A resource is therefore listed only after the operator has obtained that token.{' '}
+    <code>kubectl get vault -A</code> lists all resources and shows any errors.
   </p>
 )
 
@@ -110,9 +110,9 @@ function TurnOn({ since }: { since: string }) {
     <div className="stack">
       <Recent since={since} />
       <div className="card">
-        <Empty icon="wheel" title="No operator reports to this server">
+        <Empty icon="wheel" title="No operator is reporting to this server">
           <p>
-            If you set a cluster name, the operator reports which resources use secrets. A report contains kinds, names, paths, versions and states, but never
+            If you give the operator a cluster name, it reports which resources use secrets. A report contains kinds, names, paths, versions and states, but never
             secret values.
           </p>
         </Empty>

@@ -13,7 +13,7 @@ export function ReadBy({ of, version }: { of: Consumers; version?: number }) {
     <Card title="Used in Kubernetes by" flush>
       <List label="Used in Kubernetes by" rows={of.resources} />
       <p className="card-body muted small">
-        This list comes from the Kubernetes operators.{' '}
+        The secrets operators running in Kubernetes report this list.{' '}
         {behind > 0 && `${behind} ${behind === 1 ? 'resource has' : 'resources have'} an older version than the current one (${version}). `}
         {of.resources.length < of.total && `Showing the first ${of.resources.length} of ${of.total}.`}
       </p>

@@ -71,7 +71,7 @@ export default function Namespaces() {
             id={(n) => n.path}
             empty={
               <Empty icon="folder" title="No namespaces yet">
-                <p>Most clusters do not need namespaces. You can also separate teams with policies.</p>
+                <p>Most clusters do not need namespaces. You can use policies to separate teams instead.</p>
               </Empty>
             }
             columns={[

@@ -76,7 +76,7 @@ function RotateKey({ name }: { name: string }) {
       </Button>
       {asking && (
         <Confirm title={`Rotate the key ${name}?`} action="Rotate" look="primary" run={rotate} onClose={() => setAsking(false)}>
-          New tokens are signed with the next key pair. Existing tokens can still be verified for the duration of the key’s verification TTL.
+          After the rotation, tokens are signed with a different key pair. Existing tokens can still be verified for the duration of the key’s verification TTL.
         </Confirm>
       )}
     </>

@@ -19,7 +19,7 @@ export const clients = collection('client', {
   many: 'Clients',
   about: 'A client is an application, such as Grafana, whose users sign in with this server.',
   deleted:
-    'Nobody can sign in to the application any more. The client ID and secret are lost. If you create the client again, it gets a different ID and secret.',
+    'Users will no longer be able to sign in to the application. The client ID and secret are lost. If you create the client again, it gets a different ID and secret.',
 })
 
 export const providers = collection('provider', {

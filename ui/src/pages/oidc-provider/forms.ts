@@ -16,7 +16,7 @@ export const clientForm = (isNew: boolean): FormLayout => ({
       example: 'https://grafana.example.com/login/generic_oauth',
     },
     assignments: { description: 'Who may sign in. To allow only some people, first create an assignment.', input: AssignmentsInput },
-    client_type: 'A confidential client gets a secret. Choose public for a CLI or a browser app. You cannot change this later.',
+    client_type: 'A confidential client gets a client secret. Choose public for a CLI or a browser app. You cannot change this later.',
     key: { title: 'Signing key', description: 'The key that signs the ID tokens. You cannot change this later.', input: KeyInput },
     id_token_ttl: 'Lifetime of ID tokens, at most the key’s verification TTL.',
     access_token_ttl: 'Lifetime of access tokens.',
@@ -43,7 +43,7 @@ export const assignmentForm: FormLayout = {
   skip: ['name'],
   hints: {
     group_ids: { title: 'Groups', description: 'All members of these groups may sign in.', input: GroupsInput },
-    entity_ids: { title: 'Entities', description: 'These entities may sign in, even if they are not in those groups.', input: EntitiesInput },
+    entity_ids: { title: 'Entities', description: 'These entities may sign in, even if they are not in the selected groups.', input: EntitiesInput },
   },
 }
 

@@ -16,7 +16,10 @@ import { EnableAcme } from './EnableAcme'
 import { settings, useRefresh } from './pki'
 
 const loopbackWarning = (
-  <Note kind="warn">To validate an ACME challenge, this server may connect to its own loopback addresses. To prevent that, exclude 127.0.0.0/8 and ::1.</Note>
+  <Note kind="warn">
+    To validate an ACME challenge, this server may connect to its own loopback addresses. To prevent that, add 127.0.0.0/8 and ::1 to the excluded challenge
+    targets.
+  </Note>
 )
 
 export function AcmeTab({ mount, may }: { mount: string; may: May }) {
@@ -104,7 +107,7 @@ function Disable({ mount }: { mount: string }) {
       </Button>
       {asking && (
         <Confirm title="Disable ACME?" action="Disable" run={run} onClose={() => ask(false)}>
-          ACME clients can no longer renew their certificates. The ACME accounts and settings are kept.
+          ACME clients will no longer be able to renew their certificates. The ACME accounts and settings are kept.
         </Confirm>
       )}
     </>

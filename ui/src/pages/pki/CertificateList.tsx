@@ -69,7 +69,7 @@ function Listed({ mount }: { mount: string }) {
   const found = useInfiniteQuery({ ...certificates(mount), select: (data) => data.pages.flat() })
   const empty = (
     <Empty icon="key" title="No certificates yet">
-      <p>Issued certificates are listed here if the role that issues them stores certificates.</p>
+      <p>An issued certificate is listed here if its role is set to store certificates.</p>
     </Empty>
   )
   return (

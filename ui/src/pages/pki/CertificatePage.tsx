@@ -61,7 +61,7 @@ function Revoke({ mount, serial, name }: { mount: string; serial: string; name: 
             toast('Revoked.')
           }}
         >
-          Clients that check the CRL or OCSP will reject this certificate for <span className="break">{name}</span>. This cannot be undone.
+          Clients that check the CRL or OCSP will reject this certificate (<span className="break">{name}</span>). This cannot be undone.
         </Confirm>
       )}
     </>

@@ -17,7 +17,7 @@ import { acmeHints } from './configHints'
 import { issuers, useRefresh } from './pki'
 
 const about =
-  'certbot, Caddy, Traefik and cert-manager can get and renew certificates without a token. These ACME clients prove instead that they control the requested names.'
+  'certbot, Caddy, Traefik and cert-manager can get and renew certificates without a token. Instead, these ACME clients prove that they control the requested names.'
 const policies = { properties: { eab_policy: { default: 'not-required' }, default_directory_policy: { default: 'sign-verbatim' } } }
 const loopback = ['127.0.0.0/8', '::1']
 

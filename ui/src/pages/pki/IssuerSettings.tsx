@@ -48,7 +48,7 @@ export function IssuerSettings({ mount, issuer }: { mount: string; issuer: Issue
       mount={mount}
       path={`issuer/${issuer.id}`}
       title="Issuer settings"
-      about="To retire an issuer, let it sign only CRLs and OCSP responses. If you set any URL here, the issuer ignores all of the engine’s URLs."
+      about="To retire an issuer, restrict it to signing CRLs and OCSP responses. If you set any URL here, the issuer ignores all of the engine’s default URLs."
       hints={issuerHints}
       first={['leaf_not_after_behavior']}
       skip={['issuer_ref', 'issuer_name', 'usage']}

@@ -70,7 +70,7 @@ function Form({ described, action, hints, first, required, propose, notes, send 
 
 function CsrInput({ value, onChange }: { value: string; onChange: (pem: string) => void }) {
   const name = csrName(value)
-  const hint = name ? `This CSR has the common name ${name}.` : 'Paste the certificate signing request in PEM, or choose its file.'
+  const hint = name ? `This CSR has the common name ${name}.` : 'Paste the certificate signing request in PEM, or choose a file that contains it.'
   return <PemInput field="csr" label="CSR" hint={hint} placeholder="-----BEGIN CERTIFICATE REQUEST-----" value={value} onChange={onChange} />
 }
 

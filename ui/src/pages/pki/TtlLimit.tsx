@@ -22,7 +22,7 @@ export function TtlLimit({ mount, ttl }: { mount: string; ttl: string }) {
   const raise = async () => {
     await write(tune, { max_lease_ttl: ttl.trim() })
     await client.invalidateQueries({ queryKey: ['tune'] })
-    toast(`${mount} now allows up to ${seconds(wanted)}.`)
+    toast(`${mount} now allows TTLs of up to ${seconds(wanted)}.`)
   }
   return (
     <Note kind="warn">

@@ -11,10 +11,10 @@ export const urlHints: Hints = {
 }
 
 export const clusterHints: Hints = {
-  path: { title: 'Engine URL', description: 'The URL at which clients reach this engine. ACME uses this URL, and it is also the value of {{cluster_path}}.' },
+  path: { title: 'Engine URL', description: 'The URL at which clients reach this engine. It is used by ACME, and is the value of {{cluster_path}}.' },
   aia_path: {
     title: 'Public URL',
-    description: 'Where you publish issuer certificates and CRLs, often over plain HTTP. This URL is the value of {{cluster_aia_path}}.',
+    description: 'Where you publish issuer certificates and CRLs, often over plain HTTP. In URL templates, {{cluster_aia_path}} expands to this URL.',
   },
 }
 
@@ -44,8 +44,8 @@ export const crlHints: Hints = {
     description: 'A revocation appears in the next scheduled CRL, not immediately. Use this for CAs with many certificates.',
   },
   auto_rebuild_grace_period: { title: 'Rebuild before expiry', description: 'The engine rebuilds a CRL this long before the CRL expires. For example, 12h.' },
-  enable_delta: { title: 'Publish delta CRLs', description: 'A delta CRL lists only the latest revocations. Requires “Rebuild only on a schedule”.' },
-  delta_rebuild_interval: { title: 'Delta CRL interval', description: 'The maximum delay before a revocation appears in a delta CRL, such as 15m.' },
+  enable_delta: { title: 'Publish delta CRLs', description: 'A delta CRL lists only the revocations since the last complete CRL. Requires “Rebuild only on a schedule”.' },
+  delta_rebuild_interval: { title: 'Delta CRL interval', description: 'The maximum delay before a revocation appears in a delta CRL. For example, 15m.' },
   max_crl_entries: { title: 'Max CRL entries', description: 'The maximum number of certificates that a CRL may list. Enter -1 for no limit.' },
   disable: { title: 'Disable the CRL', description: 'The engine publishes an empty CRL instead.' },
   ocsp_disable: { title: 'Disable OCSP', description: 'Every OCSP request gets the response “unauthorized”.' },
@@ -74,7 +74,7 @@ export function acmeHints(roles: string[]): Hints {
   const policies = {
     'sign-verbatim': 'Any name that passes a challenge',
     ...Object.fromEntries(roles.map((role) => [`role:${role}`, `What the role ${role} allows`])),
-    forbid: 'Nothing: clients use a role’s directory',
+    forbid: 'Nothing: clients must use a role’s directory',
   }
   return {
     eab_policy: {
@@ -89,9 +89,9 @@ export function acmeHints(roles: string[]): Hints {
       enum: Object.keys(policies),
       labels: policies,
     },
-    allowed_roles: 'The roles that get an ACME directory. Enter * to allow all roles.',
-    allowed_issuers: 'Names of the issuers that may sign. Enter * to allow all issuers.',
-    profiles: 'The roles that a client of the default directory may select as an ACME profile.',
+    allowed_roles: 'The roles that ACME clients may use. Enter * to allow all roles.',
+    allowed_issuers: 'Names of the issuers that may sign ACME certificates. Enter * to allow all issuers.',
+    profiles: 'The roles that clients may select as an ACME profile when they use the default directory.',
     max_ttl: { description: 'Maximum lifetime of a certificate.', example: '90d' },
     allow_role_ext_key_usage: {
       title: 'Use the role’s extended key usages',

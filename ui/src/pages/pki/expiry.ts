@@ -26,7 +26,7 @@ export interface Expiring {
 const daysLeft = (time: string) => (Date.parse(time) - now()) / 86_400_000
 export const bySoonest = (a: Expiring, b: Expiring) => Date.parse(a.expires) - Date.parse(b.expires)
 
-/** Adds the issuers that expire soon to `certificates`. An expired issuer counts only while it is the default. */
+/** Returns `certificates` plus the issuers that expire soon. An expired issuer is included only if it is the default issuer. */
 export function withIssuers(mount: string, issuers: Issuer[], certificates: Expiring[]): Expiring[] {
   const soon = issuers
     .filter((i) => daysLeft(i.not_after) < horizon.issuer && (i.is_default || daysLeft(i.not_after) > 0))

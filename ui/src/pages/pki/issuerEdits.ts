@@ -14,7 +14,7 @@ export const renaming = (name: string) => toBody(schema, { issuer_name: name.tri
 
 export type SaveIssuer = (id: string, changes: Formed) => Promise<unknown>
 
-/** A plain write resets the settings that it omits, so this one repeats them. */
+/** A write resets any setting that it omits, so this function sends the current settings along with the changes. */
 async function rewrite(path: string, changes: Formed) {
   const { current, checked } = await reread(path)
   return writeFields(path, replacement(schema, current, changes), checked)

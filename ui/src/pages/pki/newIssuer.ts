@@ -49,7 +49,7 @@ export function useImport(mount: string) {
       await finish(
         id,
         name,
-        'The input contains no new certificate that matches a key in this engine. Paste the certificate that the CA issued from this engine’s CSR.',
+        'The input contains no new certificate for any of this engine’s keys. Paste the certificate that the CA issued from this engine’s CSR.',
       )
     },
     /** Imports certificates and keys. The name goes to the issuer that has a key, or else to the first. */

@@ -198,7 +198,7 @@ function Form({ name: old, text: before }: { name?: string; text: string }) {
             void navigate({ to: '/policies', ignoreBlocker: true })
           }}
         >
-          Tokens with this policy lose its permissions on their next request.
+          On their next request, tokens lose the permissions that this policy grants.
         </Confirm>
       )}
     </div>

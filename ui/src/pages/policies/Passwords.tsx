@@ -160,7 +160,7 @@ function Sample({ name, stale }: { name: string; stale: boolean }) {
     >
       {act.problem !== undefined && <Problem error={act.problem} />}
       {made === undefined ? (
-        <p className="muted">This password was generated with the policy, and is not stored.</p>
+        <p className="muted">Sample passwords are generated with the policy, and are not stored.</p>
       ) : (
         <div className="row" role="status">
           <code className="break">{made}</code>

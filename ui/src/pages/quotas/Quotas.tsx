@@ -31,8 +31,8 @@ const texts = {
 const groups: Record<string, string> = {
   ip: 'per IP address',
   none: 'all clients together',
-  entity_then_ip: 'per entity, otherwise per IP address',
-  entity_then_none: 'per entity, otherwise all clients together',
+  entity_then_ip: 'per entity (per IP address for clients without an entity)',
+  entity_then_none: 'per entity (clients without an entity are counted together)',
 }
 
 /** How much clients may ask for. */

@@ -146,7 +146,7 @@ const changed = ({ outcome }: Result) => outcome === 'created' || outcome === 'u
 
 function outcomeText({ outcome, version }: Result, { kind }: Source) {
   if (outcome === 'skipped') return `Nothing was changed: someone created this ${kind} before you confirmed the recovery.`
-  if (outcome === 'unchanged') return `Nothing to recover: the live ${kind} is already the same.`
+  if (outcome === 'unchanged') return `Nothing to recover: the live ${kind} is already the same as in the snapshot.`
   return version ? `Recovered as version ${version}.` : 'Recovered.'
 }
 
@@ -162,7 +162,7 @@ function Effect(props: { source: Source; data: Data; version?: number; live?: Se
         <p>
           This {source.kind} does not exist now. It will be recreated as it was on {time}
           {source.v2 && !version && ', with its versions and metadata'}
-          {source.v2 && !!version && `, with only the value of version ${version}. To recover all versions, choose the newest version instead`}.
+          {source.v2 && !!version && `, with only the value of version ${version}. If you choose the newest version instead, all versions are recovered`}.
         </p>
       ) : inPlace ? (
         <p>

@@ -60,7 +60,7 @@ function Contents({ snapshot }: { snapshot: LoadedSnapshot }) {
             ['Expires', <When at={snapshot.expires_at} />],
           ]}
         />
-        <p className="muted">To recover from a mount that was disabled, first enable a mount of the same type at the same path.</p>
+        <p className="muted">To recover data from a disabled mount, first enable a mount of the same type at the same path.</p>
       </Card>
     </>
   )

@@ -86,7 +86,7 @@ function BulkDelete({ kv, folder, selection, names, forGood, onClose }: Props & 
     >
       <div className="stack-s">
         <p>
-          Applications that read these secrets will fail. {forGood ? 'This cannot be undone.' : 'You can undelete each version in the secret’s Versions tab.'}
+          Applications that read these secrets will fail. {forGood ? 'This cannot be undone.' : 'To undelete a version, open its secret’s Versions tab.'}
         </p>
         <ul className="break mono small">
           {names.slice(0, listed).map((name) => (

@@ -41,7 +41,7 @@ export function Form({ draft, onChange }: { draft: Draft; onChange: (draft: Draf
       onChange(withPasted(draft, id, parsed.data))
       setWarnings(parsed.warnings)
     } catch (problem) {
-      setWarnings([`Nothing was pasted: the text is not a key name, and is not in .env or JSON format. ${(problem as Error).message}`])
+      setWarnings([`Nothing was pasted: the text looks like a file rather than a key name, but is not valid .env or JSON. ${(problem as Error).message}`])
     }
   }
   return (

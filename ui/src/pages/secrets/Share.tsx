@@ -27,8 +27,8 @@ export function Share({ kv, path, version, onClose }: { kv: Kv; path: string; ve
       {!wrapped ? (
         <>
           <p className="muted">
-            Creates a single-use link to this version of the secret. The recipient does not need to sign in. If the recipient cannot open the link, the link has
-            expired or someone else has opened it.
+            Creates a single-use link to this version of the secret. The recipient does not need to sign in. If the link does not work, either it has expired or
+            someone else has opened it.
           </p>
           <Select
             label="Valid for"

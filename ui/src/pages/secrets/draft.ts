@@ -42,7 +42,7 @@ export function dataOf(draft: Draft): { data?: Data; problem?: string } {
   if (draft.mode === 'json') {
     try {
       const value = parse(draft.json)
-      if (value === null || typeof value !== 'object' || Array.isArray(value)) return { problem: 'A secret is a JSON object: { "key": "value" }.' }
+      if (value === null || typeof value !== 'object' || Array.isArray(value)) return { problem: 'A secret must be a JSON object, such as { "key": "value" }.' }
       return { data: value as Data }
     } catch (e) {
       return { problem: `Invalid JSON: ${(e as Error).message}` }
@@ -55,7 +55,7 @@ export function dataOf(draft: Draft): { data?: Data; problem?: string } {
   const line = draft.rows.findIndex((r) => r.key !== r.loadedKey && r.key.includes('=') && r.value === '')
   if (line >= 0)
     return {
-      problem: `Key ${line + 1} contains “=” and has no value. Move the text after “=” to the value field, because key names appear unhashed in the audit log.`,
+      problem: `Key ${line + 1} contains “=” and has no value. Move the text after “=” to the value field. A secret in a key name would appear unhashed in the audit log.`,
     }
   const twice = used.find((r, i) => used.findIndex((o) => o.key === r.key) !== i)
   if (twice) return { problem: `The key “${twice.key}” exists twice.` }

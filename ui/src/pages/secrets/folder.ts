@@ -19,7 +19,7 @@ export async function transferFolder(kv: Kv, from: string, to: string, move: Con
   const names = only ?? (await below(kv, from, '', signal))
   const sources = new Set(names.map((n) => from + n))
   if (names.some((n) => sources.has(to + n)))
-    throw new Error('The destination overlaps the source: a copy would get the path of another secret that is being copied. Choose another folder.')
+    throw new Error('The destination overlaps the source: one of the source secrets would be copied over another. Choose another folder.')
   const each = async (step: Parameters<Steps['tell']>[0], run: (source: string, target: string) => Promise<unknown>) => {
     for (const [i, name] of names.entries()) {
       signal.throwIfAborted()

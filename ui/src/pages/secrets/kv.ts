@@ -146,4 +146,4 @@ export const removeLatest = (kv: Kv, path: string, confirmed: Confirmed) => remo
 
 /** Whether a secret cannot have this path. */
 export const isBadPath = (path: string) => path.split('/').some((segment) => ['', '.', '..'].includes(segment))
-export const badPathHint = 'A path cannot contain empty segments, “.” or “..”, and cannot start or end with a slash.'
+export const badPathHint = 'A path cannot start or end with a slash, and no segment can be empty, “.” or “..”.'

@@ -26,15 +26,15 @@ const losses: Record<string, string> = {
   'Delete ssh config/ca':
     'The private key of the CA is deleted. You cannot export that key, so a snapshot is the only way to get it back. Hosts that trust this CA will refuse certificates from a new CA.',
   'Replace ssh config/ca': 'A new key would replace the private key of the CA. The server refuses a new key until you delete the current CA.',
-  'Delete ssh config/zeroaddress': 'The roles in this list no longer accept every IP address. Each role accepts only the addresses in its own CIDR list.',
+  'Delete ssh config/zeroaddress': 'The roles in this list no longer accept every IP address. Each of these roles then accepts only the addresses in its own CIDR list.',
   'Delete ssh roles/{role}': 'The role no longer signs keys or issues passwords. Certificates that the role has signed stay valid until they expire.',
   'Delete totp keys/{name}': totpKey,
   'Replace totp keys/{name}': totpKey,
 }
 
 const general: Record<string, string> = {
-  Delete: 'The data at this path is deleted.',
-  Replace: 'The fields that you changed are overwritten. Any write-only secrets stored at this path are lost.',
+  Delete: 'The data at this path will be deleted.',
+  Replace: 'The fields that you changed are overwritten. Any secret fields that cannot be read back lose their stored values.',
 }
 
 const nameOf = ({ pattern, path }: Target) => (pattern.endsWith('}') ? path.slice(path.lastIndexOf('/') + 1) : '')

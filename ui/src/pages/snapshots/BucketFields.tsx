@@ -115,7 +115,7 @@ function Timing(props: Props) {
         <TextField
           {...field('retain')}
           label="Snapshots to keep"
-          hint={draft.onChange ? 'In addition to this number of snapshots, the schedule keeps hourly, daily and weekly snapshots.' : undefined}
+          hint={draft.onChange ? 'The schedule also keeps hourly, daily and weekly snapshots, in addition to this number.' : undefined}
           inputMode="numeric"
           required
         />

@@ -11,10 +11,10 @@ import { auto, locationOf } from './plans'
 function keysToKeep(seal?: SealStatus): [string, string] {
   const shares = `At least ${seal?.t} of the ${seal?.n} shares.`
   if (!seal?.recovery_seal) return ['The unseal keys', `${shares} Without enough shares, nobody can decrypt a snapshot.`]
-  if (seal.shares_unseal) return ['The recovery keys', `${shares} The shares alone can decrypt a snapshot, even if the keys of all seals are lost.`]
+  if (seal.shares_unseal) return ['The recovery keys', `${shares} These shares are enough to decrypt a snapshot, even if the keys of all seals are lost.`]
   // A TPM cannot open a snapshot on a new machine.
   const portable = { ...seal, seals: seal.seals?.filter((s) => s.type !== 'tpm') }
-  return ['The seal’s key', `Keep both the key of the ${autoSeals(portable)} seal and the recovery keys. Recovery keys alone cannot decrypt a snapshot.`]
+  return ['The seal’s key', `Keep the key of the ${autoSeals(portable)} seal, and also the recovery keys. Recovery keys alone cannot decrypt a snapshot.`]
 }
 
 /** Follows the setup of a bucket: what a restore needs, and what would be lost with the cluster. */

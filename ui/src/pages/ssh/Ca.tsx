@@ -40,7 +40,7 @@ function Trust({ mount, publicKey }: { mount: string; publicKey: string }) {
         <Snippet title="Download the key" text={downloadCa(location.origin, namespace, mount)} />
         <Snippet title="Add to sshd_config" text={`TrustedUserCAKeys ${trustedKeysFile}`} />
       </Card>
-      <Card title="Recognize hosts" about="If this CA signs host keys, SSH clients can trust those hosts without asking the user to confirm a fingerprint.">
+      <Card title="Recognize hosts" about="If this CA signs a host’s key, SSH clients can trust that host without asking the user to confirm a fingerprint.">
         <div className="form-grid">
           <TextField label="Hosts" hint="Host name patterns, separated by commas." placeholder="*.example.com" value={hosts} onChange={setHosts} code />
         </div>

@@ -73,7 +73,7 @@ function LoginCommand({ keyFile, isNewKey, user }: Files & { user?: string }) {
       <div className="form-grid">
         <TextField
           label="Host"
-          hint="This host name is only inserted into the command below."
+          hint="Used only to fill in the command below."
           placeholder="host.example.com"
           value={host}
           onChange={setHost}

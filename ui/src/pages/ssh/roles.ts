@@ -26,8 +26,8 @@ const common: Hints = {
 }
 
 const ofCertificates: Hints = {
-  allow_user_certificates: 'Sign user keys, so that hosts accept those users.',
-  allow_host_certificates: 'Sign host keys, so that clients recognize those hosts.',
+  allow_user_certificates: 'Sign users’ keys, so that hosts accept those users.',
+  allow_host_certificates: 'Sign hosts’ keys, so that clients recognize those hosts.',
   allowed_domains: {
     description: 'The domains that host certificates can be issued for, separated by commas. A single * allows any domain.',
     example: 'example.com',
@@ -44,7 +44,7 @@ const ofCertificates: Hints = {
   default_critical_options: 'Used if a request has no critical options.',
   default_extensions: 'Used if a request has no extensions. An interactive shell requires the “permit-pty” extension.',
   default_extensions_template: { title: 'Templates in default extensions', description: template },
-  allow_user_key_ids: { title: 'Allow custom key IDs', description: 'A request may choose the key ID that hosts log.' },
+  allow_user_key_ids: { title: 'Allow custom key IDs', description: 'A request may choose the certificate’s key ID, which appears in the hosts’ logs.' },
   key_id_format: { description: 'May use {{token_display_name}}, {{role_name}} and {{public_key_hash}}.' },
   allowed_user_key_lengths: { title: 'Allowed key types and sizes', description: 'Such as {"rsa": [3072, 4096], "ed25519": 0}. Leave empty to allow all.' },
   algorithm_signer: {

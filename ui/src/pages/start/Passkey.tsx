@@ -33,7 +33,7 @@ export default function Passkey() {
         <h1>Sign in to the command line</h1>
         {whole ? (
           <p className="muted">
-            {make ? 'Create a passkey to finish the login in your terminal.' : 'Use your passkey to finish the login in your terminal.'} If you did not start a
+            {make ? 'Create a passkey to finish your command-line login.' : 'Use your passkey to finish your command-line login.'} If you did not start a
             login, close this page.
           </p>
         ) : (

@@ -58,7 +58,7 @@ export function SecondFactor({ needs, namespace, done, cancel }: { needs: Needs;
           <p className="muted">
             {keys.some(isNew)
               ? 'Create a passkey. Your device stores it, and asks for your fingerprint, face or PIN when you sign in.'
-              : 'Your browser asks for your passkey. Confirm with your fingerprint, face, PIN or security key.'}
+              : 'Your browser will ask for your passkey. Confirm with your fingerprint, face, PIN or security key.'}
           </p>
         )}
       </div>

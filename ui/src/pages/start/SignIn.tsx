@@ -161,7 +161,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
           {anywhere && way.value !== other && (
             <TextField
               label="Mount path"
-              hint="Omit the “auth/” prefix. Change this only if the auth method is enabled at a different path."
+              hint="Omit the “auth/” prefix. Change the path only if the auth method is mounted elsewhere."
               value={mount ?? way.mount}
               onChange={setMount}
               code
@@ -171,7 +171,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
             label="Namespace"
             hint={
               locked
-                ? 'The namespace of your token. Signing in does not change the namespace of the page that you have open.'
+                ? 'The namespace of your token. The open page stays in its current namespace.'
                 : 'Leave empty for the root namespace.'
             }
             value={typed}
@@ -280,7 +280,7 @@ function refused(e: unknown, kind: Kind) {
     )
   if (kind === 'cert' && e.status === 400)
     return new Error(
-      'No role accepts your browser’s certificate, or the browser sent none. Import a certificate that a role accepts, restart the browser, and choose that certificate when asked.',
+      'No role accepts your browser’s certificate, or the browser sent none. In your browser, import a certificate that a role accepts. Restart the browser, and choose that certificate when asked.',
     )
   if (e.status === 403 || e.status === 404)
     return new Error('Sign-in failed. Check your credentials and the mount path. Also check the namespace under "More options".')

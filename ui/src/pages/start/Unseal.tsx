@@ -49,7 +49,7 @@ export default function Unseal({ status }: { status: SysSealStatus }) {
   if (status.seals?.some((seal) => seal.enrolled) && !sharesHelp)
     return (
       <div className="front-card stack">
-        <h1>This node is waiting for its seal</h1>
+        <h1>This node is waiting to auto-unseal</h1>
         <Restoring status={status} />
         <SealWarnings status={status} />
         <SealList seals={status.seals} />

@@ -21,7 +21,7 @@ function risks(values: Values, info: Key) {
   return [
     oldest > info.min_decryption_version && `Key versions below ${oldest} will no longer decrypt data or verify signatures.`,
     values.exportable === 'true' && !info.exportable && 'The key becomes exportable. This cannot be undone.',
-    values.allow_plaintext_backup === 'true' && !info.allow_plaintext_backup && 'The key can be backed up unencrypted. This cannot be undone.',
+    values.allow_plaintext_backup === 'true' && !info.allow_plaintext_backup && 'Unencrypted backups of the key will be allowed. This cannot be undone.',
   ].filter(Boolean)
 }
 

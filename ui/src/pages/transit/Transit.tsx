@@ -37,7 +37,7 @@ function Keys({ mount }: { mount: string }) {
       <PageHead
         above={<Trail steps={[{ label: 'Secrets', link: { to: '/secrets' } }]} />}
         title={mount}
-        about="Encryption and signatures as a service. The keys never leave the server."
+        about="Encryption and signatures as a service. A key never leaves the server unless you make it exportable."
       >
         {mayCreate && (
           <Button look="primary" icon="plus" onPress={() => create(true)} data-create>

@@ -20,7 +20,7 @@ export const keyHints: Hints = {
   auto_rotate_period: { title: 'Rotate every', description: 'At least one hour. Leave empty or enter 0 to disable automatic rotation.', example: '30d' },
   derived: 'Each request provides a context, such as a tenant ID, and a separate key is derived for each context.',
   convergent_encryption: 'The same plaintext and context always produce the same ciphertext.',
-  exportable: 'A token can export the key if its policies allow that. You cannot turn this off again.',
+  exportable: 'A token can export the key if the token’s policies allow that. You cannot turn this off again.',
   allow_plaintext_backup: 'A token can make an unencrypted backup of an exportable key if the token’s policies allow that. You cannot turn this off again.',
   deletion_allowed: { title: 'Allow deletion', description: 'A key cannot be deleted until you turn this on.' },
   min_decryption_version: 'Key versions below this number cannot decrypt data or verify signatures.',
