@@ -87,7 +87,7 @@ func TestParseRefuses(t *testing.T) {
 		`length = 8` + "\n" + `rule "pattern" { charset = "ab" }`:                          "unknown rule",
 		`length = 8` + "\n" + `rule "charset" { charset = "" }`:                            "must not be empty",
 		`length = 8` + "\n" + `rule "charset" { charset = "a\n" }`:                         "printable",
-		`length = 8` + "\n" + `rule "charset" { charset = "a"` + "\n" + `min-chars = 9 }`:  "require 9",
+		`length = 8` + "\n" + `rule "charset" { charset = "a"` + "\n" + `min-chars = 9 }`:  "add up to 9",
 		`length = 8` + "\n" + `rule "charset" { charset = "a"` + "\n" + `min-chars = -1 }`: "negative",
 		`length = "x"`: "not a valid password policy",
 		`{`:            "",
