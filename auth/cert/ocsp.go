@@ -242,7 +242,7 @@ func (r *ocspConfig) verifyResponse(der []byte, leaf, issuer *x509.Certificate) 
 	case resp.Status != ocsp.Good && resp.Status != ocsp.Revoked:
 		return ocspResult{}, errors.New("the OCSP server does not know the certificate")
 	case resp.ThisUpdate.After(now.Add(clockSkew)) || !resp.NextUpdate.IsZero() && now.After(resp.NextUpdate.Add(clockSkew)):
-		return ocspResult{}, errors.New("the OCSP response is out of date")
+		return ocspResult{}, errors.New("the OCSP response is out of date, or its thisUpdate time is in the future")
 	case r.MaxAge > 0 && now.Sub(resp.ThisUpdate) > time.Duration(r.MaxAge)*time.Second:
 		return ocspResult{}, errors.New("the OCSP response is older than ocsp_this_update_max_age")
 	}
