@@ -91,7 +91,8 @@ func kvPatchCommand() *command {
 		name: "patch", synopsis: "Change some values of a secret",
 		usage: "[options] KEY [DATA]", min: 1, max: -1, output: fielded,
 		help: `
-Changes only the values that you pass, and keeps the secret's other values. The result is a new version. KV version 2 only.
+Changes only the values that you pass, and keeps the secret's other values. The result is a new version.
+KV version 2 only.
 
     $ {cmd} -mount=secret app password=n3w`,
 		setup: func(f *flag.FlagSet) action {

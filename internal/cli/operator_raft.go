@@ -89,9 +89,9 @@ func removePeerCommand() *command {
 		name: "remove-peer", synopsis: "Remove a node from the cluster",
 		usage: "[options] SERVER_ID", min: 1, max: 1, output: formatted,
 		help: `
-Removes a node from the cluster, whether the node is running or dead. The removed node cannot reconnect. Before it can
-rejoin as a new node, you must delete its data. If its storage directory has a "strongroom" subdirectory, delete
-that subdirectory. Otherwise delete the whole storage directory.
+Removes a node from the cluster, whether the node is running or dead. The removed node cannot reconnect. Before it
+can rejoin as a new node, you must delete its data. If its storage directory has a "strongroom" subdirectory,
+delete that subdirectory. Otherwise delete the whole storage directory.
 
     $ {cmd} vault-2`,
 		setup: func(f *flag.FlagSet) action {
