@@ -126,7 +126,7 @@ func TestExpiringPolicyGrantsNothing(t *testing.T) {
 // A policy that existed in the cluster before the import never applies to imported tokens, users, roles, entities or groups.
 func TestOwnPoliciesGrantNothing(t *testing.T) {
 	c := loadRestricted(t)
-	for name, want := range map[string]string{"wide": "a different policy named", "of-token": "a token refers to", "of-user": "user of auth/userpass/ refers to",
+	for name, want := range map[string]string{"wide": "another policy named", "of-token": "a token refers to", "of-user": "user of auth/userpass/ refers to",
 		"of-role-x": "a token role refers to", "of-entity": "entity or group refers to", "of-group": "entity or group refers to", "unrelated": ""} {
 		c.Run(t, func(t *testing.T, s *activetest.Server) {
 			s.Grant(name, `path "*" { capabilities = ["read"] }`)
