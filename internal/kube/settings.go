@@ -26,7 +26,7 @@ func CheckSettings(host, ca, token, tokenParam string) error {
 		}
 	}
 	if strings.ContainsFunc(token, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return fmt.Errorf("%s contains spaces or control characters; provide only the token, on one line", tokenParam)
+		return fmt.Errorf("%s contains spaces, control characters or non-ASCII characters; provide only the token, on one line", tokenParam)
 	}
 	return nil
 }
