@@ -102,7 +102,7 @@ func TestCommandsOfFirstContact(t *testing.T) {
 		{run: in + "vault kv put secret/b @latin1.json", code: 1, stderr: "Cannot read the data: latin1.json cannot be used: line 2 is not UTF-8{any}\n"},
 		{run: in + "vault kv put secret/b v=$(printf 'w\\366rd')", code: 1, stderr: "Cannot read the data: {any}not UTF-8{any}\n"},
 		{run: in + "vault kv put secret/b @comment.json", code: 1, stderr: "Cannot read the data: comment.json cannot be used: line 2: not JSON: JSON does not allow comments: remove the comment\n"},
-		{run: in + "vault kv put secret/b @empty", code: 1, stderr: "Cannot read the data: empty cannot be used: it is empty{any}\n"},
+		{run: in + "vault kv put secret/b @empty", code: 1, stderr: "Cannot read the data: empty cannot be used: the input is empty{any}\n"},
 		{run: in + "vault kv put secret/b @mark.json >/dev/null && vault kv get -field=k secret/b", stdout: "é"},
 		{run: in + "vault kv put secret/b - <utf16.json >/dev/null && vault kv get -field=k secret/b", stdout: "1"},
 		{run: in + "vault kv put secret/s/../t v=1 | head -3", stdout: "= Secret Path =\nsecret/data/t\n\n"},
