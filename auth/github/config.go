@@ -94,7 +94,7 @@ func (c *config) complete() error {
 	if c.BaseURL != "" {
 		u, err := url.Parse(c.BaseURL)
 		if err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil || strings.ContainsAny(c.BaseURL, "?#") {
-			return engine.Invalidf("base_url must be the URL of GitHub's API, without credentials or a query, such as \"https://github.example.com/api/v3/\"")
+			return engine.Invalidf("base_url must be the URL of GitHub's API, such as \"https://github.example.com/api/v3/\", without credentials or a query")
 		}
 		c.BaseURL = strings.TrimSuffix(c.BaseURL, "/") + "/"
 	}

@@ -100,20 +100,20 @@ spec:
                     type: string
                   secretIDPath:
                     description: |-
-                      SecretIDPath is not supported, and setting it causes an error in the status. This operator does not read files from paths
+                      SecretIDPath is not supported, and the status reports an error if it is set. This operator does not read files from paths
                       given in a resource. Store the secret ID in a Secret and set secretRef instead.
                     maxLength: 4096
                     type: string
                   secretRef:
                     description: |-
-                      SecretRef names a Secret that contains the secret ID under the key id. The Secret must be in the namespace of the resource
+                      SecretRef names a Secret that contains the secret ID under the key "id". The Secret must be in the namespace of the resource
                       that uses this VaultAuth. If secretRef is empty, no secret ID is sent.
                     maxLength: 253
                     type: string
                 type: object
               aws:
                 description: AWS is accepted, but this operator does not support the
-                  method.
+                  aws auth method.
                 properties:
                   headerValue:
                     type: string
@@ -172,7 +172,7 @@ spec:
                 type: string
               gcp:
                 description: GCP is accepted, but this operator does not support the
-                  method.
+                  gcp auth method.
                 properties:
                   clusterName:
                     type: string

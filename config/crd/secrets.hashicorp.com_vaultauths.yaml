@@ -75,7 +75,7 @@ spec:
                 maxItems: 256
                 type: array
               appRole:
-                description: AppRole holds the settings of method appRole.
+                description: AppRole holds the settings for the appRole auth method.
                 properties:
                   roleId:
                     description: RoleID is the role ID to log in with.
@@ -83,20 +83,20 @@ spec:
                     type: string
                   secretIDPath:
                     description: |-
-                      SecretIDPath is not supported, and setting it causes an error in the status. This operator does not read files from paths
+                      SecretIDPath is not supported, and the status reports an error if it is set. This operator does not read files from paths
                       given in a resource. Store the secret ID in a Secret and set secretRef instead.
                     maxLength: 4096
                     type: string
                   secretRef:
                     description: |-
-                      SecretRef names a Secret that contains the secret ID under the key id. The Secret must be in the namespace of the resource
+                      SecretRef names a Secret that contains the secret ID under the key "id". The Secret must be in the namespace of the resource
                       that uses this VaultAuth. If secretRef is empty, no secret ID is sent.
                     maxLength: 253
                     type: string
                 type: object
               aws:
-                description: AWS holds the settings of method aws, which this operator
-                  does not support.
+                description: AWS holds the settings for the aws auth method, which
+                  this operator does not support.
                 properties:
                   headerValue:
                     type: string
@@ -116,8 +116,8 @@ spec:
                     type: string
                 type: object
               gcp:
-                description: GCP holds the settings of method gcp, which this operator
-                  does not support.
+                description: GCP holds the settings for the gcp auth method, which
+                  this operator does not support.
                 properties:
                   clusterName:
                     type: string
@@ -138,7 +138,7 @@ spec:
                 maxProperties: 32
                 type: object
               jwt:
-                description: JWT holds the settings of method jwt.
+                description: JWT holds the settings for the jwt auth method.
                 properties:
                   audiences:
                     description: 'Audiences of the service account token. Default:
@@ -171,7 +171,8 @@ spec:
                     type: integer
                 type: object
               kubernetes:
-                description: Kubernetes holds the settings of method kubernetes.
+                description: Kubernetes holds the settings for the kubernetes auth
+                  method.
                 properties:
                   audiences:
                     description: 'Audiences of the token. Default: the audience of
@@ -240,7 +241,7 @@ spec:
                 properties:
                   allowDefault:
                     description: |-
-                      AllowDefault applies if the name field is empty. It makes the VaultAuth inherit from the VaultAuthGlobal named "default".
+                      AllowDefault makes the VaultAuth inherit from the VaultAuthGlobal named "default" when the name field is empty.
                       If the namespace field is set, the operator looks for that VaultAuthGlobal only in that namespace. Otherwise the operator
                       looks in the VaultAuth's namespace and then in the operator's namespace. Requires the operator option
                       --global-vault-auth-options=allow-default-globals.
@@ -280,8 +281,8 @@ spec:
               vaultConnectionRef:
                 description: |-
                   VaultConnectionRef names a VaultConnection in this namespace. Use NAMESPACE/NAME for a VaultConnection in another
-                  namespace; that VaultConnection must allow this namespace. Default: the VaultAuthGlobal's connection, or else the
-                  VaultConnection named default in the operator's namespace.
+                  namespace; that VaultConnection must allow this VaultAuth's namespace. Default: the VaultAuthGlobal's connection, or
+                  else the VaultConnection named "default" in the operator's namespace.
                 maxLength: 317
                 type: string
             type: object

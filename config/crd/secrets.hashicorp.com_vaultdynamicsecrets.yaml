@@ -86,7 +86,7 @@ spec:
                   create:
                     default: false
                     description: |-
-                      Create makes the operator create and own the Secret. By default, deleting the resource then deletes the Secret too. If
+                      Create makes the operator create and own the Secret. By default, an owned Secret is deleted with the resource. If
                       create is false, the Secret must already exist, and only its data is written.
                     type: boolean
                   deletionPolicy:
@@ -183,7 +183,7 @@ spec:
                             namespace:
                               description: |-
                                 Namespace of the SecretTransformation. Default: the namespace of this resource. A SecretTransformation in another
-                                namespace must list this namespace in its spec.allowedNamespaces.
+                                namespace must list this resource's namespace in its spec.allowedNamespaces.
                               type: string
                             templateRefs:
                               description: 'TemplateRefs selects the templates to
@@ -193,7 +193,7 @@ spec:
                                 properties:
                                   keyOverride:
                                     description: |-
-                                      KeyOverride is the Secret key under which the rendered template is stored. Default: the key that the template has in the
+                                      KeyOverride is the Secret key under which the rendered template is stored. Default: the template's key in the
                                       SecretTransformation's spec.templates.
                                     type: string
                                   name:
@@ -227,8 +227,8 @@ spec:
                 minLength: 1
                 type: string
               namespace:
-                description: 'Namespace of the engine on the server. Default: the
-                  namespace set in the VaultAuth.'
+                description: 'Namespace in which the engine is mounted on the server.
+                  Default: the namespace set in the VaultAuth.'
                 type: string
               params:
                 additionalProperties:
@@ -362,7 +362,7 @@ spec:
               vaultAuthRef:
                 description: |-
                   VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
-                  must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
+                  must allow this namespace. Default: the VaultAuth named "default" in the operator's namespace.
                 type: string
             required:
             - destination
@@ -459,8 +459,8 @@ spec:
                 format: date-time
                 type: string
               lastSyncRequest:
-                description: LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now
-                  annotation that the operator acted on.
+                description: LastSyncRequest is the value that the secrets.hashicorp.com/sync-now
+                  annotation had when the operator last acted on it.
                 type: string
               lastSyncTime:
                 description: |-
@@ -487,8 +487,8 @@ spec:
               restartedMAC:
                 description: |-
                   RestartedMAC is an HMAC-SHA-256 of the data that the Secret had when the workloads in rolloutRestartTargets were last
-                  restarted. Before the first restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a
-                  restart.
+                  restarted. Before the first restart, it is the HMAC of the initial data. The HMAC covers only the Secret's keys that
+                  trigger a restart (see restartPolicy.keys).
                 type: string
               restartedVersion:
                 description: RestartedVersion is the value that secretVersion had
@@ -496,8 +496,8 @@ spec:
                 type: string
               restartingMAC:
                 description: |-
-                  RestartingMAC is the HMAC of the Secret's data for a restart in progress, in which some workloads have not been restarted
-                  yet. The restart is retried with the same lastRestartTime, so that no workload restarts twice.
+                  RestartingMAC is the HMAC of the Secret's data that triggered the current restart. It is set until all workloads have been
+                  restarted. A retry patches the workloads with the same timestamp (lastRestartTime), so that no workload restarts twice.
                 type: string
               secretLease:
                 description: SecretLease is the lease of the credentials in the destination.
@@ -575,15 +575,15 @@ spec:
                 type: array
               updates:
                 description: |-
-                  Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token may not subscribe
-                  to events, or if the server does not support events.
+                  Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token is not allowed to
+                  subscribe to events, or if the server does not support events.
                 type: string
               vaultClientMeta:
                 description: VaultClientMeta identifies the login that owns the lease.
                 properties:
                   accessor:
                     description: |-
-                      Accessor is the token accessor. After the operator restarts, it uses the accessor to renew the token. The accessor by
+                      Accessor is the token accessor. After a restart, the operator uses the accessor to renew the token. The accessor by
                       itself grants no access.
                     type: string
                   cacheKey:

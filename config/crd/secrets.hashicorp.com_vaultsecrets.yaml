@@ -189,7 +189,7 @@ spec:
                       that key has never had a value. Generate requires KV version 2.
                     items:
                       description: |-
-                        GeneratedKey is a key of a KV secret. The key's first value is generated from a password policy. An existing value is
+                        GeneratedKey is a key of a KV secret. The key's initial value is generated from a password policy. An existing value is
                         never replaced.
                       properties:
                         key:
@@ -214,7 +214,7 @@ spec:
                     - key
                     x-kubernetes-list-type: map
                   kv:
-                    description: KV is a secret of a KV engine.
+                    description: KV identifies a secret in a KV engine.
                     properties:
                       path:
                         description: |-
@@ -288,7 +288,7 @@ spec:
                         that key has never had a value. Generate requires KV version 2.
                       items:
                         description: |-
-                          GeneratedKey is a key of a KV secret. The key's first value is generated from a password policy. An existing value is
+                          GeneratedKey is a key of a KV secret. The key's initial value is generated from a password policy. An existing value is
                           never replaced.
                         properties:
                           key:
@@ -321,7 +321,7 @@ spec:
                       maxItems: 64
                       type: array
                     kv:
-                      description: KV is a secret of a KV engine.
+                      description: KV identifies a secret in a KV engine.
                       properties:
                         path:
                           description: |-
@@ -535,8 +535,8 @@ spec:
                   rule: '!has(self.kind) || self.kind != ''ConfigMap'' || !has(self.template)
                     || !has(self.template.type)'
               vault:
-                description: Vault specifies the server and the login settings in
-                  this resource, as an alternative to vaultAuthRef.
+                description: Vault specifies the server and the login settings inline,
+                  as an alternative to vaultAuthRef.
                 properties:
                   address:
                     description: 'Address of the server: http://HOST:PORT or https://HOST:PORT.'
@@ -547,8 +547,8 @@ spec:
                     description: Auth specifies how to log in.
                     properties:
                       kubernetes:
-                        description: Kubernetes logs in with a short-lived token of
-                          a service account.
+                        description: Kubernetes configures login with a short-lived
+                          service account token.
                         properties:
                           audiences:
                             description: 'Audiences of the token. Default: the audience
@@ -688,11 +688,12 @@ spec:
                 type: array
               generated:
                 description: |-
-                  Generated records which of the keys listed in generate have had a value. The operator never generates a new value for a
-                  key that is recorded here.
+                  Generated is a record of the keys in the generate field that have had a value. The operator never generates a new value
+                  for a key that is recorded here.
                 items:
-                  description: GeneratedStatus records which version of a secret last
-                    supplied the keys listed in generate. It contains no secret values.
+                  description: GeneratedStatus records the secret version from which
+                    the keys in the generate field were last synced. It contains no
+                    secret values.
                   properties:
                     createdTime:
                       description: |-
@@ -723,8 +724,8 @@ spec:
                 format: date-time
                 type: string
               lastSyncRequest:
-                description: LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now
-                  annotation that the operator acted on.
+                description: LastSyncRequest is the value that the secrets.hashicorp.com/sync-now
+                  annotation had when the operator last acted on it.
                 type: string
               lastSyncTime:
                 description: |-
@@ -746,8 +747,8 @@ spec:
               restartedMAC:
                 description: |-
                   RestartedMAC is an HMAC-SHA-256 of the data that the Secret had when the workloads in rolloutRestartTargets were last
-                  restarted. Before the first restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a
-                  restart.
+                  restarted. Before the first restart, it is the HMAC of the initial data. The HMAC covers only the Secret's keys that
+                  trigger a restart (see restartPolicy.keys).
                 type: string
               restartedVersion:
                 description: RestartedVersion is the value that secretVersion had
@@ -755,8 +756,8 @@ spec:
                 type: string
               restartingMAC:
                 description: |-
-                  RestartingMAC is the HMAC of the Secret's data for a restart in progress, in which some workloads have not been restarted
-                  yet. The restart is retried with the same lastRestartTime, so that no workload restarts twice.
+                  RestartingMAC is the HMAC of the Secret's data that triggered the current restart. It is set until all workloads have been
+                  restarted. A retry patches the workloads with the same timestamp (lastRestartTime), so that no workload restarts twice.
                 type: string
               secretMAC:
                 description: |-
@@ -796,8 +797,8 @@ spec:
                       type: integer
                   type: object
                 description: |-
-                  StaticRoles holds the rotation details of each source that is a static role, keyed by the source's path. The target's ttl
-                  key does not count down: its value stays the same until the next rotation.
+                  StaticRoles holds the rotation details of each source that is a static role, keyed by the source's path. In the target
+                  Secret, a static role's ttl does not count down: the value stays the same until the next rotation.
                 type: object
               status:
                 description: 'Status is the reason of the Ready condition: Valid,
@@ -822,8 +823,8 @@ spec:
                 type: array
               updates:
                 description: |-
-                  Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token may not subscribe
-                  to events, or if the server does not support events.
+                  Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token is not allowed to
+                  subscribe to events, or if the server does not support events.
                 type: string
             type: object
         required:

@@ -81,7 +81,7 @@ func decodeIndex(text string) (cluster string, index uint64, err error) {
 	}
 	index, err = strconv.ParseUint(parts[2], 10, 64)
 	if err != nil {
-		return "", 0, errors.New("its index is not a number")
+		return "", 0, errors.New("the value's index is not a number")
 	}
 	return parts[1], index, nil
 }

@@ -89,7 +89,7 @@ export interface components {
         AuthApproleSecretInfo: {
             cidr_list: string[];
             creation_time: string;
-            /** @description Expiry time. A date in the year 1 means that the secret ID never expires. */
+            /** @description Expiry time. 0001-01-01T00:00:00Z means that the secret ID never expires. */
             expiration_time: string;
             last_updated_time: string;
             metadata: {
@@ -432,10 +432,10 @@ export interface components {
             voters: string[];
         };
         Change: {
-            /** @description The action, such as read, write, list or read metadata. */
+            /** @description The action, such as "read", "write", "list" or "read metadata". */
             action: string;
             /**
-             * @description Type of change. "restricted" means that access now requires certain parameters, response wrapping or a list filter. "constraints" means that access already had such requirements, and that they change.
+             * @description Type of change. "restricted" means that access now requires certain parameters, response wrapping or a list filter. "constraints" means that access was already restricted, but the requirements are now different.
              * @enum {string}
              */
             change: "gains" | "loses" | "restricted" | "constraints";
@@ -592,7 +592,7 @@ export interface components {
             effects: components["schemas"]["Effect"][];
             /** @description Whether the policy already exists. If so, writing the policy would replace it. */
             exists: boolean;
-            /** @description True if the server stopped early, so that some holders of the policy were not checked. */
+            /** @description True if the server stopped before it had checked all holders of the policy. */
             incomplete: boolean;
             policy: string;
             rules: components["schemas"]["RuleChange"][];
@@ -603,9 +603,9 @@ export interface components {
             /** @description Accessor of one of the tokens that are grouped in this entry. */
             accessor?: string;
             changes: components["schemas"]["Change"][];
-            /** @description For a token or a user, the name of the entity that it belongs to. */
+            /** @description Name of the entity that this token or user belongs to. */
             entity?: string;
-            /** @description For a role: this effect applies only to logins that have these identity values. */
+            /** @description For a role: this effect applies only to logins with these values for policy template parameters, such as identity.entity.name. */
             if?: {
                 [key: string]: string;
             };
@@ -664,7 +664,7 @@ export interface components {
         Grant: {
             /** @description Accessor of one of the tokens that are grouped in this entry. */
             accessor?: string;
-            /** @description For a token or a user, the name of the entity that it belongs to. */
+            /** @description Name of the entity that this token or user belongs to. */
             entity?: string;
             /** @description For a templated rule: the rule applies only to clients that have these identity values. */
             if?: {
@@ -726,7 +726,7 @@ export interface components {
             requests: (number | null)[];
             /** @description 5xx responses. */
             server_errors: (number | null)[];
-            /** @description End of the first interval, in Unix seconds. */
+            /** @description Timestamp of the first interval, in Unix seconds. An interval's timestamp marks its end. */
             start: number;
             /** @description Number of tokens that have an expiry time. */
             tokens: (number | null)[];
@@ -734,7 +734,7 @@ export interface components {
         Holder: {
             /** @description Accessor of one of the tokens that are grouped in this entry. */
             accessor?: string;
-            /** @description For a token or a user, the name of the entity that it belongs to. */
+            /** @description Name of the entity that this token or user belongs to. */
             entity?: string;
             /** @enum {string} */
             kind: "policy" | "role" | "group" | "entity" | "token";
@@ -797,7 +797,7 @@ export interface components {
             created_by: components["schemas"]["KvAuthor"] | null;
             created_time: string;
             deleted_by: components["schemas"]["KvAuthor"] | null;
-            /** @description When the version was or will be deleted. Empty if no deletion is set. */
+            /** @description When the version was or will be deleted. Empty if the version is neither deleted nor scheduled for deletion. */
             deletion_time: string;
             destroyed: boolean;
         };
@@ -856,7 +856,7 @@ export interface components {
             custom_metadata: {
                 [key: string]: string;
             } | null;
-            /** @description When the version was or will be deleted. Empty if no deletion is set. */
+            /** @description When the version was or will be deleted. Empty if the version is neither deleted nor scheduled for deletion. */
             deletion_time: string;
             destroyed: boolean;
             version: number;
@@ -893,7 +893,7 @@ export interface components {
             last_password: string;
             /** Format: date-time */
             last_vault_rotation: string;
-            /** @description Empty before the first rotation of a role with skip_import_rotation. */
+            /** @description If the role was created with skip_import_rotation, this is empty until the first rotation. */
             password: string;
             /** @description Seconds. */
             rotation_period: number;
@@ -931,7 +931,7 @@ export interface components {
         MFAMethod: {
             id: string;
             name?: string;
-            /** @description True if the user has no second factor for this constraint yet, and may enroll in this method. To enroll, use identity/mfa/method/TYPE/self-enroll. */
+            /** @description True if the user may enroll in this method and has not yet enrolled in any of the constraint's methods. To enroll, use identity/mfa/method/TYPE/self-enroll. */
             self_enrollment_enabled?: boolean;
             type: string;
             uses_passcode: boolean;
@@ -1440,7 +1440,7 @@ export interface components {
             revocation_time_rfc3339?: string;
         };
         PkiIssuersConfig: {
-            /** @description ID of an issuer, or empty if there is none. */
+            /** @description ID of the default issuer, or empty if there is none. */
             default: string;
             default_follows_latest_issuer: boolean;
         };
@@ -1458,7 +1458,7 @@ export interface components {
             key_name: string;
         };
         PkiKeysConfig: {
-            /** @description ID of a key, or empty if there is none. */
+            /** @description ID of the default key, or empty if there is none. */
             default: string;
         };
         PkiListShown: {
@@ -2037,7 +2037,7 @@ export interface components {
                     allowed_domains: string[];
                     /** @description Allow identity templates, such as {{identity.entity.name}}, in allowed_domains. */
                     allowed_domains_template: boolean;
-                    /** @description Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard. An entry that is just * allows every OID and value. */
+                    /** @description Allowed other SANs, as OID;UTF8:value. In the value, * is a wildcard. An entry that is just * allows every OID and value. */
                     allowed_other_sans: string[];
                     /** @description Allowed serial numbers in the subject. * is a wildcard. */
                     allowed_serial_numbers: string[];
@@ -2051,7 +2051,7 @@ export interface components {
                     basic_constraints_valid_for_non_ca: boolean;
                     /** @description Mark certificates for client authentication. */
                     client_flag: boolean;
-                    /** @description Allowed formats of the common name: "email", "hostname", or a list of the two. To allow any string, use the single value "disabled". */
+                    /** @description Allowed formats of the common name: "email", "hostname", or both. To allow any string, use the single value "disabled". */
                     cn_validations: string[];
                     /** @description Mark certificates for code signing. */
                     code_signing_flag: boolean;
@@ -2584,7 +2584,7 @@ export interface components {
             message: string;
         };
         StaleStaleSecret: {
-            /** @description UTC date when the secret or certificate expires, or when the rotation became due. If the reason is unread, this is the day of the last read, or the day when read tracking started. If the reason is invalid_setting, the date is empty. */
+            /** @description UTC date when the secret or certificate expires, or when the rotation became due. If the reason is 'unread', this is the day of the last read or the day when read tracking started, whichever is later. If the reason is 'invalid_setting', the date is empty. */
             date: string;
             message: string;
             mount: string;
@@ -2595,13 +2595,13 @@ export interface components {
             reason: string;
         };
         StaleStaleSecrets: {
-            /** @description Number of secrets that were checked. Only secrets that the caller may see are checked. */
+            /** @description Number of secrets that were checked. A secret is skipped if the caller may not read its metadata or learn its name. */
             checked: number;
             /** @description Number of entries for each reason. */
             counts: {
                 [key: string]: number;
             };
-            /** @description The stale secrets, sorted by path. A secret has one entry for each reason that it is reported. */
+            /** @description The stale secrets, sorted by path. A secret that is stale for several reasons has one entry per reason. */
             secrets: components["schemas"]["StaleStaleSecret"][];
             /** @description Number of entries, including those beyond the limit. */
             total: number;
@@ -2672,11 +2672,11 @@ export interface components {
             server_stabilization_time: string;
         };
         SysBackupSummary: {
-            /** @description Age of the oldest change that is not yet backed up to a bucket. 0 if there is no such change, or no bucket. */
+            /** @description Age of the oldest change that is not yet backed up to a bucket. 0 if there is no such change, or if no schedule writes to a bucket. */
             behind_seconds: number;
             /** @description Whether every schedule that writes to a bucket has a recent snapshot, and is neither paused nor failing. False if no schedule writes to a bucket. */
             healthy: boolean;
-            /** @description Time of the newest valid snapshot in a bucket, in RFC 3339 format. Empty if there is none. */
+            /** @description Time of the newest valid snapshot in any bucket, in RFC 3339 format. Empty if there is none. */
             last_offsite_snapshot: string;
             /** @description Whether any schedule writes to a bucket. */
             offsite: boolean;
@@ -2803,7 +2803,7 @@ export interface components {
         SysFounded: {
             /** @description The key shares, in hexadecimal. */
             keys: string[];
-            /** @description True if the cluster has an auto seal, but the returned key shares can also unseal the cluster and decrypt its snapshots. */
+            /** @description True if the returned key shares can unseal the cluster and decrypt its snapshots even though the cluster has an auto seal. */
             keys_also_unseal?: boolean;
             keys_base64: string[];
             /** @description The shares of the recovery key. Set only if the cluster has an auto seal. */
@@ -3387,7 +3387,7 @@ export interface components {
             progress: number;
             required: number;
             started: boolean;
-            /** @description With a per-node seal, each node must store its own copy of the unseal key. This field lists the nodes that have not yet confirmed their copy. It is set only after the seal change completes. */
+            /** @description With a per-node seal, each node must store its own copy of the unseal key. This field lists the nodes that have not yet confirmed their copy. The field is set only after the seal change completes. */
             waiting_nodes?: string[];
             warnings: string[] | null;
         };
@@ -3408,7 +3408,7 @@ export interface components {
             /** @description Progress of a restore. This field is set if the node has no data yet and its configuration has a restore block. It is also set after a restore, until the node is unsealed. */
             restore?: components["schemas"]["SysRestoreStatus"];
             sealed: boolean;
-            /** @description The health of each seal on this node. Omitted if key shares are the only seal. */
+            /** @description The health of each seal on this node. Omitted if Shamir is the only seal. */
             seals?: components["schemas"]["SysSealBackend"][];
             /** @description Whether the recovery keys alone can unseal the cluster and decrypt every snapshot. Omitted if there are no recovery keys. */
             shares_unseal?: boolean;
@@ -3419,7 +3419,7 @@ export interface components {
             t: number;
             /** @description Type of the seal, such as shamir. */
             type: string;
-            /** @description Set only while Vault's data in the storage directory prevents the node from serving requests. 'found' means that the data is waiting to be imported. 'conflict' means that you must choose between Vault's data and this server's data. */
+            /** @description Present only while Vault's data in the storage directory prevents the node from serving requests. 'found' means that the data is waiting to be imported. 'conflict' means that you must choose between Vault's data and this server's data. */
             vault_data?: string;
             /** @description The Vault version whose API this server implements. Clients use it for version checks. */
             version: string;
@@ -3484,7 +3484,7 @@ export interface components {
             storage_type: string;
         };
         SysSnapshotPlanStatus: {
-            /** @description Age of the oldest change that no valid snapshot contains. 0 if there is no such change. */
+            /** @description Age of the oldest change that is not yet in a valid snapshot. 0 if there is no such change. */
             behind_seconds: number;
             consecutive_errors: number;
             /** Format: date-time */
@@ -3495,7 +3495,7 @@ export interface components {
             last_snapshot_url: string;
             /** Format: date-time */
             next_snapshot_start: string;
-            /** @description Whether the schedule is paused. It pauses if this cluster is a restored copy, and the original cluster still writes to the bucket. */
+            /** @description Whether the schedule is paused. It pauses if this cluster is a restored copy of a cluster that still writes to the bucket. */
             paused: boolean;
             /** Format: date-time */
             snapshot_start: string;
@@ -3533,7 +3533,7 @@ export interface components {
             expire_time: string | null;
             /** @description Hard limit on the token's lifetime, in seconds. 0 means no limit. */
             explicit_max_ttl: number;
-            /** @description The token itself. Empty if the request did not include the token. */
+            /** @description The token itself. Empty if the request did not include this token, as in a lookup by accessor. */
             id: string;
             identity_policies?: string[];
             issue_time: string;
@@ -3655,17 +3655,17 @@ export interface components {
             text: string;
         };
         TakeoverReport: {
-            /** @description Number of imported objects of each kind. Objects inside mounts are not included. */
+            /** @description Number of imported objects of each kind. Objects inside mounts are not counted here. */
             counts: {
                 [key: string]: number;
             };
             dry_run: boolean;
             /** @description What was not imported, listed by path. Dangerous losses come first. */
             lost: components["schemas"]["TakeoverLoss"][];
-            /** @description Number of further losses that did not fit in the list. */
+            /** @description Number of entries omitted from the lost list because of its size limit. */
             more_lost: number;
             mounts: components["schemas"]["TakeoverMount"][];
-            /** @description Remarks and next steps. Notes do not describe lost data. */
+            /** @description Remarks and next steps. Anything that was not imported is reported in the lost field instead. */
             notes?: components["schemas"]["TakeoverNote"][];
         };
         TotpChecked: {
@@ -6142,7 +6142,7 @@ export interface components {
                         allowed_domains: string[];
                         /** @description Allow identity templates, such as {{identity.entity.name}}, in allowed_domains. */
                         allowed_domains_template: boolean;
-                        /** @description Allowed other SANs, as OID;UTF8:value. * in the value is a wildcard. An entry that is just * allows every OID and value. */
+                        /** @description Allowed other SANs, as OID;UTF8:value. In the value, * is a wildcard. An entry that is just * allows every OID and value. */
                         allowed_other_sans: string[];
                         /** @description Allowed serial numbers in the subject. * is a wildcard. */
                         allowed_serial_numbers: string[];
@@ -6156,7 +6156,7 @@ export interface components {
                         basic_constraints_valid_for_non_ca: boolean;
                         /** @description Mark certificates for client authentication. */
                         client_flag: boolean;
-                        /** @description Allowed formats of the common name: "email", "hostname", or a list of the two. To allow any string, use the single value "disabled". */
+                        /** @description Allowed formats of the common name: "email", "hostname", or both. To allow any string, use the single value "disabled". */
                         cn_validations: string[];
                         /** @description Mark certificates for code signing. */
                         code_signing_flag: boolean;

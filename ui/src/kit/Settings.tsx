@@ -256,7 +256,11 @@ function Form({
       >
         {!name && <TextField label="Name" value={called} onChange={setCalled} code required autoFocus />}
         {!name && may === false && (
-          <Lacks to={to ? `not create a ${one} with this name` : `not create a ${one} unless a policy allows the name that you choose`} what={what} path={to ? path : `${under}NAME`} />
+          <Lacks
+            to={to ? `not create a ${one} with this name` : `not create a ${one} unless a policy allows the name that you choose`}
+            what={what}
+            path={to ? path : `${under}NAME`}
+          />
         )}
         {!name && checkName?.(to)}
         {above}

@@ -80,7 +80,7 @@ spec:
                 type: array
               caCertPath:
                 description: |-
-                  CACertPath is not supported, and setting it causes an error in the status. This operator does not read files from paths
+                  CACertPath is not supported, and the status reports an error if it is set. This operator does not read files from paths
                   given in a resource. Store the certificates in a Secret and set caCertSecretRef instead.
                 maxLength: 4096
                 type: string

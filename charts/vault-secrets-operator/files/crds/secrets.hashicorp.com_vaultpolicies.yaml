@@ -177,7 +177,7 @@ spec:
               vaultAuthRef:
                 description: |-
                   VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
-                  must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
+                  must allow this namespace. Default: the VaultAuth named "default" in the operator's namespace.
                 maxLength: 317
                 type: string
             type: object
@@ -193,8 +193,8 @@ spec:
           status:
             default:
               observedGeneration: -1
-            description: ManagedStatus reports whether the server matches a VaultPolicy,
-              VaultAuthRole or VaultConfig.
+            description: ManagedStatus reports whether the server is in sync with
+              the spec of a VaultPolicy, VaultAuthRole or VaultConfig.
             properties:
               applied:
                 description: Applied describes the last successful write.
@@ -221,8 +221,8 @@ spec:
                     additionalProperties:
                       type: string
                     description: |-
-                      ServerFields tracks fields that the spec omits, by storing a hash of each field's value on the server. Fields that have
-                      their default value are left out.
+                      ServerFields tracks fields that the spec omits. It holds a hash of the server's value for each field. No hash is stored
+                      for a field that has its default value.
                     type: object
                   writeOnlyFields:
                     description: |-
@@ -236,8 +236,8 @@ spec:
                 type: object
               claim:
                 description: |-
-                  Claim is the path on the server that this resource manages or wants to manage. Claim is set only if the token that the
-                  operator obtains for this resource may write to that path.
+                  Claim is the path on the server that this resource manages or wants to manage. The operator logs in for this resource,
+                  and sets Claim only if the resulting token is allowed to write to that path.
                 properties:
                   accessRule:
                     description: |-
@@ -329,13 +329,13 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               lastSyncRequest:
-                description: LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now
-                  annotation that the operator acted on.
+                description: LastSyncRequest is the value that the secrets.hashicorp.com/sync-now
+                  annotation had when the operator last acted on it.
                 type: string
               lastSyncTime:
                 description: |-
-                  LastSyncTime is when the server was last known to match the spec. The operator updates this field after a write, and
-                  otherwise every five minutes.
+                  LastSyncTime is when the server was last known to match the spec. The operator updates this field when it writes to
+                  the server, and otherwise every five minutes.
                 format: date-time
                 type: string
               observedGeneration:

@@ -75,8 +75,8 @@ spec:
             properties:
               deletionPolicy:
                 description: |-
-                  DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete only
-                  soft-deletes the latest version, which you can undelete. Default: Retain.
+                  DeletionPolicy specifies what happens to the secret on the server when this resource is deleted. In KV v2, Delete
+                  soft-deletes only the latest version, which you can undelete. Default: Retain.
                 enum:
                 - Delete
                 - Retain
@@ -164,7 +164,8 @@ spec:
                 maxItems: 64
                 type: array
               secretRef:
-                description: SecretRef names the Secret to push, in this namespace.
+                description: SecretRef names the Secret to push. The Secret must be
+                  in the same Kubernetes namespace as this resource.
                 properties:
                   name:
                     description: Name of the Secret.
@@ -191,7 +192,7 @@ spec:
               vaultAuthRef:
                 description: |-
                   VaultAuthRef names a VaultAuth in this namespace. Use NAMESPACE/NAME for a VaultAuth in another namespace; that VaultAuth
-                  must allow this namespace. Default: the VaultAuth named default in the operator's namespace.
+                  must allow this namespace. Default: the VaultAuth named "default" in the operator's namespace.
                 maxLength: 317
                 type: string
             required:
@@ -284,8 +285,8 @@ spec:
                       type: string
                     claim:
                       description: |-
-                        Claim is set just before the operator's first write to this location. It is an HMAC-SHA-256 of the data to be written. The
-                        HMAC key is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
+                        Claim is set just before the operator's first write to this location. Its value is an HMAC-SHA-256 of the data to be written.
+                        The HMAC key is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
                       type: string
                     mount:
                       type: string
@@ -312,8 +313,8 @@ spec:
                 format: date-time
                 type: string
               lastSyncRequest:
-                description: LastSyncRequest is the last value of the secrets.hashicorp.com/sync-now
-                  annotation that the operator acted on.
+                description: LastSyncRequest is the value that the secrets.hashicorp.com/sync-now
+                  annotation had when the operator last acted on it.
                 type: string
               lastSyncTime:
                 description: |-
@@ -341,8 +342,8 @@ spec:
                     type: string
                   claim:
                     description: |-
-                      Claim is set just before the operator's first write to this location. It is an HMAC-SHA-256 of the data to be written. The
-                      HMAC key is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
+                      Claim is set just before the operator's first write to this location. Its value is an HMAC-SHA-256 of the data to be written.
+                      The HMAC key is stored on the server, in the secret's custom_metadata. Claim is empty if no first write is pending.
                     type: string
                   mount:
                     type: string
@@ -364,8 +365,8 @@ spec:
               restartedMAC:
                 description: |-
                   RestartedMAC is an HMAC-SHA-256 of the data that the Secret had when the workloads in rolloutRestartTargets were last
-                  restarted. Before the first restart, it is the HMAC of the initial data. The HMAC covers only the keys that trigger a
-                  restart.
+                  restarted. Before the first restart, it is the HMAC of the initial data. The HMAC covers only the Secret's keys that
+                  trigger a restart (see restartPolicy.keys).
                 type: string
               restartedVersion:
                 description: RestartedVersion is the value that secretVersion had
@@ -373,8 +374,8 @@ spec:
                 type: string
               restartingMAC:
                 description: |-
-                  RestartingMAC is the HMAC of the Secret's data for a restart in progress, in which some workloads have not been restarted
-                  yet. The restart is retried with the same lastRestartTime, so that no workload restarts twice.
+                  RestartingMAC is the HMAC of the Secret's data that triggered the current restart. It is set until all workloads have been
+                  restarted. A retry patches the workloads with the same timestamp (lastRestartTime), so that no workload restarts twice.
                 type: string
               secretMAC:
                 description: |-
@@ -417,8 +418,8 @@ spec:
                 type: array
               updates:
                 description: |-
-                  Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token may not subscribe
-                  to events, or if the server does not support events.
+                  Updates shows how changes are detected: Events (immediately) or Polling. The operator polls if its token is not allowed to
+                  subscribe to events, or if the server does not support events.
                 type: string
             type: object
         required:

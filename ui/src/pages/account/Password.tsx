@@ -28,7 +28,8 @@ export function Password({ loginPath, namespace }: { loginPath: string; namespac
             <ChangePassword mount={user.mount} username={user.name} namespace={namespace} />
           ) : (
             <p className="muted">
-              You cannot change a password here with your current login. If your account comes from a directory or an identity provider, change the password there.
+              You cannot change a password here with your current login. If your account comes from a directory or an identity provider, change the password
+              there.
             </p>
           )
         }

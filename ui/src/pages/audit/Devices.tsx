@@ -117,8 +117,8 @@ function Enable({ onClose, onDone }: { onClose: () => void; onDone: () => Promis
       >
         {allowed === false ? (
           <p className="muted">
-            The API can create files only in the standard audit log directories, such as /var/log/vault. To log anywhere else, define the audit device in
-            the server configuration.
+            The API can create files only in the standard audit log directories, such as /var/log/vault. To log anywhere else, define the audit device in the
+            server configuration.
           </p>
         ) : (
           <Select

@@ -303,7 +303,9 @@ function GroupAlias({ it, may, onDone }: { it: Group; may: boolean; onDone: () =
           ]}
         />
       ) : (
-        <p className="muted">An external group gets its members from a group that an auth method reports, such as an LDAP group. Choose the method and one of its groups.</p>
+        <p className="muted">
+          An external group gets its members from a group that an auth method reports, such as an LDAP group. Choose the method and one of its groups.
+        </p>
       )}
       {ask === 'change' && <AliasForm of="group" it={it} alias={alias} onClose={() => setAsk(undefined)} onDone={onDone} />}
       {ask === 'remove' && alias && (

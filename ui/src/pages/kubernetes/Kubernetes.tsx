@@ -100,8 +100,8 @@ function Recent({ since }: { since: string }) {
 /** What cannot be here, so that nobody takes this page for all there is. */
 const Absent = () => (
   <p className="small muted">
-    To report a resource to this server, the operator uses that resource’s own token. A resource is therefore listed only after the operator has obtained that token.{' '}
-    <code>kubectl get vault -A</code> lists all resources and shows any errors.
+    To report a resource to this server, the operator uses that resource’s own token. A resource is therefore listed only after the operator has obtained that
+    token. <code>kubectl get vault -A</code> lists all resources and shows any errors.
   </p>
 )
 
@@ -112,8 +112,8 @@ function TurnOn({ since }: { since: string }) {
       <div className="card">
         <Empty icon="wheel" title="No operator is reporting to this server">
           <p>
-            If you give the operator a cluster name, it reports which resources use secrets. A report contains kinds, names, paths, versions and states, but never
-            secret values.
+            If you give the operator a cluster name, it reports which resources use secrets. A report contains kinds, names, paths, versions and states, but
+            never secret values.
           </p>
         </Empty>
         <div className="card-body">

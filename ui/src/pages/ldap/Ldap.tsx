@@ -56,7 +56,8 @@ function StaticRole({ mount, name }: { mount: string; name: string }) {
       form={{
         above: !name && (
           <Note kind="warn">
-            Creating the role changes the account’s password immediately, unless “Skip import rotation” is on. The engine’s configuration sets this option’s default.
+            Creating the role changes the account’s password immediately, unless “Skip import rotation” is on. The engine’s configuration sets this option’s
+            default.
           </Note>
         ),
         first: ['username', 'dn', 'rotation_period', 'skip_import_rotation'],

@@ -32,7 +32,8 @@ export function EabKeys({ mount, directory }: { mount: string; directory: string
     <Card title="Unused EAB keys" actions={button} flush>
       <div className="card-body">
         <p className="muted">
-          Each external account binding (EAB) key lets a client register one ACME account. A key that you create here is valid for the ACME directory shown above.
+          Each external account binding (EAB) key lets a client register one ACME account. A key that you create here is valid for the ACME directory shown
+          above.
         </p>
         {act.problem !== undefined && <Problem error={act.problem} />}
       </div>

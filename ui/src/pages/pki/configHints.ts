@@ -44,7 +44,10 @@ export const crlHints: Hints = {
     description: 'A revocation appears in the next scheduled CRL, not immediately. Use this for CAs with many certificates.',
   },
   auto_rebuild_grace_period: { title: 'Rebuild before expiry', description: 'The engine rebuilds a CRL this long before the CRL expires. For example, 12h.' },
-  enable_delta: { title: 'Publish delta CRLs', description: 'A delta CRL lists only the revocations since the last complete CRL. Requires “Rebuild only on a schedule”.' },
+  enable_delta: {
+    title: 'Publish delta CRLs',
+    description: 'A delta CRL lists only the revocations since the last complete CRL. Requires “Rebuild only on a schedule”.',
+  },
   delta_rebuild_interval: { title: 'Delta CRL interval', description: 'The maximum delay before a revocation appears in a delta CRL. For example, 15m.' },
   max_crl_entries: { title: 'Max CRL entries', description: 'The maximum number of certificates that a CRL may list. Enter -1 for no limit.' },
   disable: { title: 'Disable the CRL', description: 'The engine publishes an empty CRL instead.' },

@@ -20,7 +20,10 @@ const nameHints: Hints = {
   enforce_hostnames: 'Accepts only valid host names and email addresses.',
   require_cn: { title: 'Require a common name', description: 'Turn this off for clients, such as cert-manager, that send only SANs.' },
   cn_validations: { title: 'Common name formats', description: 'Enter “hostname”, “email” or both. To accept any string, enter “disabled” and nothing else.' },
-  use_csr_common_name: { title: 'Use the CSR’s common name', description: 'If this is off, the common name must be passed as a parameter, separately from the CSR.' },
+  use_csr_common_name: {
+    title: 'Use the CSR’s common name',
+    description: 'If this is off, the common name must be passed as a parameter, separately from the CSR.',
+  },
   use_csr_sans: { title: 'Use the CSR’s SANs', description: 'If this is off, SANs must be passed as parameters, separately from the CSR.' },
   serial_number_source: {
     description: 'Where the serial number in the subject comes from.',

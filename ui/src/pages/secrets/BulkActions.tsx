@@ -85,9 +85,7 @@ function BulkDelete({ kv, folder, selection, names, forGood, onClose }: Props & 
       onClose={onClose}
     >
       <div className="stack-s">
-        <p>
-          Applications that read these secrets will fail. {forGood ? 'This cannot be undone.' : 'To undelete a version, open its secret’s Versions tab.'}
-        </p>
+        <p>Applications that read these secrets will fail. {forGood ? 'This cannot be undone.' : 'To undelete a version, open its secret’s Versions tab.'}</p>
         <ul className="break mono small">
           {names.slice(0, listed).map((name) => (
             <li key={name}>{kv.mount + folder + name}</li>

@@ -26,7 +26,8 @@ const losses: Record<string, string> = {
   'Delete ssh config/ca':
     'The private key of the CA is deleted. You cannot export that key, so a snapshot is the only way to get it back. Hosts that trust this CA will refuse certificates from a new CA.',
   'Replace ssh config/ca': 'A new key would replace the private key of the CA. The server refuses a new key until you delete the current CA.',
-  'Delete ssh config/zeroaddress': 'The roles in this list no longer accept every IP address. Each of these roles then accepts only the addresses in its own CIDR list.',
+  'Delete ssh config/zeroaddress':
+    'The roles in this list no longer accept every IP address. Each of these roles then accepts only the addresses in its own CIDR list.',
   'Delete ssh roles/{role}': 'The role no longer signs keys or issues passwords. Certificates that the role has signed stay valid until they expire.',
   'Delete totp keys/{name}': totpKey,
   'Replace totp keys/{name}': totpKey,

@@ -71,14 +71,7 @@ function LoginCommand({ keyFile, isNewKey, user }: Files & { user?: string }) {
         Save {isNewKey ? 'both files' : 'the certificate'} in <code>~/.ssh/</code>. SSH finds <code>{keyFile}-cert.pub</code> next to the private key.
       </p>
       <div className="form-grid">
-        <TextField
-          label="Host"
-          hint="Used only to fill in the command below."
-          placeholder="host.example.com"
-          value={host}
-          onChange={setHost}
-          code
-        />
+        <TextField label="Host" hint="Used only to fill in the command below." placeholder="host.example.com" value={host} onChange={setHost} code />
       </div>
       <Snippet title="Log in" text={isNewKey ? `chmod 600 ${key}\n${login}` : login} />
     </>

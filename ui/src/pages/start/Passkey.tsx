@@ -33,8 +33,8 @@ export default function Passkey() {
         <h1>Sign in to the command line</h1>
         {whole ? (
           <p className="muted">
-            {make ? 'Create a passkey to finish your command-line login.' : 'Use your passkey to finish your command-line login.'} If you did not start a
-            login, close this page.
+            {make ? 'Create a passkey to finish your command-line login.' : 'Use your passkey to finish your command-line login.'} If you did not start a login,
+            close this page.
           </p>
         ) : (
           <Problem error={new Error('The address of this page is incomplete. Copy the full address from the terminal.')} />

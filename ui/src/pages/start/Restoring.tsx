@@ -41,7 +41,8 @@ export function RestoreInstead() {
   return (
     <div className="stack-s">
       <p className="small muted">
-        If you are replacing a lost cluster, do not create new keys. Restore a snapshot to this node from a bucket or a file, then enter the lost cluster’s unseal keys:
+        If you are replacing a lost cluster, do not create new keys. Restore a snapshot to this node from a bucket or a file, then enter the lost cluster’s
+        unseal keys:
       </p>
       <Snippet title="Restore command" text={'vault operator raft snapshot \\\n  restore s3://BUCKET/PREFIX'} plain />
     </div>

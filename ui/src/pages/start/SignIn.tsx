@@ -169,11 +169,7 @@ export default function SignIn({ reason, locked }: { reason?: string; locked?: I
           )}
           <TextField
             label="Namespace"
-            hint={
-              locked
-                ? 'The namespace of your token. The open page stays in its current namespace.'
-                : 'Leave empty for the root namespace.'
-            }
+            hint={locked ? 'The namespace of your token. The open page stays in its current namespace.' : 'Leave empty for the root namespace.'}
             value={typed}
             onChange={setTyped}
             onBlur={() => setNamespace(trim(typed))}

@@ -25,7 +25,8 @@ const operations: Operation[] = [
   {
     id: 'datakey',
     label: 'Data key',
-    about: 'Generates a data key, and encrypts that key with this transit key. Encrypt your data with the data key, and store the encrypted data key next to that data.',
+    about:
+      'Generates a data key, and encrypts that key with this transit key. Encrypt your data with the data key, and store the encrypted data key next to that data.',
     needs: 'supports_decryption',
   },
   { id: 'sign', label: 'Sign', about: 'Uses the latest version of the key.', field: 'input', needs: 'supports_signing' },
