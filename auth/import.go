@@ -6,7 +6,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// ImportToken converts the token parameters of a role stored by Vault into request parameters.
+// ImportToken converts a role's token parameters from Vault's storage format to request parameters.
 //
 // If a role was written with a parameter's legacy name, Vault stores and returns the value under both the legacy and the current
 // name. For each renamed parameter, pass two strings: the legacy name in Vault's storage, then the

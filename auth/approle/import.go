@@ -16,8 +16,8 @@ import (
 )
 
 // Vault and OpenBao store only HMAC-SHA256(role's key, secret ID), not the secret ID itself. The import hashes that HMAC
-// again, but not in the same way as an ordinary secret ID (see importedHash). An attacker therefore cannot log in by
-// submitting the HMAC as a secret ID.
+// again, but not in the same way as an ordinary secret ID (see importedHash). If an attacker submits the HMAC as a secret ID,
+// the hashes do not match and the login fails.
 
 // vaultHash returns the HMAC under which Vault stores value, which is a secret ID or a role name.
 func vaultHash(key, value string) string {

@@ -40,7 +40,8 @@ func newResponder(t *testing.T) *responder {
 	return r
 }
 
-// setResponse makes the responder report the given status for certificates that ca issued. The responder signs as signer.
+// setResponse makes the responder report the given status for certificates that ca issued. The responses are signed with
+// signer's key.
 func (r *responder) setResponse(t *testing.T, status int, ca, signer identity, edit func(*ocsp.Response)) {
 	r.sign = func(q *ocsp.Request) []byte {
 		a := ocsp.Response{Status: status, SerialNumber: q.SerialNumber, ThisUpdate: time.Now(), NextUpdate: time.Now().Add(time.Hour), RevokedAt: time.Now()}

@@ -14,10 +14,10 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	complete := true
 	for _, s := range []mappings{m.teams, m.users} {
 		err := takeover.EachRecord(ctx, from, "struct/"+s.path()+"/", func(name string, r takeover.Record) error {
-			// Vault stores the whole request that wrote the mapping, but uses only its "value" field, and only if that is a string.
 			if key := r.Text("key"); strings.EqualFold(key, name) {
 				name = key
 			}
+			// Vault stores the whole request that wrote the mapping. It uses only the "value" field, and ignores a non-string value.
 			stored, err := into.TryWrite(ctx, s.path()+"/"+name, takeover.Record{}.Set("value", r.Text("value")))
 			complete = complete && stored
 			return err

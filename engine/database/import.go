@@ -67,7 +67,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 		importRedis(r)
 	}
 	var seconds json.Number
-	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // Vault stores this value as the client sent it, so a number means seconds, not nanoseconds
+	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // Vault stores the client's input unconverted, so a number is in seconds, not nanoseconds
 		r.Set("max_connection_lifetime", seconds.String())
 	}
 	var stored bool

@@ -65,7 +65,7 @@ func TestImportFinishesRotations(t *testing.T) {
 	m.fails(engine.Read, "static-creds/done", nil, engine.Invalid, "not an allowed role")
 }
 
-// Only one role per username is imported. MySQL accounts can share a name, so the skipped role may manage another account.
+// Only one role per username is imported. In MySQL, a skipped role may manage a different account (same username, different host).
 func TestImportOfMySQLRolesThatShareAName(t *testing.T) {
 	m := &mounted{enginetest.New(t, storage.NewMem(), "database/", Factory, nil), t}
 	const period = `"rotation_period":60000000000`
@@ -79,7 +79,7 @@ func TestImportOfMySQLRolesThatShareAName(t *testing.T) {
 	}
 }
 
-// This test's connection cannot be imported. Its static roles are still imported, but only those in its allowed_roles.
+// If a database connection cannot be imported, its static roles are still imported, but only those in its allowed_roles.
 func TestImportWithoutConnection(t *testing.T) {
 	m := &mounted{enginetest.New(t, storage.NewMem(), "database/", Factory, nil), t}
 	const last, period = "2020-01-01T00:00:00Z", `"rotation_period":60000000000`

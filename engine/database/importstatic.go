@@ -32,7 +32,7 @@ type oldStatic struct {
 }
 
 // importStaticRoles imports the static roles. A role and its password can be imported even if the role's connection was not.
-// In that case, the connection's allowed_roles must include the role, and the connection's plugin must be built in.
+// This requires that the old connection allows the role (allowed_roles) and uses a plugin that is built into this server.
 func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.Target, refused map[string]*connection) error {
 	var all []*oldStatic
 	if err := takeover.EachRecord(ctx, from, "static-role/", func(name string, r takeover.Record) error {
@@ -60,7 +60,8 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 	}); err != nil {
 		return err
 	}
-	// This server allows only one static role per user. If several roles share a user, the most recently rotated role has the valid password.
+	// This server allows only one static role per user. If several roles share a user, import the most recently rotated role
+	// first, because it has the valid password.
 	slices.SortStableFunc(all, func(a, b *oldStatic) int { return b.account.Last.Compare(a.account.Last) })
 	for _, old := range all {
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error { return old.store(ctx, req, into) }); err != nil {
@@ -83,7 +84,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	var statements struct {
 		Rotation []string `json:"rotation"`
 	}
-	_ = json.Unmarshal(old.Record["statements"], &statements) // the value may be null
+	_ = json.Unmarshal(old.Record["statements"], &statements) // if the value is missing or null, statements stays empty
 	plugin := old.plugin
 	if c, err := loadConnection(ctx, req.Storage, s.Connection); err != nil {
 		return err
@@ -128,7 +129,7 @@ type oldRotation struct {
 	created int64
 
 	Role     string    `json:"role_name"`
-	Username string    `json:"username"` // also matches UserName, the spelling in a connection's write-ahead log entries
+	Username string    `json:"username"` // the tag also matches "UserName", the key in entries for a root password rotation
 	Password string    `json:"new_password"`
 	Last     time.Time `json:"last_vault_rotation"`
 

@@ -18,7 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// compactData removes insignificant whitespace from a JSON object. It returns an error if the data cannot be stored.
+// compactData removes insignificant whitespace from a JSON object. It returns an error if data is not a JSON object, is too large,
+// or is not valid UTF-8.
 func compactData(data []byte) ([]byte, error) {
 	var out bytes.Buffer
 	if err := json.Compact(&out, data); err != nil || out.Len() == 0 || out.Bytes()[0] != '{' {
@@ -191,7 +192,7 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 			var name, value string
 			name, value, err = f.MapEntry()
 			custom[name] = value
-		case 11: // the last author; OpenBao stores a number here
+		case 11: // last_updated_by in Vault; in OpenBao this field is a number, which is ignored
 			s.lastAuthor, err = readAuthor(f.Bytes)
 		}
 		return err
@@ -202,7 +203,7 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 	return s, err
 }
 
-// readAuthor converts the record of who made a change to JSON. It returns nil if the record is empty.
+// readAuthor converts an author record (who made a change) to JSON. It returns nil if the record is empty.
 func readAuthor(b []byte) ([]byte, error) {
 	var a Author
 	fields := []*string{&a.Actor, &a.Operation, &a.EntityID, &a.ClientID}
@@ -218,7 +219,7 @@ func readAuthor(b []byte) ([]byte, error) {
 	return a.encode(), nil
 }
 
-// readVersion parses one entry of the map from version number to version metadata. It also records who created and deleted
+// readVersion parses one map entry: a version number and that version's metadata. It also records who created and deleted
 // that version.
 func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	var creator, deleter []byte
@@ -336,7 +337,7 @@ func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) 
 	return compactData(data)
 }
 
-// skipVersions keeps the import report from listing each of the secret's version records as not imported.
+// skipVersions marks the secret's version records as not needed, so that the import report does not list them.
 func (s *oldSecret) skipVersions(from takeover.Source) error {
 	for n := range s.versions {
 		if err := from.Skip(s.versionKey(n)); err != nil {

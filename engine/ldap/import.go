@@ -17,7 +17,7 @@ import (
 )
 
 // Import implements takeover.Importer. It does not connect to the directory.
-// Leases of dynamic roles and library check-outs are not imported, because the engine is not a takeover.RevocationImporter.
+// Leases of dynamic roles and of library check-outs are not imported: the engine does not implement takeover.RevocationImporter.
 // The import report has an alert for each of those leases.
 func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := importConfig(ctx, from, into); err != nil {
@@ -59,7 +59,7 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	}
 	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "last_bind_password", "last_bind_password_rotation")
 	// Vault's record also has parameters of the LDAP auth method, which Vault's LDAP secrets engine does not use. The field
-	// credential_type matters only with schema=racf.
+	// credential_type matters only with schema=racf, which this server does not support.
 	r.Drop("anonymous_group_search", "groupdn", "groupfilter", "groupattr", "username_as_alias", "userfilter", "deny_null_bind", "discoverdn", "use_token_groups",
 		"use_pre111_group_cn_behavior", "dereference_aliases", "max_page_size", "CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
 	r.Set("url", serverURLs(r.Text("url")))

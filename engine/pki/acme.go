@@ -24,11 +24,11 @@ type acme struct {
 type directory struct {
 	path   string // relative to the mount, such as "acme" or "roles/web/acme"
 	issuer string // if empty, the role's issuer is used
-	role   string // if empty, the order's profile or default_directory_policy selects the role
+	role   string // if empty, the role comes from the order's profile, or else from default_directory_policy
 }
 
-// directoryOf returns the directory of a request. It uses the route's parameters instead of searching the path for "acme", because
-// a role or an issuer may itself be named "acme".
+// directoryOf returns the ACME directory that a request belongs to. It uses the route's parameters instead of searching the path
+// for "acme", because a role or an issuer may itself be named "acme".
 func directoryOf(req *engine.Request) directory {
 	d := directory{path: "acme", issuer: req.Data.String("issuer_ref"), role: req.Data.String("role")}
 	if d.role != "" {
@@ -40,7 +40,7 @@ func directoryOf(req *engine.Request) directory {
 	return d
 }
 
-// acmeRequest is a request from an ACME client. The authenticate method fills in its key, account and payload fields.
+// acmeRequest is a request from an ACME client. The authenticate method fills in the key, account and payload fields.
 type acmeRequest struct {
 	*engine.Request
 	config    *config
@@ -50,7 +50,7 @@ type acmeRequest struct {
 	payload   []byte      // empty if the client only reads (POST-as-GET)
 }
 
-// url returns the absolute URL of path in the request's directory.
+// url returns the absolute URL of path, which is relative to the request's ACME directory.
 func (v *acmeRequest) url(path string) string {
 	return v.config.Path + "/" + v.directory.path + "/" + path
 }
@@ -66,7 +66,7 @@ func (v *acmeRequest) decodePayload(out any) error {
 	return nil
 }
 
-// routes returns the ACME routes. The default, role and issuer directories all have the same set of routes.
+// routes returns the ACME routes. Every ACME directory (default, per-role or per-issuer) has the same set of routes.
 func (h *acme) routes() []engine.Route {
 	all := append(h.configRoutes(), accountRoutes()...)
 	issuer, role := ref("issuer_ref"), engine.Field{Name: "role", Required: true, Help: "Name of the role."}

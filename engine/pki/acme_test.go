@@ -330,8 +330,8 @@ func TestACMEProfiles(t *testing.T) {
 	if life := time.Until(must1(x509.ParseCertificate(der[0])).NotAfter); life < 23*time.Hour || life > 25*time.Hour {
 		t.Errorf("the certificate lives for %v", life)
 	}
-	// Each profile is a role. After a profile is removed from the configuration, its existing and new orders must fail. A directory whose URL
-	// names a role must offer no profiles.
+	// Each ACME profile names a PKI role. After a profile is removed from the configuration, its existing and new orders must fail. A
+	// directory whose URL names a role must offer no profiles.
 	o = s.validateOrder(t, c, "http-01", must1(c.AuthorizeOrder(t.Context(), client.DomainIDs("b.example.com"), client.WithOrderIssuanceProfile("shortlived"))))
 	must(t, m, "PUT config/acme", with("profiles", "other"))
 	if _, _, err := c.CreateOrderCert(t.Context(), o.FinalizeURL, csrFor(newKey(), "", "b.example.com"), false); !isProblem(err, invalidProfile) {

@@ -60,7 +60,7 @@ func TestACMEKeepsAccountsInUse(t *testing.T) {
 					t.Fatalf("day %d: the account %q exists: %v", day, name, exists)
 				}
 			}
-			if day <= 200 && day%2 == 0 { // create orders only on even days, so that the first idle check finds none
+			if day <= 200 && day%2 == 0 { // skip odd days, so that all orders have expired at the first idle check (day 90)
 				must1(ordering.AuthorizeOrder(t.Context(), client.DomainIDs("a.test")))
 				must1(polling.GetReg(t.Context(), ""))
 			}

@@ -20,7 +20,7 @@ const (
 )
 
 const (
-	maxValidationAttempts  = 3 // a challenge is retried because DNS records and files can be slow to propagate
+	maxValidationAttempts  = 3 // a challenge is retried because its DNS record or HTTP file can be slow to propagate
 	validationRetrySeconds = 3 // delay between attempts
 )
 
@@ -65,7 +65,7 @@ func (p *authorization) describeChallenge(v *acmeRequest, id, challengeType stri
 	return c
 }
 
-// loadAuthorization loads the authorization that the request's path names, and that authorization's order. An authorization ID
+// loadAuthorization loads the authorization named in the request's path, and the order it belongs to. An authorization ID
 // has the form <order ID>.<index>.
 func (v *acmeRequest) loadAuthorization(ctx context.Context) (*acmeOrder, *authorization, error) {
 	id, number, _ := strings.Cut(v.Data.String("auth_id"), ".")

@@ -27,7 +27,7 @@ const (
 	acmeTTL        = 90 * 24 * time.Hour
 )
 
-// acmeConfig is config/acme, as stored.
+// acmeConfig is the stored form of the settings of the config/acme endpoint.
 type acmeConfig struct {
 	Enabled    bool     `json:"enabled,omitempty"`
 	Issuers    []string `json:"allowed_issuers"`
@@ -240,7 +240,8 @@ func (h *acme) roleAndIssuer(ctx context.Context, v *acmeRequest, profile string
 	return r, issuer, nil
 }
 
-// directoryRole returns the role for a request. The directory's URL, the profile or default_directory_policy selects that role.
+// directoryRole returns the role for a request. The role is named by the directory's URL or by the profile. If neither names one,
+// default_directory_policy applies.
 func (h *acme) directoryRole(ctx context.Context, v *acmeRequest, profile string) (*role, error) {
 	a, name := v.config.acme(), v.directory.role
 	if profile != "" {

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// These parameters of config/acme limit the addresses that challenges connect to.
+// These parameters of config/acme limit which addresses the server connects to when it validates a challenge.
 const (
 	permittedRanges = "challenge_permitted_ip_ranges"
 	excludedRanges  = "challenge_excluded_ip_ranges"
@@ -46,7 +46,7 @@ func parseRanges(parameter string, values []string) ([]netip.Prefix, error) {
 }
 
 // allows reports whether a challenge may connect to ip. It always rejects link-local addresses, where cloud metadata services
-// serve credentials. It also rejects addresses with an IPv6 zone, because those addresses never match an excluded range.
+// serve credentials. It also rejects addresses with an IPv6 zone, because they match no range and would bypass f.excluded.
 func (f addressFilter) allows(ip netip.Addr) bool {
 	if ip.Zone() != "" {
 		return false
@@ -59,7 +59,8 @@ func (f addressFilter) allows(ip netip.Addr) bool {
 }
 
 // allowsLoopbackByDefault reports whether the filter has no permitted ranges and allows a loopback address.
-// Blocking loopback by default would break existing ACME clients on the server's own host, so config/acme only returns a warning.
+// In that case, config/acme returns a warning. Loopback is not blocked by default, because that would break existing ACME clients
+// on the server's own host.
 func (f addressFilter) allowsLoopbackByDefault() bool {
 	return len(f.permitted) == 0 && (f.allows(netip.AddrFrom4([4]byte{127, 0, 0, 1})) || f.allows(netip.IPv6Loopback()))
 }

@@ -25,7 +25,7 @@ type certOwner struct {
 }
 
 // names returns the names for the order's certificate. The result contains only the order's DNS names and IP addresses, and no
-// other information about the owner.
+// other information about the certificate's subject.
 func (o *acmeOrder) names(common string) *names {
 	n := &names{common: common}
 	for _, p := range o.Authorizations {
@@ -42,7 +42,7 @@ func (o *acmeOrder) names(common string) *names {
 	return n
 }
 
-// checkCSRNames checks that a CSR contains exactly the names in the order. It returns the common name for the certificate.
+// checkCSRNames checks that a CSR and the ACME order have exactly the same names. It returns the common name for the certificate.
 func (o *acmeOrder) checkCSRNames(csr *x509.CertificateRequest) (string, error) {
 	requested, err := namesOf(csr)
 	if err != nil {

@@ -79,7 +79,7 @@ func importACME(ctx context.Context, from takeover.Source, into takeover.Target)
 	return nil
 }
 
-// importRecord decodes the JSON at key and passes it to store. An undecodable record is reported as not imported.
+// importRecord decodes the JSON at key and calls store with the result. An undecodable record is reported as not imported.
 func importRecord[T any](ctx context.Context, from takeover.Source, into takeover.Target, key string, store func(*engine.Request, *T) error) error {
 	value, err := from.Get(key)
 	if err != nil {

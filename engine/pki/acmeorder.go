@@ -32,7 +32,7 @@ type acmeOrder struct {
 	Expires        int64            `json:"expires"`            // Unix time in seconds
 	Serial         string           `json:"serial,omitempty"`   // the certificate's serial number in hex
 	Issuer         string           `json:"issuer,omitempty"`   // ID
-	Replaces       string           `json:"replaces,omitempty"` // ID of the certificate that this order renews, as the client sent it (RFC 9773, 5)
+	Replaces       string           `json:"replaces,omitempty"` // client-supplied ID of the certificate that this order renews (RFC 9773, 5)
 	Profile        string           `json:"profile,omitempty"`  // the role that the client chose
 
 	account, id string
@@ -233,7 +233,7 @@ func expireACME(ctx context.Context, req *engine.Request, at int64, id string) e
 	o := &acmeOrder{}
 	o.account, o.id, _ = strings.Cut(id, "/")
 	if _, err := storage.GetJSON(ctx, req.Storage, o.storageKey(), o); err != nil || o.Expires > at {
-		return err // if the order has not expired yet, another check is already scheduled for its expiry time
+		return err // an unexpired order needs no new check, because one is already scheduled for o.Expires
 	}
 	req.Storage.Delete(o.storageKey())
 	if o.Serial != "" {

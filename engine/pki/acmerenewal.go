@@ -26,7 +26,7 @@ type renewalShown struct {
 	} `json:"suggestedWindow"`
 }
 
-// loadCertificateByID returns a certificate and the identifier of its CA. The argument id has the form
+// loadCertificateByID returns a certificate and a hash of its CA's subject and public key. The argument id has the form
 // <issuer's key identifier>.<certificate's serial number>, with both parts in base64url.
 func loadCertificateByID(ctx context.Context, v storage.View, id string) (*x509.Certificate, string, error) {
 	issuer, number, _ := strings.Cut(id, ".")

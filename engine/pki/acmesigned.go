@@ -47,7 +47,7 @@ func newAccountKey(k *jose.JSONWebKey) (*accountKey, error) {
 	return &accountKey{&jose.JSONWebKey{Key: k.Key}, base64.RawURLEncoding.EncodeToString(sum)}, nil
 }
 
-// parsedJWS is a JWS with its single protected header.
+// parsedJWS holds a JWS and the protected header of its only signature.
 type parsedJWS struct {
 	*jose.JSONWebSignature
 	header jose.Header
@@ -83,7 +83,7 @@ func requestTooLarge() error {
 }
 
 // requireSignature returns a handler that authenticates the request and then calls handle. The request must be signed for its
-// URL and must not be a replay. The route argument is a path relative to the directory.
+// URL and must not be a replay. The route argument is a path relative to the ACME base URL, such as "new-account".
 func (h *acme) requireSignature(route string, handle signedHandler) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		v, err := h.resolveDirectory(ctx, req)
@@ -111,7 +111,7 @@ func (h *acme) authenticate(ctx context.Context, v *acmeRequest, route string) e
 		return t
 	}
 	protected, payload, signature := v.Data.String("protected"), v.Data.String("payload"), v.Data.String("signature")
-	if len(protected)+len(payload)+len(signature) > maxJWSSize { // check the size first, because JSON escaping can make the data six times as large
+	if len(protected)+len(payload)+len(signature) > maxJWSSize { // check before marshaling: JSON escaping can make the data six times as large
 		return requestTooLarge()
 	}
 	text, _ := json.Marshal(map[string]string{"protected": protected, "payload": payload, "signature": signature}) // strings always encode

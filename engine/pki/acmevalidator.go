@@ -31,7 +31,7 @@ const (
 
 // validator checks whether a client controls a name. Anyone can trigger a check, so the validator's connections are
 // restricted. It uses only ports 80 and 443, the challenge's URL path, and the addresses that addressFilter allows. The client
-// learns only whether the check succeeded.
+// learns only whether the check succeeded and which step failed. It never sees the host's response.
 type validator struct {
 	connect  func(ctx context.Context, to netip.AddrPort) (net.Conn, error)
 	resolver func(server string) resolver
@@ -97,7 +97,7 @@ func (s *challengeHost) lookup(ctx context.Context, host string) ([]netip.Addr, 
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{ip}, nil
 	}
-	if host == "localhost" { // always loopback (RFC 6761, 6.3); the lookup below would not find "localhost." in /etc/hosts
+	if host == "localhost" { // always loopback (RFC 6761, 6.3); the lookup below adds a final dot, so it would miss the /etc/hosts entry
 		return []netip.Addr{netip.AddrFrom4([4]byte{127, 0, 0, 1}), netip.IPv6Loopback()}, nil
 	}
 	// Without the final dot, the resolver would try its search domains. With the search domain corp.test, the owner of

@@ -137,7 +137,7 @@ func (r watchedResolver) LookupTXT(ctx context.Context, name string) ([]string, 
 	return r.resolver.LookupTXT(ctx, name)
 }
 
-// Names are looked up with a final dot. Otherwise the resolver would try a search domain such as corp.example, and the owner of
+// Names are looked up with a trailing dot. Otherwise the resolver would try a search domain such as corp.example, and the owner of
 // a.test.corp.example could pass a challenge for a.test.
 func TestACMELooksUpAbsoluteNames(t *testing.T) {
 	t.Parallel()

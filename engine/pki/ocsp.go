@@ -24,7 +24,7 @@ import (
 const (
 	typeOCSP       = "application/ocsp-response"
 	maxOCSPRequest = 8 << 10 // in bytes
-	// maxCachedResponses limits the cache of signed responses. Signing a response with an RSA key takes almost a millisecond.
+	// maxCachedResponses limits the cache of signed responses. They are cached because an RSA signature takes almost a millisecond.
 	maxCachedResponses = 4096
 )
 
@@ -53,8 +53,8 @@ type cachedResponse struct {
 }
 
 // cached returns the cached response for k. It returns nil if there is no fresh response, or if the certificate has been revoked
-// since the response was signed. To detect a revocation, it checks only whether the revocation record's version changed. If the
-// record was read recently, getting its version is faster than getting its value.
+// since the response was signed. To detect a revocation, it checks only whether the revocation record's version changed. That
+// check is faster than reading the record's value, if the record was read recently.
 func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) ([]byte, error) {
 	h.mu.Lock()
 	a := h.cache[k]

@@ -93,7 +93,7 @@ func checkMigrated(from takeover.Source) error {
 // convertAutoTidy converts the auto-tidy settings. It drops the settings that only affect Vault's startup and metrics.
 func convertAutoTidy(r takeover.Record) takeover.Record {
 	if r.IsBlank("tidy_cert_store") && r.IsBlank("tidy_revoked_certs") && r.IsBlank("tidy_expired_issuers") {
-		r.Set("enabled", false) // the other tidy options have no effect on this server
+		r.Set("enabled", false) // nothing to tidy: only these three tidy options have an effect on this server
 	}
 	for _, name := range []string{"safety_buffer", "issuer_safety_buffer", "interval_duration"} {
 		if r.IsBlank(name) { // the Vault version that wrote the record did not have this setting
@@ -176,7 +176,7 @@ func (c *config) importKeys(ctx context.Context, from takeover.Source, into take
 	})
 }
 
-// importIssuers imports the keys, the issuers, and the default key and issuer.
+// importIssuers imports the keys and issuers, and records which key and issuer are the defaults.
 func (m importer) importIssuers(ctx context.Context, from takeover.Source, into takeover.Target) (all importedCAs, err error) {
 	c := &config{}
 	if err := c.importKeys(ctx, from, into); err != nil {

@@ -51,7 +51,7 @@ type caRecord struct {
 // certAuthority is the CA key that signs certificates.
 type certAuthority struct {
 	ssh.AlgorithmSigner
-	public string // the public key; an imported one keeps the exact text that the caller sent
+	public string // the public key; if the caller supplied it, this is the caller's exact string
 }
 
 // Format implements fmt.Formatter, so that the key material is never printed.
@@ -125,8 +125,8 @@ func (b *backend) caRoutes() []engine.Route {
 	}
 }
 
-// writeCA configures the CA. It refuses to overwrite an existing CA key, because hosts trust that key. The caller must delete the
-// key first.
+// writeCA configures the CA. It refuses to overwrite an existing CA key, because hosts trust that key. To replace the key, the
+// client must delete it first.
 func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	in, err := param.Decode[caRequest](req.Data)
 	if err != nil {

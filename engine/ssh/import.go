@@ -53,7 +53,8 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 
 // importDefaultCA imports the default CA and returns it.
 func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Target) (defaultCA foreignIssuer, err error) {
-	if defaultCA, err = readLegacyCA(from); err != nil { // after the migration to issuers, the legacy CA remains in storage
+	// The legacy CA remains in storage after the migration to issuers. Always read it, so that it is not reported as not imported.
+	if defaultCA, err = readLegacyCA(from); err != nil {
 		return defaultCA, err
 	}
 	var defaultID string
@@ -110,7 +111,7 @@ func readLegacyCA(from takeover.Source) (foreignIssuer, error) {
 // convertRole converts a role from the old server's storage format to API parameters.
 func convertRole(r takeover.Record) takeover.Record {
 	var version int
-	_ = json.Unmarshal(r["role_version"], &version) // the oldest role format has no role_version
+	_ = json.Unmarshal(r["role_version"], &version) // version stays 0 for the oldest role format, which has no role_version
 	if version < 3 {
 		r.Drop("not_before_duration") // this field was added in role_version 3
 	}

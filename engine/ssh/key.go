@@ -92,7 +92,7 @@ func encodePrivateKey(s crypto.Signer) (string, error) {
 	return string(pem.EncodeToMemory(block)), nil
 }
 
-// parsePublicKey parses an authorized_keys line, or only its base64 part.
+// parsePublicKey parses either a full authorized_keys line or a bare base64-encoded key.
 func parsePublicKey(text string) (ssh.PublicKey, error) {
 	if raw, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text)); err == nil {
 		if bare, err := ssh.ParsePublicKey(raw); err == nil {
@@ -112,8 +112,8 @@ func parsePublicKey(text string) (ssh.PublicKey, error) {
 	return public, nil
 }
 
-// keyLengths maps each allowed key type to the key lengths that the role accepts. The list may be empty for a type that has only
-// one length, such as ed25519.
+// keyLengths maps each allowed key type to the key lengths that the role accepts. A type that has only one length, such as
+// ed25519, may map to an empty list.
 type keyLengths map[string][]int64
 
 // shortNames maps each short key type name to the OpenSSH names that it covers.
@@ -159,7 +159,7 @@ func (l *keyLengths) Take(input any) error {
 	return nil
 }
 
-// checkLengths rejects an unknown key type. If keys of the type can have different lengths, it also requires at least one length.
+// checkLengths rejects an unknown key type. For a variable-length type such as rsa, sizes must contain at least one length.
 func checkLengths(name string, sizes []int64) error {
 	known := false
 	for short, types := range shortNames() {

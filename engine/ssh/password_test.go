@@ -78,7 +78,7 @@ func TestPasswordOnce(t *testing.T) {
 	}
 }
 
-// A role in config/zeroaddress is valid for every IP address. Deleting the role removes it from that list.
+// A role in config/zeroaddress is valid for every IP address. Deleting the role also removes it from config/zeroaddress.
 func TestZeroAddress(t *testing.T) {
 	t.Parallel()
 	m := mount(t)

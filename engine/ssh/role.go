@@ -209,9 +209,9 @@ func expandList(list string, templates bool, caller engine.Caller) (out []string
 var listTemplate = regexp.MustCompile(`^\{\{\s*identity\.(entity|groups\.(ids|names)\.[^.{}]+)\.metadata\.[^{}]+\}\}$|` +
 	`^\{\{\s*identity\.entity\.aliases\.[^.{}]+\.custom_metadata\.[^{}]+\}\}$`)
 
-// splitValue returns the names in value, which is the result of expanding the templates in entry. It splits value at commas only
-// if the entry matches listTemplate. Without that rule, a user who registers as "eve,root" with an identity provider would get a
-// certificate for root.
+// splitValue returns the names in value. entry is a list entry, and value is that entry after template expansion. value is split at
+// commas only if entry matches listTemplate. Without that rule, a user who registers as "eve,root" with an identity provider
+// would get a certificate for root.
 func splitValue(entry, value string) []string {
 	if listTemplate.MatchString(entry) {
 		return splitList(value)
@@ -242,7 +242,8 @@ func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (st
 	return name, nil
 }
 
-// resolveTTL returns the lifetime of a credential for the requested ttl. If ttl is 0, the role's or the mount's default applies.
+// resolveTTL returns the lifetime of a credential for the requested ttl. If ttl is 0, the role's default applies, or the mount's
+// if the role has no default.
 func (u *commonParams) resolveTTL(ttl time.Duration, m engine.Mount) (time.Duration, error) {
 	maxTTL := m.MaxTTL
 	if limit := time.Duration(u.MaxTTL) * time.Second; limit > 0 && (maxTTL == 0 || limit < maxTTL) {

@@ -102,7 +102,7 @@ func deleteRole(ctx context.Context, req *engine.Request) (*engine.Response, err
 	return nil, removeZeroAddressRole(ctx, req.Storage, req.Data.String("role"))
 }
 
-// loadRole returns the named role. It fails if the role does not exist or has a different type.
+// loadRole returns the named role. It fails if the role does not exist or its type is not keyType.
 func (b *backend) loadRole(ctx context.Context, v storage.View, name, keyType string) (*role, error) {
 	storageKey := rolePrefix + name
 	r, _, err := b.roles.Get(ctx, v, storageKey, storageKey, decodeRole)

@@ -198,7 +198,7 @@ func (r *role) applyRequest(c *ssh.Certificate, in *certificateRequest, caller e
 	return err
 }
 
-// userPrincipals returns the requested or default users. The role must allow each one.
+// userPrincipals returns the requested users, or the role's default users if none are requested. The role must allow each one.
 func (r *role) userPrincipals(requested string, caller engine.Caller) ([]string, error) {
 	names := splitList(requested)
 	if len(names) == 0 {

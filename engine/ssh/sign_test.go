@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// A user certificate has the role's settings. A client that trusts the CA accepts the certificate.
+// A user certificate has the role's settings. An SSH server that trusts the CA accepts the certificate.
 func TestSignUser(t *testing.T) {
 	t.Parallel()
 	m := mountWithCA(t)
@@ -100,8 +100,8 @@ func TestTemplates(t *testing.T) {
 	m.wantInvalid("sign/own", body{"public_key": edKey}, "your identity has no value for the template")
 }
 
-// A template's value is split at commas only if it comes from metadata that administrators write. A value that comes from a login
-// is never split.
+// A template's value is split at commas only if it comes from metadata that administrators write. A value that an auth method sets
+// at login, such as an alias name, is never split.
 func TestCommasInTemplateValues(t *testing.T) {
 	t.Parallel()
 	m := mountWithCA(t)

@@ -8,7 +8,8 @@ import (
 )
 
 // Decode parses a stored JSON object into a struct whose fields all have JSON names. It returns the names of the object's unknown
-// fields, unless their values are zero. An unknown field might restrict access. Decode ignores the fields listed in harmless.
+// fields that have non-zero values. Callers need these names because an unknown field might restrict access. Decode ignores
+// the fields listed in harmless.
 func Decode[T any](value []byte, into *T, harmless ...string) (unknown []string, err error) {
 	var r Record
 	if json.Unmarshal(value, &r) != nil || r == nil || json.Unmarshal(value, into) != nil {

@@ -73,8 +73,8 @@ func (r Record) IsBlank(name string) bool {
 	return false
 }
 
-// ConvertToSeconds converts fields from nanoseconds to whole seconds. Use it if the API parameter has an integer type, or if the
-// value may be negative.
+// ConvertToSeconds converts fields from nanoseconds to whole seconds. Use it for a field that the API takes as an integer, or for
+// one that may be negative.
 func (r Record) ConvertToSeconds(names ...string) Record {
 	for _, name := range names {
 		var d time.Duration
@@ -85,7 +85,8 @@ func (r Record) ConvertToSeconds(names ...string) Record {
 	return r
 }
 
-// Flatten moves the fields of a nested object to the top level of r. It overwrites only blank fields of r.
+// Flatten moves the fields of a nested object to the top level of r. It sets only the fields of r that are absent or have a zero
+// value.
 func (r Record) Flatten(name string) Record {
 	var inner Record
 	_ = json.Unmarshal(r[name], &inner) // if the value is null or not an object, inner stays empty
@@ -154,7 +155,7 @@ func Write(ctx context.Context, from Source, into Target, key, path string, edit
 	return into.Write(ctx, path, edit(r))
 }
 
-// EachRecord calls store for every record whose key starts with prefix. The name that it passes is the key without the prefix. A
+// EachRecord calls store for every record whose key starts with prefix. The name argument is the key without the prefix. A
 // record that cannot be parsed is reported as not imported.
 func EachRecord(ctx context.Context, from Source, prefix string, store func(name string, r Record) error) error {
 	for key, err := range from.Keys(prefix) {

@@ -10,7 +10,7 @@ import (
 // Report lists what an import has imported, or would import, and what it has left out.
 //
 // Each omitted item has an API path and a reason. The reason explains what stops working and what to do about it. Items with the same
-// reason are printed as one line, so keep names and dates out of reasons that many items may share.
+// reason are printed as one line. If many items may share a reason, keep names and dates out of it.
 type Report struct {
 	DryRun bool           `json:"dry_run"`
 	Mounts []Mount        `json:"mounts"`
@@ -58,8 +58,8 @@ func (r *Report) AddLoss(path, reason string) {
 }
 
 // Alert reports an item as not imported and marks it Dangerous. Use it if an object was skipped because one of its restrictions
-// cannot be imported. Also use it if a safeguard, such as lease revocation, stops working. A full report drops
-// non-dangerous items first.
+// cannot be imported. Also use it if a safeguard, such as lease revocation, stops working. If r.Lost exceeds maxEntries,
+// non-dangerous items are dropped first.
 func (r *Report) Alert(path, reason string) {
 	r.Lost = slices.Insert(r.Lost, len(r.Dangerous()), Loss{Path: path, Reason: reason, Dangerous: true})
 	if len(r.Lost) > maxEntries {
@@ -83,14 +83,15 @@ func (r *Report) Dangerous() []Loss {
 // Complete reports whether everything was imported.
 func (r *Report) Complete() bool { return len(r.Lost) == 0 }
 
-// FormatLosses lists the items that were not imported, in at most limit lines. An extra line counts those that did not fit.
+// FormatLosses lists the items that were not imported, in at most limit lines. An extra line counts the items that did not fit.
 func (r *Report) FormatLosses(limit int) string { return FormatLossList(r.Lost, limit, r.More) }
 
 // foldedPaths is the number of paths to show when many report items share one line.
 const foldedPaths = 3
 
-// FormatLossList lists items that were not imported, in at most limit lines. If many items have the same reason, they share one
-// line. An extra line counts the items that did not fit. The last argument is added to that count, for items not in the slice.
+// FormatLossList formats a list of items that were not imported, using at most limit lines. If many items have the same reason, they
+// share one line. An extra line counts the items that did not fit. That count includes the "more" argument, which is the number of
+// items left out of the losses slice.
 func FormatLossList(losses []Loss, limit, more int) string {
 	paths := map[string][]string{}
 	for _, l := range losses {

@@ -1,6 +1,6 @@
 // Package takeover defines how secrets engines and auth methods import the data that Vault or OpenBao stored for a mount of the
 // same type (docs/format/foreign.md). Most importers convert each stored record to an API request, and send that request to their
-// own routes.
+// own engine's routes.
 package takeover
 
 import (
@@ -15,8 +15,9 @@ import (
 // Importer is implemented by an engine that can import another server's data.
 type Importer interface {
 	// Import copies the mount's data from the old server to the new mount. The mount serves no requests until the import has
-	// finished. If some data cannot be imported, Import adds it to the report and does not return an error. If Import returns
-	// an error from WithholdMount or Malformed, this mount is skipped and the import continues. Any other error fails the whole import.
+	// finished. If some data cannot be imported, Import lists that data in the import report instead of returning an error. If
+	// Import returns an error from WithholdMount or Malformed, this mount is skipped and the import continues. Any other error fails
+	// the whole import.
 	Import(ctx context.Context, from Source, into Target) error
 }
 
@@ -37,18 +38,18 @@ type Source interface {
 
 // Target is the mount that an Importer writes to.
 type Target interface {
-	// Do calls the function do exactly once, with a request that has the mount's storage. Writes from several calls may be committed
-	// in one batch.
+	// Do runs the callback exactly once, with a request that gives access to the mount's storage. Writes from several calls may be
+	// committed in one batch.
 	Do(ctx context.Context, do func(ctx context.Context, req *engine.Request) error) error
 	// Write stores r by sending it to the engine's route at path, as if a client had sent it. It fails closed: if r has a non-zero field
-	// that the route does not accept, nothing is stored, because that field might restrict access. The caller must therefore drop
-	// harmless fields first. If the route rejects the record, Write reports it as not imported and returns nil.
+	// that the route does not accept, nothing is stored, because that field might restrict access. The caller must therefore first
+	// remove any such field that is safe to ignore. If the route rejects the record, Write reports it as not imported and returns nil.
 	Write(ctx context.Context, path string, r Record) error
 	// TryWrite is like Write, but also returns whether r was stored.
 	TryWrite(ctx context.Context, path string, r Record) (stored bool, err error)
 	// ReportLoss reports an item as not imported. The path is relative to the mount.
 	ReportLoss(path, reason string)
-	// Alert is ReportLoss for security risks (see Report.Alert).
+	// Alert is like ReportLoss, but marks the item as a security risk (see Report.Alert).
 	Alert(path, reason string)
 	// Note adds a remark or a next step to the report. Notes do not affect Report.Complete.
 	Note(path, text string)
@@ -68,10 +69,10 @@ type RevocationImporter interface {
 	ImportRevocation(internal Record) (revoke []byte, err error)
 }
 
-// LeaseImporter is implemented by plugins. To import a lease, a plugin needs more information than a built-in engine does.
+// LeaseImporter is implemented by plugins, which need more of a lease's fields to import it than built-in engines do.
 type LeaseImporter interface {
-	// ImportLease converts a lease. For a secret, it returns the value for engine.Lease.Revoke. For a token, it returns the renewal
-	// data (engine.Grant.Proof).
+	// ImportLease converts a lease. For a secret's lease, it returns the revocation data (engine.Lease.Revoke). For a token's lease,
+	// it returns the renewal data (engine.Grant.Proof).
 	ImportLease(l Lease) ([]byte, error)
 }
 

@@ -11,7 +11,7 @@ type Withheld struct{ Reason string }
 
 func (w *Withheld) Error() string { return w.Reason }
 
-// WithholdMount returns an error that skips the mount. Use it when a mount-wide restriction cannot be imported.
+// WithholdMount returns an error that makes the import skip the mount. Use it when a mount-wide restriction cannot be imported.
 func WithholdMount(format string, args ...any) error {
 	return &Withheld{Reason: fmt.Sprintf(format, args...)}
 }

@@ -18,12 +18,12 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// These constants are the limits on request parameters. The largest QR code takes less than a second to generate.
+// These constants are the limits on request parameters. Within these limits, a QR code takes less than a second to generate.
 const (
 	minKeySize  = 16 // RFC 4226, R6
 	maxKeySize  = 512
 	maxQRSize   = 2000
-	maxNameSize = 256 // bytes each for the issuer name and the account name; both go into the QR code
+	maxNameSize = 256 // in bytes; applies separately to the issuer and the account name, which both go into the QR code
 )
 
 // keyRequest holds the parameters for writing a key.

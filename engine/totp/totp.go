@@ -53,7 +53,7 @@ func listKeys(ctx context.Context, req *engine.Request) (*engine.Response, error
 	return &engine.Response{Data: engine.Keys{Keys: names}}, nil
 }
 
-// loadKey returns the key in the request's path, and reports whether it exists.
+// loadKey returns the key named in the request's path, and reports whether it exists.
 func loadKey(ctx context.Context, req *engine.Request) (*key, bool, error) {
 	k := &key{}
 	found, err := storage.GetJSON(ctx, req.Storage, keyPrefix+req.Data.String("name"), k)

@@ -43,8 +43,8 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	return nil
 }
 
-// importUpsert imports config/keys. If that fails, the mount is skipped. Losing the disable_upsert setting would let callers
-// create keys through the encrypt endpoint.
+// importUpsert imports config/keys. If that fails, the mount is skipped, because losing the disable_upsert setting would let
+// callers create keys through the encrypt endpoint.
 func importUpsert(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	value, err := from.Get("config/keys")
 	if err != nil || value == nil {
@@ -80,7 +80,7 @@ func readOldKey(from takeover.Source, name string) (*backup, error) {
 	return in, nil
 }
 
-// oldWrappingKey is the name under which the old server stores the key behind its wrapping_key endpoint.
+// oldWrappingKey is the old server's storage name for the key that its wrapping_key endpoint uses.
 const oldWrappingKey = "import/wrapping-key"
 
 // openBaoXChaCha is OpenBao's key type number for xchacha20-poly1305. Vault uses the same number for HMAC keys. The key size

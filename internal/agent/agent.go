@@ -34,7 +34,7 @@ type Agent struct {
 	renderer  *render.Renderer // nil without templates
 	process   *supervisor      // nil without an exec block
 	proxy     *apiproxy.Server // nil without listeners
-	diskCache *diskcache.File  // keeps tokens and leases across a reload; a persistent cache also survives a restart
+	diskCache *diskcache.File  // keeps tokens and leases across a reload; if persistent, it also keeps them across a restart
 
 	metrics *metrics.Registry
 	failed  chan error // receives the error that stops the agent
@@ -47,7 +47,7 @@ type exitError int
 func (e exitError) Error() string { return fmt.Sprintf("the process exited with code %d", int(e)) }
 
 // newAgent creates the agent for c. The argument previous is the stopped agent that the new one replaces, or the zero Agent.
-// Secrets are refreshed until ctx is done. The name is "agent" or "proxy".
+// Secrets are refreshed until ctx is done. The argument name is either "agent" or "proxy".
 func newAgent(ctx context.Context, name string, c *config.Config, previous *Agent, logger hclog.Logger) (*Agent, error) {
 	a := &Agent{config: c, logger: logger, metrics: metrics.New(c.Telemetry), failed: make(chan error, 1)}
 	var err error
@@ -169,8 +169,8 @@ func (a *Agent) run(ctx context.Context) error {
 }
 
 // revokeLeases revokes the agent's token or leases, unless they are still needed. With exit_after_auth, it revokes nothing,
-// because the written files stay in use. It also revokes nothing if revoke_on_exit is false, or if the next agent will resume the
-// leases from the disk cache.
+// because the secrets that the agent wrote to files stay in use. It also revokes nothing if revoke_on_exit is false, or if the next
+// agent will resume the leases from the disk cache.
 func (a *Agent) revokeLeases() {
 	if a.session == nil || a.config.ExitAfterAuth || a.config.Render.KeepLeases || a.diskCache.Persistent() {
 		return

@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// testEnv is a real server that has some secrets, and a role that can read those secrets.
+// testEnv is a real server. It has some secrets and an AppRole role that can read them.
 type testEnv struct {
 	*cluster.Cluster
 	root *api.Client
@@ -158,7 +158,7 @@ func (r *runningAgent) awaitLog(t *testing.T, want string) {
 	}
 }
 
-// awaitFile waits until a file has the content want.
+// awaitFile waits until the file's content equals want.
 func awaitFile(t *testing.T, path, want string) {
 	t.Helper()
 	deadline := time.Now().Add(waitTimeout)

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-// A restarted agent keeps its token and leases, even though its credentials were deleted and the service account token was
+// A restarted agent keeps its token and leases, even though its secret ID file was deleted and the service account token was
 // rotated.
 func testDiskCache(t *testing.T, w *testEnv) {
 	path := w.configure(t, `}

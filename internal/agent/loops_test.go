@@ -143,7 +143,7 @@ func TestStaticRoleWithoutEvents(t *testing.T) {
 }
 
 // If an env_template keeps changing, the exec process restarts at growing intervals. The final restart uses the latest value. This
-// runs in real time: synctest's clock stands still while a goroutine waits for a process.
+// test runs in real time, because synctest's clock stands still while a goroutine waits for a process.
 func TestProcessRestartsAreThrottled(t *testing.T) {
 	seen := filepath.Join(t.TempDir(), "seen")
 	s, err := newSupervisor(&config.Config{

@@ -178,7 +178,7 @@ func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-
 				a.revokeLeases()
 				return err
 			}
-			// Some errors only appear at this point, such as a port that is in use.
+			// Some configuration errors, such as a port that is in use, appear only when the new agent is created.
 			c = a.config
 			logger.SetLevel(hclog.LevelFromString(c.Log.Level))
 			logger.Error("failed to apply the new configuration: keeping the previous one", "error", err)
@@ -205,7 +205,7 @@ func (o *options) runWithReload(ctx context.Context, c *config.Config, hangup <-
 			a.revokeLeases()
 			return err
 		}
-		c = <-changed // nothing is revoked: the next agent takes over the token and the leases
+		c = <-changed // a reload revokes nothing: the new Agent takes over the token and the leases
 	}
 }
 

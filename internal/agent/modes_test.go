@@ -27,7 +27,7 @@ listener "unix" { address = "DIR/s", socket_mode = %[1]s }`, test.value))
 "listener": [{"type": "unix", "address": "%[2]s/s", "socket_mode": %[1]s}]}`, test.value, w.dir, w.Nodes[0].Addr))
 		}
 		a := start(t, "-config="+path)
-		for _, name := range []string{"token", "file", "s"} { // wait for each file: only the socket exists before the login
+		for _, name := range []string{"token", "file", "s"} { // wait for each: "token" and "file" appear only after the agent logs in
 			info, err := os.Stat(w.path(name))
 			for deadline := time.Now().Add(waitTimeout); err != nil; info, err = os.Stat(w.path(name)) {
 				if time.Sleep(5 * time.Millisecond); time.Now().After(deadline) {

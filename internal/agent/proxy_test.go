@@ -122,7 +122,8 @@ listener "unix" {
 	}
 }
 
-// SIGHUP applies a new configuration, even though the secret ID file was deleted. An invalid configuration is ignored.
+// SIGHUP applies a new configuration, even though the agent deleted the secret ID file after reading it. An invalid configuration
+// is ignored.
 func testReload(t *testing.T, w *testEnv) {
 	w.put(t, "kept")
 	path := w.configure(t, "}"+appTemplate)
@@ -145,7 +146,8 @@ func testReload(t *testing.T, w *testEnv) {
 	awaitFile(t, w.path("second"), "ada")
 }
 
-// The agent logs in with a password or an existing token, and encrypts the token in a sink with the consumer's public key.
+// The agent logs in with a password or an existing token. It can encrypt its token with the consumer's public key before writing
+// the token to a sink.
 func testLogins(t *testing.T, w *testEnv) {
 	w.write(t, "sys/auth/userpass", map[string]any{"type": "userpass"})
 	w.write(t, "auth/userpass/users/ada", map[string]any{"password": "correct horse", "token_policies": "app"})

@@ -19,7 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// scriptedServer responds to a read of db/NAME by calling its data function. It counts the reads of each name.
+// scriptedServer responds to a read of db/NAME by calling its data function. The server counts the reads of each name.
 type scriptedServer struct {
 	data func(name string, elapsed time.Duration) string // returns JSON, or "" if the secret does not exist
 
@@ -99,7 +99,8 @@ func TestCommandWaitsForReadsInFlight(t *testing.T) {
 	})
 }
 
-// A listed secret is deleted. The agent gets an error for that secret while its cached list still includes the secret.
+// A template ranges over a list of secrets, and one of them is deleted. Reading that secret fails while the agent's cached list
+// still includes it.
 func TestDeletedSecretLeavesAList(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := &scriptedServer{data: func(name string, elapsed time.Duration) string {
@@ -120,7 +121,7 @@ func TestDeletedSecretLeavesAList(t *testing.T) {
 				time.Sleep(time.Minute)
 				a.store.Wake("db/b")
 			})
-		// The list and the secret are reread at the same time. If the list returns first, the secret is not read again.
+		// Wake schedules rereads of both the list and the secret. If the list's reread finishes first, the secret's is skipped.
 		if ran != "ab;a;" || server.reads["b"] > 2 {
 			t.Errorf("the command saw %q after %d reads of the deleted secret, want \"ab;a;\" after at most 2", ran, server.reads["b"])
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/test/pgtest"
 )
 
-// After a manual rotation, the agent renders the new password, even if it was not subscribed to events during the rotation.
+// The agent renders the new password after a manual rotation, even if the agent was not subscribed to events during the rotation.
 func testStaticRole(t *testing.T, w *testEnv) {
 	pg := pgtest.StaticRole(t, "db", func(path string, body map[string]any) { w.write(t, path, body) })
 	w.write(t, "sys/policies/acl/static", map[string]any{"policy": `path "db/static-creds/app" { capabilities = ["read"] }`})

@@ -102,7 +102,7 @@ func importCommand() *command {
 func (c *call) importFile(ctx context.Context, client *api.Client, identity, sealConfig string, fields url.Values) error {
 	if !signal.Ignored(syscall.SIGHUP) { // if the command runs under nohup, keep ignoring SIGHUP
 		var stop func()
-		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP) // so that an unpacked archive is removed if the terminal closes
+		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP) // catch SIGHUP, so that an unpacked archive is removed if the terminal closes
 		defer stop()
 	}
 	file, err := c.openImport(c.args[0], identity)

@@ -50,7 +50,7 @@ func readDataDir(name string) (*foreign.Dir, error) {
 	}
 	defer file.Close()
 	head := make([]byte, 20)
-	_, _ = file.ReadAt(head, 0) // ignore a short read, because a file smaller than head cannot be a database
+	_, _ = file.ReadAt(head, 0) // ignore a short read, because a file too short to fill the buffer cannot be a database
 	switch {
 	case filepath.Base(name) == "vault.db" || bytes.HasSuffix(head, []byte(boltMagic)):
 		return foreign.ReadDir(name)
@@ -60,7 +60,7 @@ func readDataDir(name string) (*foreign.Dir, error) {
 	return nil, nil
 }
 
-// boltMagic is the magic number of a bbolt database. It comes after the first page's header.
+// boltMagic is the magic number of a bbolt database. In the file, it follows the header of the first page.
 const boltMagic = "\xed\xda\x0c\xed"
 
 // dirWarnings returns warnings if the data directory may lack some of the cluster's committed writes.

@@ -29,7 +29,7 @@ func (o *oldServer) declare(f *flag.FlagSet) {
 	f.Var(&o.interval, "interval", "With -from: interval between full syncs. The default is 1m.")
 }
 
-// copyFrom copies the old server. Unless -once is set, it then syncs changes until ctx is canceled.
+// copyFrom copies the old server's data to the new server. Unless -once is set, it then syncs changes until ctx is canceled.
 func (c *call) copyFrom(ctx context.Context, to *api.Client, o *oldServer) (*takeover.Report, error) {
 	config := trust.DefaultConfig()
 	config.Address = o.address

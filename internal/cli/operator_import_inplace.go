@@ -21,7 +21,7 @@ func (o *inPlaceOptions) declare(f *flag.FlagSet) {
 	f.Var(&o.lostNodes, "lost-node", "With -in-place: `ID` of a Vault node that is permanently lost. May be repeated.")
 }
 
-// given reports whether the user has set any of the flags.
+// given reports whether the user has set -in-place or -lost-node.
 func (o *inPlaceOptions) given() bool { return o.enabled || len(o.lostNodes) > 0 }
 
 // importInPlace asks the server to create a cluster from the data that Vault left in the server's storage directory.
@@ -44,7 +44,8 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 		return usagef("The server at %s is not Strongroom. Replace Vault with Strongroom on every node first", client.Address())
 	}
 	var keys []string
-	if status.VaultData != "" && status.T > 0 { // otherwise skip the prompt, because the server will reject the import and explain why
+	// Skip the prompt if the server reports no Vault data or no key threshold. The server will then reject the import and explain why.
+	if status.VaultData != "" && status.T > 0 {
 		if keys, err = c.readVaultKeys(ctx, status); err != nil {
 			return err
 		}

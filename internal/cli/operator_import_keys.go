@@ -84,8 +84,8 @@ func promptShares(ctx context.Context, c *call, label string, threshold int) ([]
 // parsePipedKeys returns the keys in text, which was read from stdin.
 func parsePipedKeys(text string) ([]string, error) { return parseKeys(text, "on stdin") }
 
-// parseKeys returns the keys in text. The text has one key per line, or is the output of "operator init" or "operator rekey" in
-// any format. The location argument names the text's source in errors. Recovery keys are accepted too, because a migration
+// parseKeys extracts unseal keys from text. The text has one key per line, or is the output of "operator init" or "operator rekey"
+// in any format. Error messages use location to say where the text came from. Recovery keys are accepted too, because a migration
 // away from an auto seal turns them into unseal keys.
 func parseKeys(text, location string) ([]string, error) {
 	var response map[string]json.RawMessage
@@ -97,8 +97,8 @@ func parseKeys(text, location string) ([]string, error) {
 			}
 		}
 	}
-	// Labels, comments and tokens are skipped. The pattern also matches a key that is a few characters too short. The user then
-	// gets an error about that key, instead of having it skipped.
+	// The pattern below skips labels, comments and Vault tokens. It does match a key that is a few characters too short. Such a key
+	// then causes an error instead of being skipped.
 	var keys []string
 	for _, match := range regexp.MustCompile(`(?:^|[^\w+/.-])([A-Za-z0-9+/]{36,}={0,2})`).FindAllStringSubmatch(text, -1) {
 		keys = append(keys, match[1])
@@ -112,7 +112,7 @@ func parseKeys(text, location string) ([]string, error) {
 	return strings.Fields(text), nil
 }
 
-// readUnwrappedKey reads and checks the plaintext of root.Sealed. The user gets it by following the instructions from unwrapHelp.
+// readUnwrappedKey reads and checks the plaintext of root.Sealed. unwrapHelp tells the user how to get that plaintext.
 func (c *call) readUnwrappedKey(ctx context.Context, root foreign.Wrapped) ([]byte, error) {
 	help := unwrapHelp(root)
 	if root.SealType == "static" {

@@ -63,7 +63,7 @@ func kmsCommand(root foreign.Wrapped) (command, placeholders string) {
 			m, placeholders = []string{"", "PROJECT", "REGION", "KEY_RING", "CRYPTO_KEY"}, "PROJECT, REGION, KEY_RING and CRYPTO_KEY"
 		}
 		command = decode + fmt.Sprintf("gcloud kms decrypt --project=%s --location=%s --keyring=%s --key=%s --ciphertext-file=- --plaintext-file=- | base64", m[1], m[2], m[3], m[4])
-	case "azurekeyvault": // Vault's Azure identity has the unwrapKey permission; the az CLI can call unwrapKey only through "az rest"
+	case "azurekeyvault": // use unwrapKey, which Vault's Azure identity is allowed to call; the az CLI offers it only through "az rest"
 		if azureVersion.MatchString(root.KeyID) && azureValue.Match(sealed) {
 			command = fmt.Sprintf(`az rest --method post --resource https://vault.azure.net --url 'https://VAULT_NAME.vault.azure.net/keys/KEY_NAME/%s/unwrapkey?api-version=7.4' `+
 				`--body '{"alg":"RSA-OAEP-256","value":"%s"}' --query value --output tsv`, root.KeyID, sealed)

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// Lifetimes of the generated certificate. The CA is valid ten times as long as the certificate.
+// Lifetime and renewal window of the generated certificate. The CA is valid ten times as long as the certificate.
 const (
 	certificateLifetime = 30 * 24 * time.Hour
 	renewBefore         = 10 * 24 * time.Hour
@@ -22,12 +22,12 @@ const (
 
 // certificate is the webhook's serving certificate. If a new certificate is invalid, the webhook keeps serving the last valid one.
 type certificate struct {
-	certFile, keyFile string // empty if reconcile provides the certificate
+	certFile, keyFile string // empty if the reconcile method loads the certificate from a Secret
 	last              atomic.Pointer[tls.Certificate]
 }
 
-// get rereads the certificate files for each new connection, so that a renewed certificate applies immediately. Rereading is
-// cheap, because the API server reuses its connections.
+// get rereads the certificate files for each new connection, so that a renewed certificate applies immediately. This costs
+// little: the API server reuses its connections, so new ones are rare.
 func (c *certificate) get(*tls.ClientHelloInfo) (*tls.Certificate, error) {
 	var err error
 	if c.certFile != "" {

@@ -162,7 +162,7 @@ func (i *Injector) refreshLoop(ctx context.Context) {
 			i.logger.Error("failed to refresh the webhook's certificate, the agents' CA file or the Kubernetes version: retrying", "error", err)
 			wait = retryInterval
 		}
-		select { // pause between refreshes, because any client can trigger one by rejecting the certificate
+		select { // pause between refreshes, because any client can trigger a refresh by rejecting the certificate
 		case <-ctx.Done():
 		case <-time.After(retryInterval):
 		}

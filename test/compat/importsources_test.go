@@ -176,9 +176,9 @@ func TestImportUnderTransitSeal(t *testing.T) {
 	s.hasSecret(t, old, "2")
 }
 
-// sealDirectory returns Vault 1.1.3's data directory, converted to an auto seal that encrypts with key. In Vault 1.1.3, the root
-// key is the unseal key. A protobuf message, stored with the encrypted root key, identifies the seal's key.
-// keyInfo goes in the given field (3 or 5) of that message.
+// sealDirectory returns Vault 1.1.3's data directory, migrated to an auto seal that uses the given key. In Vault 1.1.3, the root
+// key is the unseal key. The encrypted root key is stored with a protobuf message that identifies the seal's key.
+// The field argument (3 or 5) selects which field of that message holds keyInfo.
 func sealDirectory(t *testing.T, sealType string, key []byte, field protowire.Number, keyInfo string) string {
 	dir, keys := unpackRecording(t, "1.1.3"), readRecording(t, "1.1.3").Keys
 	binary := must[[]byte](t)

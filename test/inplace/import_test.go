@@ -38,7 +38,7 @@ func TestTakesOverThreeRaftNodes(t *testing.T) {
 	if !dry.DryRun || !strings.Contains(fmt.Sprint(dry.Mounts), "kv/") {
 		t.Errorf("the dry run reported %+v", dry)
 	}
-	s.succeeds(s.Nodes[0], importInPlace+"-dry-run") // succeeds only if Nodes[2] responds to peers again after its own dry run
+	s.succeeds(s.Nodes[0], importInPlace+"-dry-run") // succeeds only if Nodes[2] responds to peers again after the dry run above
 	nothingChanged()
 
 	s.succeeds(n, importInPlace, "unsealed and active")

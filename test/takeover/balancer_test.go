@@ -19,7 +19,7 @@ type balancer struct {
 	mu         sync.Mutex
 	nodes      []*cluster.Node
 	next       int
-	routed     context.Context // cancelled when nodes is replaced, which closes the open connections
+	routed     context.Context // the route method cancels this context to close the open connections
 	disconnect context.CancelFunc
 }
 

@@ -74,7 +74,7 @@ func (c *clients) stopVault(t *testing.T, s *servers) *cluster.Node {
 }
 
 // awaitProgress waits until each client's loop has completed two more passes. The first pass may have started before the
-// call, but the second has not. awaitProgress fails the test if any client was ever refused.
+// call, but the second always starts after it. awaitProgress fails the test if any client was ever refused.
 func (c *clients) awaitProgress(t *testing.T) {
 	t.Helper()
 	for _, l := range c.loops {

@@ -50,8 +50,8 @@ func (s section) lines(t *testing.T) (lines []string) {
 	return lines
 }
 
-// TestGuidesHaveTheTypedCommands needs no Vault. It fails if a guide gains or loses a command, as a reminder to update
-// the tests that run those commands.
+// TestGuidesHaveTheTypedCommands needs no Vault. It fails if a guide gains or loses a command. The failure is a reminder to update
+// the tests that run the guides' commands.
 func TestGuidesHaveTheTypedCommands(t *testing.T) {
 	switchOver.lines(t)
 	importDirectory.lines(t)

@@ -25,7 +25,7 @@ import (
 
 type fields = map[string]any
 
-// A login function logs in and returns a new token. Its credentials are created only once, while Vault is still running.
+// A login function logs in and returns a new token. The login credentials are created only once, while Vault is still running.
 type login func(t *testing.T, client *api.Client) *api.Secret
 
 // tokenTTL is the TTL that every login and renewal grants.

@@ -41,7 +41,7 @@ func vaultBinary(t *testing.T) string {
 	return file
 }
 
-// must returns a function that fails the test if err is not nil, and otherwise returns value.
+// must returns a function that either returns value or, if err is not nil, fails the test.
 func must[T any](value T, err error) func(*testing.T) T {
 	return func(t *testing.T) T {
 		t.Helper()

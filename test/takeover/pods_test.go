@@ -22,7 +22,7 @@ type pods struct {
 	token   string // the token from a client's Kubernetes login
 }
 
-// TestPods runs the guide's Kubernetes commands. It uses the chart in test/charts instead of HashiCorp's chart.
+// TestPods runs the Kubernetes commands in take-over-in-place.md. It uses the chart in test/charts instead of HashiCorp's chart.
 // The pods run the real Vault binary.
 func TestPods(t *testing.T) {
 	archives := buildImages(t, vaultBinary(t))

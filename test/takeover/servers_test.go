@@ -20,7 +20,7 @@ import (
 type servers struct {
 	*cluster.Cluster
 	vault    string // Vault's binary
-	binary   string // the binary that the nodes run when they next start; empty for Strongroom
+	binary   string // the binary that the nodes run when they next start; if empty, they run Strongroom
 	tlsDir   string
 	auditDir string
 }

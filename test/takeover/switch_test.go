@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/test/cluster"
 )
 
-// TestSwitch runs the guide's commands for moving to a new cluster while clients keep sending requests. One subtest imports from a
+// TestSwitch moves to a new cluster with the import guide's commands, while clients keep sending requests. One subtest imports from a
 // snapshot, and the other from a data directory.
 func TestSwitch(t *testing.T) {
 	for _, source := range []string{"snapshot", "directory"} {

@@ -26,7 +26,7 @@ type workload struct {
 	auditFile string
 }
 
-// startWorkload configures Vault, logs in once with every auth method, and starts clients that keep using those tokens.
+// startWorkload configures Vault, logs in once with every auth method, and starts clients that keep using the resulting tokens.
 func startWorkload(t *testing.T, s *servers) *workload {
 	root, identityDir := s.root(t), selfSigned(t, "app")
 	w := &workload{balancer: startBalancer(t, s.Nodes), auditFile: filepath.Join(s.auditDir, "audit.log")}
@@ -99,7 +99,7 @@ func (w *workload) checkNewLogins(t *testing.T) {
 	}
 }
 
-// checkAudit checks the audit log from the given offset on. Those entries must include the clients' requests, but no login
+// checkAudit checks the audit log entries from the given offset on. They must include the clients' requests, but no login
 // request and no plaintext secret.
 func (w *workload) checkAudit(t *testing.T, offset int64) {
 	t.Helper()

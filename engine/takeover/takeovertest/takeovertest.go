@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// Import imports records, a map of storage keys to values, into the engine of m. It returns what was not imported, as
+// Import imports the given records (storage keys and their values) into m's engine. It returns what was not imported, as
 // sorted "path: reason" lines.
 func Import(t testing.TB, m *enginetest.Mounted, records map[string]string) []string {
 	t.Helper()
@@ -28,7 +28,8 @@ func Import(t testing.TB, m *enginetest.Mounted, records map[string]string) []st
 	return lost
 }
 
-// Report is like Import, but returns the whole report. A WithholdMount error becomes an Alert call with the path "".
+// Report is like Import, but returns the whole report. If the engine returns a WithholdMount error, Report records it as an alert
+// with an empty path.
 func Report(t testing.TB, m *enginetest.Mounted, records map[string]string) *takeover.Report {
 	t.Helper()
 	router, err := engine.NewRouter(m.Engine.Routes())

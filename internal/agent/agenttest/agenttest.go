@@ -19,7 +19,8 @@ import (
 	"time"
 )
 
-// Duration is how long a test should run a client while the server injects a Fault. The Fault's request limits are totals for this period.
+// Duration is how long a test should run a client while the server injects a Fault. The Fault's MaxLogins and MaxSecrets
+// are totals for this period.
 const Duration = 10 * time.Minute
 
 // Response returns the status and body for one request. A string is sent as it is, anything else as JSON.
@@ -74,9 +75,9 @@ func Certificate(notBefore, notAfter time.Duration) Response {
 // Faults returns the standard list of faults. The agent, CSI and operator tests all use this list.
 func Faults() []Fault {
 	const (
-		throttled = 16 // the most requests for a secret that a throttled client may send within Duration
-		logins    = 65 // maximum logins within Duration: the Kubernetes operator may replace an expired token every ten seconds
-		retries   = 90 // the most attempts within Duration, given a backoff of at most ten seconds
+		throttled = 16 // within Duration, a throttled client may request a secret at most this many times
+		logins    = 65 // the most logins within Duration, given that the Kubernetes operator may replace an expired token every ten seconds
+		retries   = 90 // maximum attempts within Duration: a client's backoff may stop growing at ten seconds
 	)
 	denied, broken := fixed(403, `{"errors":["permission denied","invalid token"]}`), fixed(500, `{"errors":["internal error"]}`)
 	empty, malformed := fixed(204, ""), fixed(200, `{"data":`)
@@ -114,7 +115,7 @@ func Faults() []Fault {
 	}
 }
 
-// Server simulates a Fault and counts requests.
+// Server is a fake server that misbehaves as its Fault describes. It also counts requests.
 type Server struct {
 	Fault
 

@@ -42,7 +42,7 @@ type cache struct {
 	miss       *metrics.Counter
 	diskCache  *diskcache.File // may be nil
 	// restoring has one channel for each response that was cached before a restart. The map's keys are cache keys. Each channel is
-	// closed after the first attempt to validate its response.
+	// closed after the first attempt to validate the corresponding response.
 	restoring map[string]chan struct{}
 
 	mu      sync.Mutex
@@ -113,7 +113,7 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// targetsSnapshot reports whether a request header selects a loaded snapshot. A request for a snapshot must not be served from
+// targetsSnapshot reports whether a request header selects a loaded snapshot. Such a request must not be served from
 // the cache, which holds live data. A snapshot ID in the query string needs no such check, because the query is part of the cache
 // key. Secrets read from a snapshot have no lease, so they are never cached.
 func targetsSnapshot(r *http.Request) bool {

@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
-// The proxy's cache renews tokens and leases, but never repeats a client's login or request. The cache never loops,
-// whatever a renewal returns.
+// The proxy's cache renews tokens and leases, but never resends a client's login or other request to the server. The cache
+// never loops, whatever a renewal returns.
 func TestCacheNeverLoops(t *testing.T) {
 	for _, fault := range agenttest.Faults() {
 		t.Run(fault.Name, func(t *testing.T) {

@@ -31,8 +31,8 @@ func (e *entry) owningToken() string {
 	return e.Token
 }
 
-// attachDiskCache sets the disk cache. It marks the responses that were cached before the restart, so that lookup waits until
-// they are restored. attachDiskCache must be called before the first request.
+// attachDiskCache sets the disk cache. It also marks each response from before the restart as being restored, so that c.lookup
+// waits for that response. attachDiskCache must be called before the first request.
 func (c *cache) attachDiskCache(file *diskcache.File) {
 	c.diskCache, c.restoring = file, map[string]chan struct{}{}
 	for _, name := range file.InheritedNames(recordPrefix) {
@@ -42,8 +42,8 @@ func (c *cache) attachDiskCache(file *diskcache.File) {
 	}
 }
 
-// lookup returns the entry for key, or nil. If the entry is being restored after a restart, lookup waits until the server has
-// been asked to validate the entry. Without this wait, the request would be forwarded, and the server would issue a duplicate
+// lookup returns the entry for key, or nil. If the entry is being restored after a restart, lookup waits for the first attempt
+// to validate it with the server. Without this wait, the request would be forwarded, and the server would issue a duplicate
 // token or lease.
 func (c *cache) lookup(ctx context.Context, key string) *entry {
 	if checked := c.restoring[key]; checked != nil {

@@ -1,5 +1,4 @@
-// Package child runs a child process on behalf of this process. Signals are forwarded to the child, and its exit code becomes
-// ours.
+// Package child runs a child process. Signals are forwarded to the child, and its exit code becomes ours.
 package child
 
 import (
@@ -30,7 +29,7 @@ type Process struct {
 	done    chan struct{}
 	code    int
 
-	signalled     tree // the process tree just before the last forwarded signal; that signal may have created orphans
+	signalled     tree // the process tree just before the last forwarded signal, so that Stop finds processes that the signal orphaned
 	signalledAt   time.Time
 	treeSignalled bool // every process of the tree was told to exit
 }
@@ -42,7 +41,7 @@ type Options struct {
 	Stdout, Stderr *os.File // if nil, the child inherits this process's stream
 }
 
-// Start runs command with this process's standard streams and environment, plus variables.
+// Start runs command with this process's standard streams and environment. It adds the given variables to that environment.
 func Start(command []string, variables map[string]string) (*Process, error) {
 	return StartWith(command, variables, Options{})
 }
@@ -176,7 +175,7 @@ func Signals() (signals <-chan os.Signal, release func()) {
 	all := []os.Signal{
 		syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGWINCH, syscall.SIGCONT,
 	}
-	signal.Reset(all...) // remove other handlers, so that this process keeps running until its child exits
+	signal.Reset(all...) // remove other handlers, which could make this process exit before its child does
 	received := make(chan os.Signal, 16)
 	signal.Notify(received, all...)
 	return received, func() { signal.Stop(received) }

@@ -61,7 +61,8 @@ func awaitLine(file string) string {
 	return ""
 }
 
-// If the command runs in a shell, SIGHUP reaches the process that handles the signal. SIGHUP kills neither the shell nor a worker.
+// If the command runs in a shell, SIGHUP goes to the application, unless the shell traps SIGHUP. The signal kills neither the shell
+// nor a worker.
 func TestForwardToAShellLine(t *testing.T) {
 	for line, want := range map[string]string{
 		"sh app; true": "app",
@@ -81,7 +82,7 @@ func TestForwardToAShellLine(t *testing.T) {
 }
 
 // A forwarded signal kills a wrapper process and orphans its children. Stop finds those children even if the wrapper has no
-// process group of its own. That is the case when the agent runs in a terminal.
+// process group of its own. The wrapper shares the agent's group when the agent runs in a terminal.
 func TestStopAfterAForwardedSignal(t *testing.T) {
 	p, workerRuns := startScript(t, "sh app; true", Options{})
 	before := workerRuns()

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Args returns the arguments that run a configured command. A single string with spaces is a command line for /bin/sh, as in
+// Args converts a configured command to the argv to execute. A single string with spaces is a command line for /bin/sh, as in
 // Vault's agent. If the whole string names an executable file, that file is run directly instead.
 func Args(command []string) (args []string, shell bool) {
 	if len(command) == 1 && strings.ContainsAny(command[0], " \t\n") {
@@ -21,8 +21,8 @@ func Args(command []string) (args []string, shell bool) {
 	return command, false
 }
 
-// Run runs a command with variables added to this process's environment. After timeout it kills the command and all its
-// descendants. With a timeout of 0 it does not wait for the command.
+// Run runs a command, which gets this process's environment plus the given variables. After timeout, Run kills the command and all
+// its descendants. With a timeout of 0 it does not wait for the command.
 func Run(args []string, variables map[string]string, timeout time.Duration) error {
 	ctx, cancel := context.Background(), func() {}
 	if timeout > 0 {

@@ -17,7 +17,7 @@ type tree struct {
 	pids  []int // used if group is 0
 }
 
-// newTree must be called before the process exits. After that, its children have a new parent and cannot be found through pid.
+// newTree must be called before the process exits. Once it exits, its children have a new parent and cannot be found through pid.
 func newTree(pid int, grouped bool) tree {
 	if grouped {
 		return tree{group: pid}

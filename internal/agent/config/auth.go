@@ -21,7 +21,7 @@ type Auth struct {
 
 // Method is the method block of auto_auth. The Way field holds the settings that depend on the method's type: a *JWT, *AppRole,
 // *Cert, *Password or *TokenFile. Way can also be a *SuppliedJWT, but a configuration file cannot select that type. The field
-// names of all these types are part of [Config.LoginFingerprint], so renaming one invalidates disk caches.
+// names of Method and these types are part of [Config.LoginFingerprint], so renaming a field invalidates disk caches.
 type Method struct {
 	Type, Mount, Namespace string
 	WrapTTL                time.Duration // 0 disables response wrapping
@@ -54,7 +54,7 @@ type SuppliedJWT struct {
 type AppRole struct {
 	RoleID   string // path of the file with the role ID
 	SecretID CredentialFile
-	Wrapped  string // expected creation path of a wrapped secret ID; empty if it is not wrapped
+	Wrapped  string // expected creation path of a wrapped secret ID; empty if the secret ID is not wrapped
 }
 
 // Password logs in with a username and a password.

@@ -51,7 +51,7 @@ type Server struct {
 	Headers               http.Header // sent with every request
 	NoKeepAlive           []string    // features (e.g. templating) without keep-alive
 
-	Connections http.RoundTripper `json:"-"` // from remote.NewSharedTransport; if nil, each client has its own transport
+	Connections http.RoundTripper `json:"-"` // the result of remote.NewSharedTransport; if nil, each client has its own transport
 }
 
 // Environment returns the variables that point the CLI at this server. They are passed to template commands.
@@ -168,7 +168,8 @@ func (d *decoder) applyFlags(flags map[string]string) error {
 	return d.override("command line", func(name string) string { return flags[name] }, names)
 }
 
-// override overrides settings. For each key in names, it assigns value(key) to the setting called names[key], unless the value is empty.
+// override overrides settings. The names argument maps environment variables or flags to setting names. The value function reads
+// a variable or flag. Empty values are ignored.
 func (d *decoder) override(origin string, value func(string) string, names map[string]string) error {
 	setters := d.server()
 	for name, set := range d.log() {

@@ -172,7 +172,8 @@ template {
 	}
 }
 
-// A namespace that is set only in the method also applies to templates. A namespace on the command line overrides all others.
+// A namespace that is set only in the auto_auth method block also applies to templates. A namespace on the command line overrides
+// all others.
 func TestNamespaces(t *testing.T) {
 	for _, test := range []struct{ vault, method, flag, login, rest string }{
 		{"", "m", "", "m", "m"}, {"v", "", "", "v", "v"}, {"v", "m", "", "m", "v"}, {"v", "m", "f", "f", "f"},
@@ -189,7 +190,7 @@ func TestNamespaces(t *testing.T) {
 	}
 }
 
-// Different auth method settings have different fingerprints, so they do not share a disk cache.
+// Agents with different auth method settings have different login fingerprints, so those agents do not share a disk cache.
 func TestLogin(t *testing.T) {
 	seen := map[string]string{}
 	for _, text := range []string{"role = \"a\"", "role = \"b\"", "role = \"a\"\ntoken_path = \"p\""} {

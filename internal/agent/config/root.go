@@ -164,7 +164,7 @@ func rejectDuplicate(f settings.Field, set bool) error {
 	return nil
 }
 
-// typedBlock returns the type and body of a block. The type can be a label, as in `method "approle" { … }`. It can also be a key,
+// typedBlock returns the type and body of a block. The type can be a label, as in `method "approle" { … }`. It can also be an attribute,
 // as in `method { type = "approle" }`.
 func typedBlock(f settings.Field, keys ...string) (kind string, body *settings.Block, err error) {
 	b, ok := f.Value.(*settings.Block)

@@ -24,7 +24,7 @@ type Template struct {
 	File              files.Options
 	Command           []string // runs after the file changes; may be nil
 	CommandTimeout    time.Duration
-	MinWait, MaxWait  time.Duration // the wait setting: render after MinWait without a change, or after MaxWait at most
+	MinWait, MaxWait  time.Duration // the wait setting: render once nothing has changed for MinWait, but wait at most MaxWait
 }
 
 func (d *decoder) template(f settings.Field) error {

@@ -27,8 +27,8 @@ import (
 const (
 	fileName          = "agent-cache" // name of the cache file in the configured directory
 	minSaveDelay      = 200 * time.Millisecond
-	tokenPollInterval = 5 * time.Second // how often to check whether Kubernetes has rotated the token
-	claimWindow       = time.Minute     // how long after a restart the records from before the restart are kept
+	tokenPollInterval = 5 * time.Second // how often to check whether Kubernetes has rotated the service account token
+	claimWindow       = time.Minute     // how long a restarted agent keeps the previous agent's records
 )
 
 // File stores records by name. A nil File stores nothing.
@@ -53,8 +53,8 @@ type content struct {
 }
 
 // Open reads the records of the previous agent. The login argument is the current login fingerprint, and records with a different
-// fingerprint are ignored. Pass the File from before a reload as previous, or pass nil. If o is nil, the records stay in
-// memory, so they survive a reload but not a restart.
+// fingerprint are ignored. The previous argument is the File that was in use before a reload, or nil. If o is nil, the records
+// stay in memory, so they survive a reload but not a restart.
 func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) (*File, error) {
 	if o == nil {
 		o = &config.Persist{}
@@ -236,8 +236,8 @@ func (f *File) Save() {
 	}
 }
 
-// records returns the current records. If the file was opened less than claimWindow ago, it adds the previous agent's records.
-// The caller must hold f.mu.
+// records returns the current records. If the file was opened less than claimWindow ago, the result includes the previous agent's
+// records. The caller must hold f.mu.
 func (f *File) records() map[string]json.RawMessage {
 	records := map[string]json.RawMessage{}
 	if time.Since(f.opened) < claimWindow {

@@ -28,7 +28,7 @@ func write(t *testing.T, path, text string) {
 	}
 }
 
-// reopen opens the cache as the next agent would, and returns its record "a".
+// reopen opens the cache as the next agent would, and returns the cache and the value of record "a".
 func reopen(t *testing.T, p *config.Persist, login string) (*File, string) {
 	t.Helper()
 	f, err := Open(p, login, nil, hclog.NewNullLogger())

@@ -16,9 +16,9 @@ import (
 
 // Options configures how a file is written.
 type Options struct {
-	Mode         os.FileMode // 0 keeps the existing file's mode; a new file gets 0644
+	Mode         os.FileMode // if 0, an existing file keeps its mode and a new file gets 0644
 	NoAccess     bool        // makes a Mode of 0 mean "no permissions" instead of the default
-	Owner, Group int         // -1 keeps the existing file's UID or GID; a new file gets the agent's UID or GID
+	Owner, Group int         // if -1, an existing file keeps its UID or GID and a new file gets the agent's
 	CreateDirs   bool        // create missing directories
 	Backup       bool        // keep the previous file as PATH.bak
 }

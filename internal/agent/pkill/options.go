@@ -92,7 +92,7 @@ func (o *options) parseLetters(kill bool, letters string, args []string) (rest [
 	return args, err
 }
 
-// compile sets the pattern. An empty pattern, such as one from an unset shell variable, must not match every process.
+// compile sets the pattern. It rejects an empty pattern (from an unset shell variable, for example), which would match every process.
 func (o *options) compile(patterns []string) error {
 	switch {
 	case len(patterns) == 0 && (o.parent >= 0 || o.user >= 0):

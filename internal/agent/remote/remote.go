@@ -22,7 +22,7 @@ import (
 const requestTimeout = 30 * time.Second
 
 // sharedConnections is the connection limit of a shared transport. The clients that share the transport are idle most of the
-// time, but all send requests at once when a secret changes.
+// time, but when a secret changes, they all send requests at once.
 const sharedConnections = 32
 
 // New returns a client for one feature: auto-auth, templating, proxying or caching. The client has no token.
@@ -44,7 +44,8 @@ func New(s config.Server, feature string) (*api.Client, error) {
 	} else if transport, ok := c.HttpClient.Transport.(*http.Transport); ok {
 		transport.DisableKeepAlives = slices.Contains(s.NoKeepAlive, feature)
 		if socket, ok := strings.CutPrefix(s.Address, "unix://"); ok {
-			// Hide the unix:// address from the client library. Otherwise every call to Clone would modify the shared transport.
+			// Hide the unix:// address from the client library. If the library saw that address, every call to Clone would
+			// replace the dialer of the shared transport.
 			c.Address, transport.Proxy = "http://localhost", nil
 			transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) {
 				return new(net.Dialer).DialContext(ctx, "unix", socket)

@@ -20,12 +20,12 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// errUnusable is permanent (see IsPermanent). Each retry may issue another certificate, so the store must not
-// retry quickly.
+// errUnusable is permanent (see IsPermanent) so that the store does not retry quickly. Each retry may issue another
+// certificate.
 var errUnusable = errors.New("the response is not a usable certificate")
 
 // refreshCertificate supplies a certificate to the templates, and blocks until the certificate is due for replacement. The first
-// call reuses the certificate at the destination if it is still valid. The certificate stays in use after a new login.
+// call reuses the certificate at the destination if it is still valid. Logging in again does not replace the certificate.
 func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 	pems, due := s.existingCertificate(src)
 	reused := time.Until(due) > 0
@@ -51,8 +51,8 @@ func (s *Store) refreshCertificate(client *api.Client, src *source) error {
 		due = time.Now().Add(s.replaceAfter(min(time.Until(leaf.NotAfter), leaf.NotAfter.Sub(leaf.NotBefore))))
 	}
 	s.publishIssued(src, issued{value: pems, due: due})
-	// A reused certificate may have a lease that belongs to the previous agent's token. The server revokes leases in the background,
-	// so keep checking whether the certificate has been revoked.
+	// A reused certificate may have a lease that belongs to the previous agent's token. When that token is revoked, the server
+	// revokes its leases in the background, possibly after the first check. So keep checking whether the certificate is revoked.
 	for backoff := (remote.Backoff{Min: time.Second, Max: max(time.Second, s.config.Interval)}); reused && time.Until(due) > 0; {
 		if !remote.Sleep(src.ctx, min(backoff.Next(), time.Until(due))) || isRevoked(src.ctx, client, src.path, pems) {
 			return nil
@@ -67,8 +67,8 @@ func (s *Store) replaceAfter(lifetime time.Duration) time.Duration {
 	return remote.Jitter(time.Duration(s.config.Threshold * float64(max(lifetime, 0))))
 }
 
-// existingCertificate returns the certificate that a previous agent wrote to the destination, and the time when it is due for
-// replacement. The time is zero if the certificate is missing, lacks its key or has a different common name.
+// existingCertificate returns the certificate that a previous agent wrote to the destination, and the time to replace that
+// certificate. The time is zero if the certificate is missing, lacks its key or has a different common name.
 func (s *Store) existingCertificate(src *source) (pems dependency.PemEncoded, due time.Time) {
 	s.mu.Lock()
 	published := src.value != nil
@@ -89,8 +89,8 @@ func (s *Store) existingCertificate(src *source) (pems dependency.PemEncoded, du
 }
 
 // isRevoked reports whether the PKI engine has revoked a certificate. path is the API path that issued the certificate. If the
-// role sets generate_lease, the previous agent's exit can cause the certificate to be revoked. If the status cannot be read, the
-// certificate is assumed to be valid.
+// role sets generate_lease, the certificate has a lease, which the previous agent may have revoked on exit. If the status cannot be
+// read, the certificate is assumed to be valid.
 func isRevoked(ctx context.Context, client *api.Client, path string, pems dependency.PemEncoded) bool {
 	_, leaf, err := parsePEM([]byte(pems.Cert))
 	if err != nil {

@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-// readWait is how long commands wait for reads in flight. When several secrets change together, this lets a command run once for
-// all of them.
+// readWait limits how long template commands wait for secrets that are still being read. When several secrets change together, the
+// wait lets a command run once for all of them.
 const readWait = 5 * time.Second
 
 // command is a template's command. It runs after the template's file has changed. Templates with the same command share one instance.
@@ -23,7 +23,7 @@ type command struct {
 	limiter   throttle.Limiter
 	due       bool
 	postponed bool // the postponement was logged
-	inherited bool // the command was waiting to run before a reload; run it after any of its templates is rendered
+	inherited bool // a reload happened while the command was waiting to run; run it after any of its templates is rendered
 }
 
 func (r *Renderer) addCommand(p *templateState, server config.Server) {
@@ -41,8 +41,8 @@ func (r *Renderer) addCommand(p *templateState, server config.Server) {
 	p.command.timeout = max(p.command.timeout, p.CommandTimeout)
 }
 
-// Inherit takes over the commands that were still waiting to run in the previous renderer at the time of a reload. Their
-// templates are already rendered, so no file change would trigger these commands after the reload.
+// Inherit takes over the previous renderer's pending commands after a reload. The
+// templates of these commands are already rendered, so no file change would trigger the commands after the reload.
 func (r *Renderer) Inherit(previous *Renderer) {
 	for _, c := range r.commands {
 		c.inherited = slices.ContainsFunc(previous.commands, func(old *command) bool { return (old.due || old.inherited) && slices.Equal(old.args, c.args) })
@@ -78,9 +78,8 @@ func (r *Renderer) runCommands(ctx context.Context) {
 	}
 }
 
-// awaitedBy returns a template that must be written before c may run. It returns nil if there is none. The template either
-// belongs to c, or shares a secret with one of c's templates. Its file is out of date, because its wait period has not ended or a
-// write failed.
+// awaitedBy returns a template that must be written before c may run. It returns nil if there is none. Such a template has an
+// outdated file: its wait period has not ended, or a write failed. It also belongs to c or shares a secret with one of c's templates.
 func (r *Renderer) awaitedBy(c *command) *templateState {
 	for _, p := range r.templates {
 		if (p.stale || p.pending != nil) && slices.ContainsFunc(c.templates, func(own *templateState) bool { return own == p || own.sharesSecret(p) }) {
@@ -90,8 +89,8 @@ func (r *Renderer) awaitedBy(c *command) *templateState {
 	return nil
 }
 
-// flushCommands runs the commands that are still due. Otherwise they would be lost: after a restart, the agent finds the files
-// already up to date and runs no command.
+// flushCommands runs the commands that are still due when Run stops. They would not run after a restart, because the agent would
+// find the files already up to date.
 func (r *Renderer) flushCommands() {
 	for _, p := range r.templates {
 		if p.stale && slices.ContainsFunc(r.commands, func(c *command) bool { return c.due }) {
@@ -113,8 +112,8 @@ func (r *Renderer) flushCommands() {
 	}
 }
 
-// run runs the command and waits for it. A reload or an exit does not interrupt the command, because an interrupted command would
-// never be retried.
+// run starts the command and, unless its timeout is 0, waits for it. Reloading or stopping the agent does not interrupt the command,
+// because an interrupted command would never be retried.
 func (r *Renderer) run(c *command) {
 	c.due, c.postponed = false, false
 	defer c.limiter.Record()

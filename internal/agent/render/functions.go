@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// errAbort makes the template library stop. The real error is in the execution's err field.
+// errAbort makes the template library stop. The real error is stored in templateState.last.err.
 var errAbort = errors.New("template execution aborted")
 
 func (p *templateState) fail(err error) error {
@@ -95,7 +95,7 @@ func checkSandbox(dir, path string) error {
 }
 
 // writeToFile queues a write to a file. The write waits until the template has all its values, so the file never has partial
-// content. The arguments are the path, user, group, mode, an optional "append,newline", and the content.
+// content. The arguments are the path, user, group, mode, optional flags ("append", "newline" or both), and the content.
 func (p *templateState) writeToFile(path, user, group, mode string, rest ...string) (string, error) {
 	if len(rest) == 0 || len(rest) > 2 {
 		return "", p.fail(errors.New("writeToFile needs a path, a user, a group, a mode, optionally \"append\" or \"newline\", and the content"))

@@ -22,7 +22,7 @@ func (s *Store) Inherit(previous *Store) {
 	for key, src := range previous.sources {
 		if src.issued.value != nil {
 			s.issued[key] = src.issued
-		} else if unclaimed, ok := previous.issued[key]; ok { // the previous store inherited this value, but was replaced before using it
+		} else if unclaimed, ok := previous.issued[key]; ok { // inherited in an earlier reload, and not used yet
 			s.issued[key] = unclaimed
 		}
 	}

@@ -24,11 +24,11 @@ const (
 	read        kind = iota // a secret
 	write                   // the response to a write
 	list                    // the keys in a folder
-	certificate             // a new certificate, unless the destination has a valid one
+	certificate             // a new certificate, unless the template's destination file has a valid one
 	file                    // a local file
 )
 
-// query describes a value that a template requests. Templates that make the same query share each read.
+// query describes a value that a template requests. If several templates make the same query, one read serves them all.
 type query struct {
 	kind        kind
 	path        string         // may include a URL query string
@@ -38,11 +38,11 @@ type query struct {
 
 // key returns a string that identifies the query. The body appears in the key only as a hash.
 func (q query) key() string {
-	body, _ := json.Marshal(q.body) // cannot fail: the body was parsed from text
+	body, _ := json.Marshal(q.body) // cannot fail: the body holds only values that JSON can encode
 	return fmt.Sprintf("%d %s %x %s", q.kind, q.path, sha256.Sum256(body), q.destination)
 }
 
-// parseQuery parses the arguments of a template function: a path, followed by key=value parameters for a write.
+// parseQuery parses the arguments of a template function: a path and, for a write, key=value parameters.
 func parseQuery(args []string) (query, error) {
 	q := query{path: strings.Trim(strings.TrimSpace(args[0]), "/")}
 	if q.path == "" {
@@ -133,7 +133,7 @@ func (m mountPoint) apiPath(path, section string) string {
 	return strings.Trim(m.path+section+"/"+key, "/")
 }
 
-// fetch executes q. eventPath is the path that events use for the secret.
+// fetch executes q. It returns the result, and the API path to match against change events.
 func (s *Store) fetch(ctx context.Context, client *api.Client, q query) (value any, eventPath string, err error) {
 	if q.kind == file {
 		content, err := os.ReadFile(q.path)

@@ -141,7 +141,7 @@ func (s *Store) renew(client *api.Client, src *source, secret *api.Secret, token
 	schedule := lease.New(secret.LeaseDuration, secret.Renewable, s.config.Threshold)
 	for src.ctx.Err() == nil {
 		due, renewable := schedule.Next()
-		select { // ignore src.wake: an event that predates the lease must not cause a new secret to be issued
+		select { // ignore src.wake: it may hold an event from before this lease, which must not cause a new secret to be issued
 		case <-due:
 		case <-tokenChanged:
 			return

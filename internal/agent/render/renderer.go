@@ -15,8 +15,8 @@ import (
 const writeAttempts = 3
 
 // Renderer renders all templates of a configuration in rounds, on one goroutine. A round gives every template the same
-// values, writes all files, and then runs each distinct command once. So a command never sees half of a change, such as a
-// new certificate beside the old key.
+// snapshot of the secrets, writes all files, and then runs each distinct command once. So a command never sees half of a change,
+// such as a new certificate beside the old key.
 type Renderer struct {
 	store     *Store
 	logger    hclog.Logger
@@ -24,8 +24,8 @@ type Renderer struct {
 	commands  []*command
 	setEnv    func(name, value string)
 
-	restoreAt time.Time // when to check that the destinations still have their content
-	heldSince time.Time // when commands started waiting for reads in flight; zero if they are not waiting
+	restoreAt time.Time // when to check for destination files that were deleted or edited
+	heldSince time.Time // when commands started waiting for in-flight reads; zero if no command is waiting for them
 	wakeAt    time.Time // when to render next, unless a secret changes before then
 }
 
@@ -86,7 +86,7 @@ func (r *Renderer) round(ctx context.Context) {
 	r.runCommands(ctx)
 }
 
-// dueOrSchedule reports whether the given time has been reached. If not, it schedules a round for that time.
+// dueOrSchedule reports whether the given time has been reached. If not, it schedules rendering for that time.
 func (r *Renderer) dueOrSchedule(at time.Time) bool {
 	if !time.Now().Before(at) {
 		return true
@@ -114,7 +114,7 @@ func (r *Renderer) render(p *templateState) {
 	}
 }
 
-// write writes p.pending, or schedules another attempt.
+// write writes p.pending. If that fails, it schedules another attempt.
 func (r *Renderer) write(p *templateState) {
 	changed, err := p.pending.write(&p.Template)
 	if c := p.command; c != nil && (changed || c.inherited) {

@@ -16,15 +16,14 @@ type rendering struct {
 	extra   []output // the files that the template's writeToFile calls requested, in call order
 }
 
-// output is a file that a template writes besides its destination.
+// output is a file that a template writes: the template's destination, or a file from a writeToFile call.
 type output struct {
 	path    string
 	content []byte
 	files.Options
 }
 
-// write writes all files, and reports whether any file has changed. Even if write fails, changed is true if a file was replaced
-// before the error.
+// write writes all files, and reports whether any file has changed. If write replaces a file and then fails, changed is still true.
 func (r *rendering) write(t *config.Template) (changed bool, err error) {
 	outputs := r.extra
 	if t.Destination != "" {

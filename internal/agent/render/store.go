@@ -55,16 +55,16 @@ type sourceSet struct {
 
 	mu      sync.Mutex
 	sources map[string]*source
-	issued  map[string]issued // values inherited from the previous store in a reload
+	issued  map[string]issued // values inherited from the previous store after a reload
 }
 
-// source is one query with its latest response. The store's mutex guards the fields that are declared after the wake channel.
+// source is one query with its latest response. sourceSet.mu guards the second group of fields, from value to readers.
 type source struct {
 	query
 	ctx    context.Context //nolint:containedctx // done when no template uses the source any more
 	stop   context.CancelFunc
-	reads  throttle.Limiter // limits all attempts; only the poll goroutine uses the two limiters
-	issues throttle.Limiter // limits any write, and any read that issues a lease or token
+	reads  throttle.Limiter // rate-limits every fetch attempt; only the poll goroutine uses this field and the next
+	issues throttle.Limiter // limits all writes, and those reads that return a lease or token
 	wake   chan struct{}    // triggers an immediate read
 
 	value       any  // nil until the first successful read
@@ -132,8 +132,8 @@ func (s *Store) get(q query, r *reader) any {
 	return src.visible
 }
 
-// publish stores a response. Templates are rendered again only if the response has changed. Otherwise a template that prints the
-// current time would change its file, and run its command, after every read.
+// publish stores a response. Templates are rendered again only if the response has changed. Without this check, a template
+// that prints the current time would change its file, and run its command, after every read.
 func (s *sourceSet) publish(src *source, value any, eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -159,7 +159,7 @@ func (s *sourceSet) recordAttempt(src *source, lastErr error) {
 }
 
 // recordFailure records a failed attempt. If a secret has just been deleted, recordFailure triggers a reread of all lists.
-// Templates that range over a list then stop requesting the deleted secret. The result reports whether a reread was triggered.
+// After that, templates that range over a list stop requesting the deleted secret. The result reports whether a reread was triggered.
 func (s *sourceSet) recordFailure(src *source, err error) (relisting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -253,7 +253,7 @@ func (s *Store) waitForLimiters(src *source) bool {
 	return true
 }
 
-// IsPermanent reports whether retrying alone is unlikely to fix err, as with a missing secret or a denied request.
+// IsPermanent reports whether err is likely to persist despite retries, as with a missing secret or a denied request.
 func IsPermanent(err error) bool {
 	return remote.IsRejected(err) || errors.As(err, new(notFoundError)) || errors.Is(err, errUnusable) ||
 		errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission)
@@ -273,8 +273,8 @@ func (s *Store) waitForRefresh(src *source, tokenChanged <-chan struct{}, timer 
 }
 
 // Wake rereads the secrets at eventPath, except for leased secrets. It also repeats the list requests for eventPath's parents.
-// An empty eventPath matches every path. Every call also retries missing or denied secrets that have never been read successfully,
-// because their event paths may still be unknown.
+// An empty eventPath matches every path. Until a secret has been read successfully, its event path may be unknown. So every call
+// also retries such a secret if it was missing or denied.
 func (s *Store) Wake(eventPath string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

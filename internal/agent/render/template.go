@@ -29,8 +29,8 @@ type templateState struct {
 	last    execution
 
 	stale            bool      // the template must be executed again
-	renderAt, latest time.Time // when to execute the template next, and the deadline that MaxWait sets
-	logged           string    // the last error of an execution
+	renderAt, latest time.Time // time of the next execution, and the latest time that MaxWait allows for it
+	logged           string    // the last execution error that was logged
 
 	pending, written *rendering // may be nil
 	failedWrites     int
@@ -41,7 +41,7 @@ type templateState struct {
 // execution holds the state that our template functions record while a template runs.
 type execution struct {
 	used    map[string]bool // the key of each query that the template made
-	missing bool            // a value has not arrived yet
+	missing bool            // true if the template needs a value that has not been read yet
 	err     error
 	extra   []output
 }
@@ -99,7 +99,7 @@ func (p *templateState) markStale(now time.Time) {
 	}
 }
 
-// sharesSecret reports whether the two templates read a common value.
+// sharesSecret reports whether the two templates have at least one query in common.
 func (p *templateState) sharesSecret(other *templateState) bool {
 	for key := range p.last.used {
 		if other.last.used[key] {
@@ -149,7 +149,7 @@ func (p *templateState) execute() (*rendering, error) {
 	return &rendering{result.Output, p.last.extra}, nil
 }
 
-// safeCauses matches text that is safe to show from a template error, because the text cannot contain a secret value.
+// safeCauses matches parts of a template error that cannot contain a secret value, and so are safe to show.
 var safeCauses = regexp.MustCompile(`(map has no entry for key "[^"]*"|nil pointer evaluating .*|can't evaluate field \S+ in type .*|function "[^"]*" not defined|error calling \w+)`)
 
 // redactError removes values from a template error. A function that cannot handle its argument may quote the argument in its

@@ -57,7 +57,7 @@ func newAuthMethod(c *config.Config, logger hclog.Logger) authMethod {
 func markCredentialsSeen(m authMethod) {
 	switch m := m.(type) {
 	case *fileLogin:
-		_, _ = m.file.read() // the file may have been deleted
+		_, _ = m.file.read() // ignore the error: the file may have been deleted
 	case *appRole:
 		_, _ = m.role.read()
 	case *cert:
@@ -197,7 +197,7 @@ func (m *suppliedJWT) login(ctx context.Context, client *api.Client) (*api.Secre
 func (m *suppliedJWT) changed() bool               { return false }
 func (m *suppliedJWT) pollInterval() time.Duration { return 0 }
 
-// appRole logs in with a role ID and an optionally wrapped secret ID.
+// appRole logs in with a role ID and a secret ID, which may be response-wrapped.
 type appRole struct {
 	method                  *config.Method
 	role, secret            credential
@@ -228,8 +228,8 @@ func (m *appRole) login(ctx context.Context, client *api.Client) (*api.Secret, e
 	return secret, err
 }
 
-// unwrap unwraps a token once and caches the secret ID. If the wrapping token has an unexpected creation path, someone may have
-// unwrapped the secret ID and wrapped it again.
+// unwrap unwraps a token once and caches the secret ID. It rejects a wrapping token with an unexpected creation path, because
+// someone may have unwrapped the secret ID and wrapped it again.
 func (m *appRole) unwrap(ctx context.Context, client *api.Client, token string) (string, error) {
 	if token == m.wrappingToken {
 		return m.secretID, nil

@@ -35,12 +35,12 @@ type Session struct {
 	diskCache    *diskcache.File // may be nil
 	logins       throttle.Limiter
 
-	// Only Run uses these fields. After Run has returned, New reads them for the next session.
+	// While Run is running, only Run uses these fields. On a reload, New reads them from the old session after its Run has returned.
 	current  *api.Secret     // the latest login response; nil when a login is needed
 	schedule *lease.Schedule // renewal schedule of the current token
 	reloaded bool            // a reload has already decided whether to keep the token, so skip the disk cache
 	inSinks  bool            // every sink has the current token
-	shared   bool            // a sink is configured, or was before a reload, so other processes may be using the token
+	shared   bool            // other processes may be using the token, because a sink is configured now or was before a reload
 
 	mu      sync.Mutex
 	token   string
@@ -87,7 +87,7 @@ func (s *Session) inherit(previous *Session) {
 		return
 	}
 	if previous.current.Auth == nil && !reflect.DeepEqual(previous.auth.Sinks, s.auth.Sinks) {
-		return // a wrapped token can be used once, so a new sink needs a new login
+		return // a wrapped token can be unwrapped only once, so a new sink needs a new login
 	}
 	s.current, s.schedule, s.shared = previous.current, previous.schedule, s.shared || previous.shared
 	s.inSinks = s.current.Auth == nil && previous.inSinks // do not write a wrapped token again: it may already have been unwrapped
@@ -96,8 +96,8 @@ func (s *Session) inherit(previous *Session) {
 	}
 }
 
-// Token returns the current token. It is empty before the first login. It is also empty if the login response is wrapped for
-// the sinks. next is closed when the token is replaced.
+// Token returns the current token. It is empty before the first login. It is also empty if the auth method sets wrap_ttl.
+// The channel next is closed when the token is replaced.
 func (s *Session) Token() (token string, next <-chan struct{}) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -253,8 +253,8 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 // loginGrace is how long a login in flight may continue after a reload or an exit was requested.
 const loginGrace = 2 * time.Second
 
-// attemptLogin logs in once. If ctx is canceled, the request continues for up to loginGrace. The server may already have consumed
-// the secret ID, so an aborted login might be impossible to repeat.
+// attemptLogin logs in once. If ctx is canceled, the request continues for up to loginGrace. An aborted login might be impossible
+// to repeat, because the server may already have consumed the secret ID.
 func (s *Session) attemptLogin(ctx context.Context) (*api.Secret, error) {
 	request, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
@@ -316,7 +316,7 @@ const (
 	wakeRecheck                          // the server rejected a request
 )
 
-// awaitCredentials waits for a value on the due channel, or for a request to recheck the token. With
+// awaitCredentials waits for the timer channel (due) to fire, or for a request to recheck the token. With
 // enable_reauth_on_new_credentials, it also returns when the credentials change.
 func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) wakeReason {
 	var poll <-chan time.Time
@@ -333,7 +333,7 @@ func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) wa
 			return wakeDue
 		case <-s.recheck:
 			if due == nil {
-				continue // the agent cannot check a wrapped token
+				continue // the token is wrapped, so the agent cannot check it
 			}
 			return wakeRecheck
 		case <-poll:

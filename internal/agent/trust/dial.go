@@ -9,7 +9,7 @@ import (
 )
 
 // deadPeerTimeout is how long the client waits for a server to acknowledge data. After that, the connection is closed and the
-// request is retried. The timeout is longer than a failover takes. Without this timeout, a request to a machine that lost power
+// request is retried. A failover takes less time than this timeout. Without the timeout, a request to a machine that lost power
 // would wait for the full client timeout.
 const deadPeerTimeout = 15 * time.Second
 

@@ -68,7 +68,7 @@ func TestFilesWithByteOrderMarks(t *testing.T) {
 	}
 }
 
-// The server's CA is last in this bundle and follows a byte order mark, so the client library cannot parse that CA by itself.
+// The server's CA is last in this bundle. A byte order mark precedes that CA, so the client library cannot parse it without help.
 func TestLargeBundleStaysOutOfTheEnvironment(t *testing.T) {
 	server := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"data":{}}`) }))
 	defer server.Close()

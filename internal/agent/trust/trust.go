@@ -1,5 +1,5 @@
-// Package trust extends the configuration of the client library. It reads certificates and keys in all common file encodings,
-// whereas the library reads only plain PEM. It also closes connections to servers that have stopped responding.
+// Package trust extends the configuration of Vault's Go client library. The package reads certificates and keys in all common file
+// encodings, whereas the library reads only plain PEM. The package also closes connections to servers that have stopped responding.
 package trust
 
 import (
@@ -17,13 +17,13 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// The client library fails if its environment variables name files that it cannot parse. If the library cannot parse the client
-// key pair, DefaultConfig moves the certificate and key paths from the library's variables to the two variables below.
+// The client library fails if it cannot parse a file named in its environment variables. If it cannot parse the client
+// certificate or key, DefaultConfig moves both paths to the variables below.
 const movedCert, movedKey = "STRONGROOM_CLIENT_CERT", "STRONGROOM_CLIENT_KEY"
 
 // DefaultConfig wraps api.DefaultConfig, which reads the environment and the files named there. If the client library cannot
-// parse one of those files, DefaultConfig also rewrites the environment variables. This keeps api.NewClient, which reads
-// them again, from failing on that file.
+// parse one of those files, DefaultConfig also rewrites the environment variables. Without the rewrite, api.NewClient would read
+// those variables again and fail on the same file.
 func DefaultConfig() *api.Config {
 	cert, key := os.Getenv(api.EnvVaultClientCert), os.Getenv(api.EnvVaultClientKey)
 	if pair, err := convertedPair(cert, key); pair != nil || err != nil {
@@ -50,7 +50,7 @@ func DefaultConfig() *api.Config {
 	return c
 }
 
-// ConfigureTLS is like c.ConfigureTLS, but accepts files in all common encodings.
+// ConfigureTLS is like c.ConfigureTLS, but accepts certificate and key files in all common encodings, not only plain PEM.
 func ConfigureTLS(c *api.Config, t api.TLSConfig) error {
 	if text := convertedCAs(t); text != nil {
 		t.CACert, t.CACertBytes = "", text
@@ -66,7 +66,8 @@ func ConfigureTLS(c *api.Config, t api.TLSConfig) error {
 	return c.ConfigureTLS(&t)
 }
 
-// convertedPair loads the key pair from two files. It returns nil if the client library can load both files without conversion.
+// convertedPair loads a key pair from certFile and keyFile, converting their encoding. It returns nil if the client library can load
+// both files without conversion.
 func convertedPair(certFile, keyFile string) (*tls.Certificate, error) {
 	if certFile == "" || keyFile == "" {
 		return nil, nil
@@ -98,7 +99,7 @@ func convertedCAs(t api.TLSConfig) []byte {
 		usable, converted = usable && len(certs) > 0, converted || !plain.Equal(ours)
 	}
 	addFile := func(path string) {
-		content, _ := os.ReadFile(path) // after a read error there are no certificates, so add() sets usable to false
+		content, _ := os.ReadFile(path) // if the read fails, add finds no certificates and sets usable to false
 		text, _ := usertext.ReadPEM(path)
 		add(content, text)
 	}

@@ -56,7 +56,7 @@ func isNotConfigured(err error) bool {
 	return ok && slices.Contains([]int{http.StatusBadRequest, http.StatusNotFound, http.StatusMethodNotAllowed}, respErr.StatusCode)
 }
 
-// listSource lists a path on the old server. If the token cannot list it, the path is reported as not copied and listedAll is false.
+// listSource lists a path on the old server. If the token cannot list it, listedAll is false and the path is reported as not copied.
 func (r *namespaceCopy) listSource(ctx context.Context, apiPath string) (found []string, listedAll bool, err error) {
 	found, err = list(ctx, r.from, apiPath)
 	if isFatal(err) {
@@ -148,7 +148,7 @@ func asStrings(v any) (all []string) {
 	return all
 }
 
-// isZero reports whether a response value means that a parameter is unset, such as null, 0 or "".
+// isZero reports whether a response value means that a parameter is unset. Examples are null, 0 and "".
 func isZero(v any) bool {
 	encoded, _ := json.Marshal(v) // cannot fail, because v was decoded from JSON
 	return slices.Contains([]string{"null", "false", "0", `""`, `"0s"`, "[]", "{}"}, string(encoded))

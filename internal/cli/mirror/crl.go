@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// copyCRL copies a CRL of a cert auth method. It returns true only if the copy revokes the same certificates as the original, and
-// the original is not fetched from a URL.
+// copyCRL copies a CRL of a cert auth method. It returns true only if the copy revokes the same certificates as the original.
+// It returns false if the old server fetches the CRL from a URL.
 func (m *mount) copyCRL(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {

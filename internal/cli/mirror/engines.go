@@ -14,10 +14,10 @@ import (
 // mountLayout lists the API paths of a mount type, in the order in which they are copied. A path that ends in a slash is a
 // folder, and every object in the folder is copied.
 type mountLayout struct {
-	restrictions []string          // paths of mount-wide restrictions; unless all are copied, the rest of the mount is skipped
+	restrictions []string          // paths of mount-wide restrictions; if any is not copied, the rest of the mount is skipped
 	objects      []string          // the mount's other paths; each is read on the old server and written to the new server
-	writeOnly    map[string]string // messages about unreadable secrets, keyed by the parameter that shows that the secret is in use
-	uncopyable   map[string]string // why certain objects cannot be copied, keyed by the path that lists them
+	writeOnly    map[string]string // maps a parameter to a message about an unreadable secret, reported if the parameter is set
+	uncopyable   map[string]string // maps a LIST path to the reason that its objects cannot be copied
 }
 
 var jwtLayout = mountLayout{objects: []string{"config", "role/"}, writeOnly: map[string]string{"oidc_client_id": "oidc_client_secret cannot be read; set it on the new server"}}
@@ -28,7 +28,8 @@ var ldapLayout = mountLayout{objects: []string{"config"}, uncopyable: map[string
 	"library":     "service account libraries are not supported",
 }}
 
-// mountLayouts describes the mount types that the new server supports. TestMirrorCoversVault compares them with Vault's paths.
+// mountLayouts describes the mount types that the new server supports. TestMirrorCoversVault tests these layouts against
+// responses recorded from Vault.
 var mountLayouts = map[string]mountLayout{
 	"auth/approle":    {objects: []string{"role/"}},
 	"auth/cert":       {restrictions: []string{"config", "crls/"}, objects: []string{"certs/"}},
@@ -105,7 +106,7 @@ func (m *mount) copy(ctx context.Context) error {
 }
 
 // reportIfUnreadable raises an alert and returns true if the token cannot read a secrets engine's configuration. The mount's
-// content is still copied, because the missing configuration gives nobody extra access to a secrets engine.
+// content is still copied, because leaving out a secrets engine's configuration gives nobody extra access.
 func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 	_, err := read(ctx, m.from, m.path+name)
 	if err == nil || isNotConfigured(err) || isFatal(err) {
@@ -122,13 +123,13 @@ func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string
 	if m.qualifiedType() == m.mountType { // a secrets engine
 		return nil
 	}
-	if m.mountType == "ldap" || m.mountType == "github" { // these methods need no role or user to allow a login, and their configuration cannot be deleted
+	if m.mountType == "ldap" || m.mountType == "github" { // these methods allow logins even without roles or users, and their configuration cannot be deleted
 		if dstData, _ := read(ctx, m.to, m.path+"config"); !isZero(dstData["userdn"]) || !isZero(dstData["upndomain"]) || !isZero(dstData["organization"]) {
 			m.alert(m.path+"config", "the new server's configuration allows logins, but lacks a restriction that the old server has; disable the auth method on the new server")
 		}
 		return nil
 	}
-	list := m.path + c.objects[len(c.objects)-1] // the list of roles, users or certificates
+	list := m.path + c.objects[len(c.objects)-1] // API path that lists the roles, users or certificates
 	names, listedAll, err := m.listSource(ctx, strings.TrimSuffix(list, "/"))
 	if err != nil {
 		return err
@@ -167,7 +168,7 @@ func (m *mount) copyAll(ctx context.Context, name string) (complete bool, err er
 		return false, err
 	}
 	m.prune(ctx, listedAll, m.path+name, names)
-	if m.qualifiedType() != m.mountType && name != "crls/" { // in auth methods, report objects that the old server lacks; skip CRLs, which grant no access
+	if m.qualifiedType() != m.mountType && name != "crls/" { // in auth methods, report objects that exist only on the new server, except CRLs, which grant no access
 		reportTargetOnly(ctx, m.namespaceCopy, listedAll, m.path+name, names)
 	}
 	return listedAll && !failed.Load(), nil
@@ -203,8 +204,8 @@ func (m *mount) copyObject(ctx context.Context, apiPath string) (bool, error) {
 	return m.putRestricted(ctx, apiPath, data)
 }
 
-// copySingleton copies a path that holds a single object. It reports write-only fields, such as passwords, as not copied. If the
-// old server has no object at the path, copySingleton reports success.
+// copySingleton copies a path that holds a single object. Write-only fields, such as passwords, are reported as not copied. If
+// the old server has no object at the path, copySingleton returns true.
 func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 	apiPath := m.path + name
 	data, err := read(ctx, m.from, apiPath)
@@ -232,15 +233,17 @@ func (m *mount) copySingleton(ctx context.Context, name string) (bool, error) {
 		if isZero(data["roles"]) {
 			return true, nil
 		}
-	case "config/auto-tidy": // the new server tidies only certificates and issuers; the two fields removed below configure only Vault's metrics
+	case "config/auto-tidy":
+		// The new server tidies only certificates and issuers.
 		data["enabled"] = asBool(data["enabled"]) && (asBool(data["tidy_cert_store"]) || asBool(data["tidy_revoked_certs"]) || asBool(data["tidy_expired_issuers"]))
+		// These two fields configure only Vault's metrics.
 		delete(data, "maintain_stored_certificate_counts")
 		delete(data, "publish_stored_certificate_count_metrics")
 	}
 	return m.putRestricted(ctx, apiPath, data)
 }
 
-// copyAppRole copies a role with its role ID.
+// copyAppRole copies a role, including its role ID.
 func (m *mount) copyAppRole(ctx context.Context, apiPath string) (bool, error) {
 	if copied, err := m.copyObject(ctx, apiPath); !copied {
 		return false, err

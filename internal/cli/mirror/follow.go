@@ -132,7 +132,7 @@ func (m *mount) syncSecret(ctx context.Context, relPath string) error {
 	if srcData != nil {
 		return copySecret(ctx, name)
 	}
-	if copied := m.lastState(apiPath); copied != (syncState{}) { // delete the secret only if a saved state shows that this process copied it
+	if copied := m.lastState(apiPath); copied != (syncState{}) { // delete the copy only if this process has synced the secret before
 		m.clearState(apiPath)
 		m.removeSecret(ctx, apiPath, copied)
 	}

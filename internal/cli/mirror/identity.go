@@ -11,9 +11,9 @@ import (
 // identityCopy copies the entities and groups of a namespace.
 type identityCopy struct{ *namespaceCopy }
 
-// copyIdentities copies entities, groups and their aliases. The new server assigns them new IDs. If a restriction on an entity
-// cannot be copied, the entity is copied as disabled. If the entity were skipped instead, its user's next login would create an
-// unrestricted entity.
+// copyIdentities copies entities, groups and their aliases. The new server assigns them new IDs. If a policy or MFA requirement
+// that applies to an entity cannot be copied, the entity is copied as disabled. If the entity were skipped instead, its user's next
+// login would create an unrestricted entity.
 func (r identityCopy) copyIdentities(ctx context.Context) error {
 	groups := map[string]map[string]any{}
 	err := r.eachIdentity(ctx, "group", func(id string, data map[string]any) error {
@@ -41,9 +41,9 @@ func (r identityCopy) copyIdentities(ctx context.Context) error {
 	return nil
 }
 
-// eachIdentity calls fn for each entity or group on the old server. It also deletes copies whose originals no longer exist. An
-// entity or group that cannot be read might be disabled or have a deny policy. So if any read fails, logins are prevented by
-// not copying the auth methods' content.
+// eachIdentity calls fn for each entity or group on the old server. It also deletes copies whose originals no longer exist. If
+// any read fails, logins are prevented by not copying the auth methods' content. Otherwise a restriction, such as a disabled entity
+// or a deny policy, could be missing on the new server.
 func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id string, data map[string]any) error) error {
 	ids, listedAll, err := r.listSource(ctx, "identity/"+kind+"/id")
 	if err != nil {
@@ -96,9 +96,9 @@ func (r identityCopy) lookup(ctx context.Context, kind, name string) (map[string
 	return secret.Data, nil
 }
 
-// restrictGroup records that a restriction on a group was not copied. It records the same for each member of the group. If the
-// group is external, its alias names an auth method, and that method's content is not copied. Any user who logs in through that
-// method might become a member of the group.
+// restrictGroup records that an access control on a group was not copied. It records the same for each member of the group. If the
+// group is external, restrictGroup also prevents copying the content of the auth method that the group's alias names. Any user who
+// logs in through that method might become a member of the group.
 func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause string) {
 	if cause == "" || r.missing.identities[id] != "" {
 		return
@@ -110,7 +110,7 @@ func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause 
 	}
 }
 
-// restrictMethod prevents the content of an alias's auth method from being copied.
+// restrictMethod marks the alias's auth method so that the method's content, such as roles and users, is not copied.
 func (r identityCopy) restrictMethod(alias map[string]any, cause string) {
 	if accessor := asString(alias["mount_accessor"]); accessor != "" {
 		r.missing.methods[accessor] = cause
@@ -174,8 +174,8 @@ func (r identityCopy) writeIdentity(ctx context.Context, kind, name string, want
 	return nil
 }
 
-// copyAlias adds an alias to its entity or group. It skips the write if the alias already exists there and its custom_metadata is
-// unchanged. It reports whether the alias exists afterwards.
+// copyAlias adds an alias to its entity or group. It skips the write if that entity or group already has the alias with the same
+// custom_metadata. It reports whether the alias exists afterwards.
 func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, existing any, srcAlias map[string]any) bool {
 	accessor := r.accessors[asString(srcAlias["mount_accessor"])]
 	if accessor == "" {
@@ -192,7 +192,8 @@ func (r identityCopy) copyAlias(ctx context.Context, apiPath string, owner, exis
 		return true
 	case i >= 0 && srcAlias["custom_metadata"] == nil:
 		want["custom_metadata"] = map[string]any{}
-	case i < 0 && apiPath == "identity/entity-alias": // read the alias itself, because the entity's response omits external_id and issuer; both can be set only on creation
+	case i < 0 && apiPath == "identity/entity-alias": // only a new alias can be given external_id and issuer
+		// Read the alias itself, because the entity's response omits those two fields.
 		full, err := read(ctx, r.from, apiPath+"/id/"+asString(srcAlias["id"]))
 		if err != nil {
 			r.note(apiPath+"/id/"+asString(srcAlias["id"]), "copied without any external_id or issuer, because reading those fields on the old server failed: "+summarizeError(err))

@@ -11,9 +11,9 @@ type mfaCopy struct {
 	mounts []*mount
 }
 
-// checkEnforcements reports each login MFA enforcement that the new server lacks. It records the enforcement's auth methods,
-// entities and groups in r.mfa, so that later steps block their logins. Enforcements cannot be copied, because the API does not
-// return the users' second factors. If an enforcement were copied without the second factors, a user's password would be enough
+// checkEnforcements reports each login MFA enforcement that the new server lacks. It records each such enforcement's auth methods,
+// entities and groups in r.mfa, so that later steps block the affected logins. Enforcements cannot be copied, because the API does
+// not return the users' second factors. If an enforcement were copied without the second factors, a user's password would be enough
 // to enrol a new factor.
 func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 	const apiPath = "identity/mfa/login-enforcement"
@@ -49,8 +49,8 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 	return nil
 }
 
-// restrictUncovered compares an MFA enforcement on both servers. If only the old server's enforcement covers an auth method,
-// entity or group, that object is recorded in r.mfa. The result is true if anything was recorded.
+// restrictUncovered compares an MFA enforcement on both servers. It records in r.mfa each auth method, entity or group that is
+// covered on the old server but not on the new one. The result is true if anything was recorded.
 func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]any, cause string) (found bool) {
 	has := func(field, value string) bool {
 		return value != "" && slices.Contains(asStrings(dstData[field]), value)

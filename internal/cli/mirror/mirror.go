@@ -1,5 +1,5 @@
 // Package mirror copies one server to another through the API, and then keeps copying changes. It copies everything that the
-// token can read on the old server. If the API does not return an object's data, the object's path is listed in the report.
+// token can read on the old server. If the API does not return an object's data, [Mirror.Run] lists the object's path in its report.
 //
 // The package stores no state outside the process. It compares the two servers and copies the differences, so an interrupted run
 // can be resumed by starting it again.
@@ -27,7 +27,7 @@ import (
 // Config specifies the source and destination of a copy.
 type Config struct {
 	From, To *api.Client
-	Interval time.Duration     // time between full syncs; 0 syncs only once
+	Interval time.Duration     // time between full syncs; if 0, Run syncs only once
 	Progress func(text string) // prints a progress message
 }
 
@@ -119,8 +119,9 @@ func (m *Mirror) fullSync(ctx context.Context) (*takeover.Report, error) {
 }
 
 // syncNamespace copies the namespace at nsPath and its descendants. On each server, nsPath is relative to the client's
-// namespace. The mfa argument holds the parent namespaces' MFA enforcements that the new server lacks. Restrictions are copied
-// before the objects that they restrict, so that nobody can log in before the restrictions apply.
+// namespace. The mfa argument holds the MFA enforcements that are set in parent namespaces but missing on the new server.
+// Access controls, such as policies, are copied before the objects that they restrict. This way, nobody can log in before the
+// controls apply.
 func (m *Mirror) syncNamespace(ctx context.Context, nsPath string, mfa *restrictions) error {
 	r := &namespaceCopy{
 		Mirror: m, path: nsPath, from: clientInNamespace(m.From, nsPath), to: clientInNamespace(m.To, nsPath), accessors: map[string]string{}, identityIDs: map[string]string{},
@@ -262,8 +263,8 @@ func (r *namespaceCopy) clearState(apiPath string) {
 // slashNames matches the path prefixes of objects whose names may contain a slash.
 var slashNames = regexp.MustCompile(`^(identity/(entity|group)/name|auth/.+/(groups|users))/$`)
 
-// takeDeleted finds the objects below prefix that were copied earlier but are not in names, the old server's current list. It
-// removes their entries from r.states, and returns them by path.
+// takeDeleted finds the objects below prefix that were copied earlier but are not in the old server's current list (names). It
+// removes those objects from r.states, and returns their states, keyed by path.
 func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]syncState {
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {

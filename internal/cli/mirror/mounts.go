@@ -20,8 +20,8 @@ type mount struct {
 	records    atomic.Int64
 }
 
-// builtinTypes are the mount types that are not copied. Strongroom does not support Vault's agent_registry. The other types are
-// already mounted on the new server.
+// builtinTypes are the mount types that are not copied. Strongroom does not support Vault's agent_registry. The other listed
+// types are already mounted on the new server.
 var builtinTypes = []string{"system", "cubbyhole", "identity", "token", "agent_registry"}
 
 // enableMounts enables and tunes the old server's mounts on the new server. It returns the mounts whose content must be copied.

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// isInformational reports whether a response field can be left out of the copy without a warning. This is true for fields that
+// isInformational reports whether a response field can be left out of the copy without a warning. It returns true for fields that
 // are not settings, and for settings that the new server does not need.
 func isInformational(name string, value any) bool {
 	return name == "schema" && value == "openldap" || slices.Contains([]string{
@@ -17,8 +17,8 @@ func isInformational(name string, value any) bool {
 	}, name)
 }
 
-// isSafeToDrop reports whether a parameter can be left out without granting more access. A parameter that is not in this list
-// might restrict access.
+// isSafeToDrop reports whether a parameter can be left out without granting more access. Only the parameters below are known
+// to be safe; any other might restrict access.
 func isSafeToDrop(name string) bool {
 	return slices.Contains([]string{
 		"password_policy", "schema", "allow_token_displayname",
@@ -30,8 +30,8 @@ func isSafeToDrop(name string) bool {
 var helpParameter = regexp.MustCompile(`(?m)^    (\w+) \(`)
 
 // supportedParameters returns the parameters that the new server accepts at a path. The caller must check its data against this
-// list before a write, because the server does not reject unknown parameters. The server would store the object without those
-// parameters, and return only a warning.
+// list before a write, because the server does not reject unknown parameters. Instead, it stores the object without them
+// and only returns a warning.
 func (r *namespaceCopy) supportedParameters(ctx context.Context, apiPath string) ([]string, error) {
 	if names, ok := r.parameterCache.Load(r.path + apiPath); ok {
 		return names.([]string), nil

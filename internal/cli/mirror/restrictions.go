@@ -12,8 +12,8 @@ import (
 )
 
 // restrictions records access controls, such as policies, that could not be copied to the new server. The objects that these
-// controls apply to are withheld, which means that they are not copied. Each value is the reason for withholding, which messages
-// print after the word "because".
+// controls apply to are withheld, which means that they are not copied. Each string value is the reason for withholding.
+// Messages print that reason after the word "because".
 type restrictions struct {
 	all        string            // set if a missing restriction affects every login in the namespace
 	policies   map[string]string // keyed by policy name
@@ -26,7 +26,7 @@ func newRestrictions() *restrictions {
 }
 
 // policyCause checks whether the object in data assigns a policy that was not copied. If so, it returns the reason not to copy
-// the object. Otherwise it returns "". Even a policy without deny rules can restrict access, because its exact path overrides a
+// the object. Otherwise it returns "". Even a policy without deny rules can restrict access, because an exact path in one policy overrides a
 // wildcard in another policy.
 func (s *restrictions) policyCause(data map[string]any) string {
 	for _, field := range []string{"policies", "token_policies", "allowed_policies"} {
@@ -49,8 +49,8 @@ func (s *restrictions) policyCause(data map[string]any) string {
 // accessCopy copies the policies of a namespace, and finds the restrictions that cannot be copied.
 type accessCopy struct{ *namespaceCopy }
 
-// checkSentinel looks for Sentinel policies, which only Vault Enterprise supports. If the old server has any, the auth methods'
-// content is not copied, to prevent logins.
+// checkSentinel looks for Sentinel policies, which only Vault Enterprise supports. If the old server has any, the mirror
+// prevents logins on the new server by not copying the auth methods' roles, users and other content.
 func (r accessCopy) checkSentinel(ctx context.Context) error {
 	for _, apiPath := range []string{"sys/policies/egp", "sys/policies/rgp"} {
 		names, err := list(ctx, r.from, apiPath)
@@ -65,7 +65,7 @@ func (r accessCopy) checkSentinel(ctx context.Context) error {
 	return nil
 }
 
-// identityID matches a reference to an entity or a group by its ID.
+// identityID matches an entity or group ID, either as a UUID or as a template parameter.
 var identityID = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|identity\.(entity\.id\b|groups\.names\.[^}]*\.id\b)`)
 
 // builtinPolicies are not copied, because the API does not allow writing them.
@@ -122,7 +122,7 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	if replaces {
 		r.replaced.Store(r.path+apiPath, true)
 	}
-	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // every sync repeats this alert, because only the last sync's report is printed
+	if _, replaced := r.replaced.Load(r.path + apiPath); replaced { // only the last sync's report is printed, so repeat this alert in every sync
 		r.alert(apiPath, "on the new server, the copied policy replaced a different policy with the same name. If an earlier run of this command did not write the replaced policy, check who has this policy on the new server")
 	}
 	r.countObject("policies")
@@ -133,7 +133,7 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 // if that policy changes.
 const defaultPolicySum = "3aa14cfb795be566ee38c6b845f2285412a33997353ab35b13824d1b5346cae2"
 
-// replacesOtherPolicy reports whether writing rules to apiPath would overwrite a different policy on the new server. It returns
+// replacesOtherPolicy reports whether the new server has a policy at apiPath whose text differs from the rules argument. It returns
 // false if this process wrote the existing policy, or if the existing policy is the unmodified default policy.
 func (r accessCopy) replacesOtherPolicy(ctx context.Context, apiPath, rules string) bool {
 	written := r.lastState(apiPath)
@@ -159,8 +159,8 @@ func (r *namespaceCopy) translateAccessors(template string) string {
 }
 
 // withhold raises an alert that the object at apiPath is not copied. It also deletes any earlier copy from the new server. The
-// data argument is the old server's object. An object on the new server is treated as a copy if it matches that argument, or if
-// this process wrote it. If neither is true, someone else created the object on the new server, and it is kept.
+// data argument is the old server's object. The new server's object is treated as a copy if it matches the old server's object, or
+// was written by this process. If neither is true, withhold keeps the object, because someone else created it.
 func (r *namespaceCopy) withhold(ctx context.Context, apiPath string, data map[string]any, cause string) {
 	reason := "not copied, because " + cause
 	if !r.deleteEarlierCopy(ctx, apiPath, data) {

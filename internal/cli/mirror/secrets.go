@@ -151,7 +151,7 @@ func (m *mount) copySecretV2(ctx context.Context, name string) error {
 	return err
 }
 
-// versionedSecret holds the metadata of one KV v2 secret on both servers.
+// versionedSecret holds a KV v2 secret's metadata from both the old and the new server.
 type versionedSecret struct {
 	*mount
 	name             string

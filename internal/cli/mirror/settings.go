@@ -165,7 +165,7 @@ func (r clusterCopy) copyAuditSettings(ctx context.Context) error {
 		}
 	}
 	devices, err := r.readSource(ctx, "sys/audit")
-	existing, _ = read(ctx, r.to, "sys/audit") // if this read fails, every old audit device is reported as missing
+	existing, _ = read(ctx, r.to, "sys/audit") // if this read fails, all of the old server's audit devices are reported as missing
 	for name := range devices {
 		if existing[name] == nil {
 			r.alert("sys/audit/"+name, "audit devices are not copied; enable one on the new server")

@@ -12,8 +12,8 @@ const onlyOnTarget = "exists only on the new server, and may grant access. If th
 
 // reportTargetOnly lists the objects below prefix on the new server, and raises an alert for each one that the old server lacks.
 // It does nothing if listedAll is false, because names may then be incomplete. It never deletes the objects that it reports.
-// After this command is restarted, it cannot distinguish its own earlier copies from objects that someone created on the new
-// server.
+// Deleting would be unsafe: after a restart, the mirror cannot distinguish its earlier copies from objects that someone created on
+// the new server.
 func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, prefix string, names []string) {
 	if !listedAll {
 		return

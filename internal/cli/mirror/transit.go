@@ -14,7 +14,7 @@ import (
 // transitCopy copies the keys of a transit mount.
 type transitCopy struct{ *mount }
 
-// copyKey copies a key with all its versions and settings. The key must allow backups on the old server. An existing key on the
+// copyKey copies a key with all its versions and settings. The old server's key must allow backups. An existing key on the
 // new server is replaced only if it is an earlier copy of the same key.
 func (m transitCopy) copyKey(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
@@ -104,7 +104,7 @@ type keyVersion struct {
 }
 
 // fingerprint returns a hash that identifies the key version. It hashes only one field, because several fields can describe
-// the same key and servers set different ones.
+// the same key. Which of those fields are set depends on the server.
 func (v keyVersion) fingerprint() [sha256.Size]byte {
 	switch {
 	case v.RSA != nil:

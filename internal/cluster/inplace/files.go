@@ -31,8 +31,8 @@ func readNodeID(dir string) (string, error) {
 	return strings.TrimSpace(string(content)), nil
 }
 
-// Resume runs at startup. If this node is a cluster member, Resume finishes setting up v.Dir(). The previous process may
-// have crashed right after saving the node's identity.
+// Resume runs at startup. If this node is a cluster member, Resume finishes setting up v.Dir(), in case the previous process
+// crashed right after saving the node's identity.
 func (v *Volume) Resume() error {
 	if v.InRoot() || v.stale || !exists(v.files().Identity()) {
 		return nil
@@ -70,7 +70,8 @@ func (v *Volume) Prepare(nodeID string) error {
 	return v.writeCheckpoint()
 }
 
-// BeginImport calls Prepare, and creates a marker file. Until FinishImport, any Raft data in v.Dir() may be discarded.
+// BeginImport calls Prepare, and creates a marker file. Until FinishImport is called, any Raft data in v.Dir() is treated as
+// incomplete and may be discarded.
 func (v *Volume) BeginImport(nodeID string) error {
 	if err := v.Prepare(nodeID); err != nil {
 		return err
@@ -101,7 +102,7 @@ func (v *Volume) AbortImport() error {
 		return fmt.Errorf("inplace: %w", err)
 	}
 	err := errors.Join(v.FinishImport(), os.Remove(v.path(positionFile)), os.Remove(v.path(nodeIDFile)))
-	os.Remove(v.Dir()) // fails if the directory has other files
+	os.Remove(v.Dir()) // removes the directory only if it is empty
 	return err
 }
 

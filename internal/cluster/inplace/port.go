@@ -145,7 +145,7 @@ func (v *Volume) status(self Self) status {
 	return s
 }
 
-// doRequest sends one request to the cluster port at address. The caller closes the body.
+// doRequest sends one request to the cluster port at address. The caller must close the returned response body.
 func (d *vaultData) doRequest(ctx context.Context, method, address, path string, body io.Reader) (io.ReadCloser, error) {
 	config, err := d.tlsConfig()
 	if err != nil {
@@ -158,7 +158,9 @@ func (d *vaultData) doRequest(ctx context.Context, method, address, path string,
 	transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true, DialContext: (&net.Dialer{Timeout: peerTimeout}).DialContext,
 		TLSHandshakeTimeout: peerTimeout, ResponseHeaderTimeout: peerTimeout}
 	resp, err := transport.RoundTrip(req)
-	if alert, ok := errors.AsType[*net.OpError](err); ok && alert.Op == "remote error" { // the peer sent a TLS alert: Vault rejects our handshake before sending its certificate
+	// "remote error" means that the peer sent a TLS alert. A peer that still runs Vault rejects our handshake this way, before it
+	// sends its certificate.
+	if alert, ok := errors.AsType[*net.OpError](err); ok && alert.Op == "remote error" {
 		return nil, errOtherProcess
 	}
 	if err != nil {

@@ -23,7 +23,7 @@ type Keys struct {
 	Auto   seal.Auto // the configured seal; nil for Shamir
 }
 
-// Source is the newest copy of Vault's data, unsealed.
+// Source is an unsealed copy of Vault's data, taken from the most up-to-date node.
 type Source struct {
 	Snapshot *foreign.Snapshot
 	Seal     seal.Config // without keys
@@ -31,7 +31,7 @@ type Source struct {
 	Name     member.Name // zero if Vault was never unsealed
 	Origin   member.Origin
 	NodeID   string // the node that Snapshot came from
-	Warning  string // the effect of importing without the lost nodes; may be empty
+	Warning  string // describes the effect of leaving permanently lost nodes out of the import; may be empty
 
 	MayLoseWrites bool // the lost nodes may have acknowledged writes that Snapshot lacks
 
@@ -40,7 +40,7 @@ type Source struct {
 }
 
 // Authorize checks that the given keys match the Vault data on this node. Unauthenticated clients can trigger this check, so
-// Authorize reads no file until the keys are verified. It writes nothing and contacts no peer.
+// Authorize verifies the keys against records in memory before it reads any file. It writes nothing and contacts no peer.
 func (v *Volume) Authorize(ctx context.Context, keys Keys) error {
 	switch {
 	case !v.hasVaultData():
@@ -100,8 +100,8 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys
 }
 
 // FindNewest polls the other members of Vault's cluster to find the newest data. The lost argument lists the IDs of nodes that are
-// permanently lost. Until the returned Source is closed, this node tells its peers that an import is running. The node starts doing
-// so before it polls the peers. This ensures that at most one of two concurrent imports proceeds.
+// permanently lost. Until the returned Source is closed, this node tells its peers that an import is running. The node announces the
+// import before it polls the peers. This ensures that at most one of two concurrent imports proceeds.
 func (v *Volume) FindNewest(ctx context.Context, self Self, lost []string) (*Source, error) {
 	v.importing.Store(true)
 	s := &Source{volume: v, survey: v.pollMembers(ctx, self)}
@@ -117,7 +117,8 @@ func (v *Volume) FindNewest(ctx context.Context, self Self, lost []string) (*Sou
 	return s, nil
 }
 
-// Load copies the newest data to an unnamed file in the volume's subdirectory, and unseals the copy. Call Load after BeginImport.
+// Load copies Vault's data from the most up-to-date node to an unlinked file in [Volume.Dir], and unseals the copy. Call Load after
+// BeginImport.
 func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 	d, newest := s.volume.data, s.survey.newest
 	receive := func(r io.Reader) (err error) {
@@ -138,8 +139,8 @@ func (s *Source) Load(ctx context.Context, keys Keys) (err error) {
 	return s.loadMetadata()
 }
 
-// loadMetadata reads the seal configuration and the cluster name from the newest copy of Vault's data. This node's own copy may
-// predate a change of the recovery keys.
+// loadMetadata reads the seal configuration and the cluster name from the newest copy of Vault's data. This node's own copy may be
+// stale: the recovery keys may have changed since it was written.
 func (s *Source) loadMetadata() error {
 	barrier, err1 := s.Snapshot.Seal()
 	recovery, err2 := s.Snapshot.Recovery()

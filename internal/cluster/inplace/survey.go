@@ -34,7 +34,7 @@ func (v *Volume) pollMembers(ctx context.Context, self Self) *survey {
 	local := v.status(self)
 	s := &survey{newest: peer{raftMember: raftMember{ID: local.NodeID}, status: local, self: true}}
 	s.responses = map[string]peer{local.NodeID: s.newest}
-	if len(local.Members) == 1 { // the only member must be this node, even if its ID has changed
+	if len(local.Members) == 1 { // a sole member can only be this node, even if the node's ID has changed
 		s.responses[local.Members[0].ID] = s.newest
 	}
 	for {
@@ -98,7 +98,8 @@ func (s *survey) check(lost []string) error {
 	return nil
 }
 
-// blockingReason returns why the peer's state prevents an import, or "". The reason applies even if -lost-node names the peer.
+// blockingReason returns why the peer's state prevents an import, or "". Such a state prevents the import even if the
+// -lost-node flag names the peer.
 func (p peer) blockingReason() string {
 	switch {
 	case p.self:
@@ -131,7 +132,7 @@ func (s *survey) assessDataLoss() (text string, mayLoseWrites bool) {
 	switch {
 	case present <= voters/2:
 		return fmt.Sprintf("Only %d of %d voters responded. Everything that Vault wrote after Raft index %d is lost, including revocations.", present, voters, last), true
-	case unreadable && present < voters: // if all voters responded, they include the leader, whose vault.db has every acknowledged write
+	case unreadable && present < voters: // a missing voter may be the leader, whose vault.db has every acknowledged write
 		return fmt.Sprintf("Vault's Raft log cannot be read. Writes after Raft index %d may be lost, including revocations.", last), true
 	}
 	return fmt.Sprintf("%d of %d voters responded. That is a majority, so no write that Vault acknowledged is lost.", present, voters), false

@@ -24,18 +24,18 @@ const (
 	subdirectory = "strongroom" // holds this server's data, because Vault already uses raft/ in the storage directory
 
 	// Files in the subdirectory.
-	nodeIDFile    = "node-id"         // its presence also shows that this server uses the subdirectory
-	positionFile  = "vault-data.json" // the checkpoint of Vault's data when this node became a member
-	importingFile = "importing"       // exists while raft/ belongs to an import that has not finished
+	nodeIDFile    = "node-id"         // holds the node ID; its presence shows that this server uses the subdirectory
+	positionFile  = "vault-data.json" // records the version of Vault's data at the time this node created or joined the new cluster
+	importingFile = "importing"       // marks the data in raft/ as part of an unfinished import
 )
 
-// Volume is a storage directory that may contain Vault's data. The Volume is nil if there is no storage directory. It is also nil if
-// a cluster member already stores its data at the top level of that directory. A Volume is safe for concurrent use.
+// Volume is a storage directory that may contain Vault's data. The Volume is nil if there is no storage directory, or if a
+// Strongroom member's data is already at the directory's top level. A Volume is safe for concurrent use.
 type Volume struct {
 	root    string
 	data    *vaultData // nil if Vault was never initialized here, or its files are deleted or unreadable
 	readErr error      // why Vault's files cannot be read
-	stale   bool       // Vault has used this directory since the node became a Strongroom member
+	stale   bool       // true if Vault used this directory after the node became a Strongroom member
 
 	inRoot      atomic.Bool // this server stores its data directly in root, not in the subdirectory
 	importing   atomic.Bool
@@ -48,10 +48,10 @@ type joinRefusal struct {
 	at   time.Time
 }
 
-// Open inspects root, the storage directory, and changes nothing. It returns nil if a cluster member already stores its
-// data directly in root.
+// Open inspects root, the storage directory, and changes nothing. It returns nil if this server's data is already at the top
+// level of root.
 func Open(root string) (*Volume, error) {
-	if root == "" || exists(member.Files{Dir: root}.Identity()) { // an earlier release may have stored this data next to Vault's files
+	if root == "" || exists(member.Files{Dir: root}.Identity()) { // an earlier release may have stored the member's data next to Vault's files
 		return nil, nil
 	}
 	v := &Volume{root: root}
@@ -78,7 +78,7 @@ func Open(root string) (*Volume, error) {
 	return v, nil
 }
 
-// DataDir returns the directory that holds this server's data: either root or its subdirectory. Unlike Open, it does not open or lock
+// DataDir returns the directory that holds this server's data: either root or root/strongroom. Unlike Open, it does not open or lock
 // Vault's files.
 func DataDir(root string) string {
 	if sub := filepath.Join(root, subdirectory); !exists(member.Files{Dir: root}.Identity()) && exists(filepath.Join(sub, nodeIDFile)) {
@@ -103,8 +103,8 @@ func (v *Volume) Dir() string {
 // InRoot reports whether this server keeps its data in the storage directory itself.
 func (v *Volume) InRoot() bool { return v == nil || v.inRoot.Load() }
 
-// UseSubdirectory makes this node store its data in the subdirectory. Prepare makes that choice durable. The node must not be
-// a cluster member yet.
+// UseSubdirectory makes this node store its data in the storage directory's strongroom/ subdirectory. Prepare makes that choice
+// durable. The node must not be a cluster member yet.
 func (v *Volume) UseSubdirectory() {
 	if v != nil {
 		v.inRoot.Store(false)
@@ -152,7 +152,7 @@ func (n *Notice) Err() error { return engine.Invalidf("%s", n.Text) }
 // two seconds.
 const refusalTTL = 15 * time.Second
 
-// Notice explains the state of Vault's data, for a node that is not running as a cluster member. It returns nil if the directory has
+// Notice explains the state of Vault's data on a node that is not running as a cluster member. It returns nil if the directory has
 // no Vault data.
 func (v *Volume) Notice() *Notice {
 	if !v.hasVaultData() {
@@ -178,8 +178,8 @@ func (v *Volume) Notice() *Notice {
 		"When every node runs Strongroom, run \"vault operator import -in-place\" on one node, with Vault's %s keys.", v.root, v.data.storage, v.data.keyType())}
 }
 
-// CheckJoin returns an error if this node has Vault data that the inviting cluster did not import. If the node joined, its Vault data
-// would not be served. The origin argument identifies the data that the cluster imported.
+// CheckJoin returns an error if this node has Vault data that the inviting cluster did not import. If the node were to join, its
+// Vault data would not be served. The origin argument identifies the data that the cluster imported.
 func (v *Volume) CheckJoin(origin *member.Origin) error {
 	var text string
 	switch {

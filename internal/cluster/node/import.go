@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/plain"
 )
 
-// Import imports the content of r, which is either a Vault or OpenBao snapshot, or an export file. The keys argument holds the keys that
+// Import imports the content of r, which is a snapshot (from Vault or OpenBao) or an export file. The keys argument holds the keys that
 // decrypt a snapshot. The token argument is the caller's token. The whole input is received and checked before any data is changed.
 func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, keys foreign.Credentials, o migrate.Options) (*takeover.Report, error) {
 	if err := s.checkMembersCanMerge(ctx); err != nil {
@@ -37,9 +37,9 @@ func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, to
 	return report, lost(asRequestError(err))
 }
 
-// checkMembersCanMerge returns an error if a member runs a release without atomic imports. That member would halt at the Raft entry that commits
-// the import. Members that are down cannot be checked. If an unchecked member runs such a release, it halts at that entry until
-// it is upgraded.
+// checkMembersCanMerge returns an error if a member runs a release that does not support atomic imports. That member would halt at
+// the Raft entry that commits the import. Members that are down cannot be checked. If an unchecked member runs such a release, it
+// halts at that entry until it is upgraded.
 func (s *Snapshots) checkMembersCanMerge(ctx context.Context) error {
 	m := s.node.Member()
 	for _, peer := range m.Others() {
@@ -50,8 +50,8 @@ func (s *Snapshots) checkMembersCanMerge(ctx context.Context) error {
 	return nil
 }
 
-// asRequestError converts err to an invalid-request error if the uploaded file or its keys caused it. It returns other errors
-// unchanged.
+// asRequestError converts err to an invalid-request error if the cause is the uploaded file, its seal or the unseal keys.
+// Other errors are returned unchanged.
 func asRequestError(err error) error {
 	for _, target := range []error{plain.ErrDamaged, foreign.ErrDamaged, foreign.ErrKeys, foreign.ErrSeal} {
 		if errors.Is(err, target) {

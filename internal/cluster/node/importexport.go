@@ -20,7 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
-// importExport imports the export in r. The temporary copy on disk is encrypted by this cluster's barrier.
+// importExport reads an export file from r and imports it. The temporary copy on disk is encrypted by this cluster's barrier.
 func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Reader, callerToken string, o migrate.Options) (*takeover.Report, error) {
 	m, err := s.leading(ctx)
 	if err != nil {

@@ -22,21 +22,22 @@ func isPermanentRootToken(ctx context.Context, store storage.Store, rawToken str
 		return false, err
 	}
 	t, err := tokens.Lookup(ctx, storage.Begin(store), rawToken, anyMount{})
-	if errors.Is(err, token.ErrInvalid) { // this request consumed the token's last use
+	if errors.Is(err, token.ErrInvalid) { // the token had a use limit, and this request used it up
 		return false, nil
 	}
 	return err == nil && t.Root() && t.Expires == 0 && t.Uses == 0, err
 }
 
-// anyMount reports that every mount exists. This is safe because the token's mount was checked when the request was authorized.
+// anyMount makes a token lookup skip the check that the token's auth mount exists. This is safe because that check already ran when
+// the request was authorized.
 type anyMount struct{}
 
 // Has implements token.Mounts.
 func (anyMount) Has(string) bool { return true }
 
 // addRootToken writes the exported records to w, together with the records of the root token rawToken. The output has the format that
-// Store.Restore reads. One restore then stores the export and the token atomically, so a crash cannot lock out the operator who runs the
-// import.
+// Store.Restore reads. A single restore can therefore store the export and the token atomically, so a crash cannot lock out the
+// operator who runs the import.
 func addRootToken(ctx context.Context, m *member.Member, export migrate.Records, rawToken string, w io.Writer) error {
 	added := storage.NewMem()
 	err := export(func(key string, value []byte) error {

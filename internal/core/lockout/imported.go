@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importedKey is the storage key of the imported lockouts. They stay there after the import, until the active node loads them.
+// importedKey is the storage key of the imported lockouts. They stay in storage until the active node loads them.
 const importedKey = "core/imported-lockouts"
 
 // Lock is a user lockout imported from another server.

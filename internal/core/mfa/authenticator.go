@@ -17,8 +17,8 @@ import (
 type Setup struct {
 	Secret string // base32, from ProposeSecret
 	Code   string // the code that the new app generates from Secret
-	// CurrentCode is a code from the user's existing app for CurrentMethod. When the user replaces an app, CurrentMethod is
-	// ignored, and the code must come from the app being replaced.
+	// CurrentCode is a code from the user's existing app, and CurrentMethod is the ID of that app's MFA method. When the user
+	// replaces an app, CurrentMethod is ignored, and the code must come from the app being replaced.
 	CurrentMethod, CurrentCode string
 	LoggedIn                   time.Time // when the caller's token was issued
 }

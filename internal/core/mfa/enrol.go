@@ -23,8 +23,8 @@ var (
 
 // mayEnrol is the only function that decides who may add a factor (ADR 29). It returns nil, a denial, or a storage error.
 //
-// A password can be stolen. The password alone therefore lets a user add a factor only if the user has none yet. This rule considers
-// every factor that the user has. It must not depend on which enforcements exist or apply to this login.
+// A password can be stolen. The password alone is therefore enough only for adding a user's first factor. This rule considers
+// every factor that the user has. It must not depend on which enforcements exist, or on which ones apply to this login.
 func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) error {
 	if requester.admin {
 		return nil
@@ -49,18 +49,18 @@ func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) erro
 }
 
 // enrol stores a factor after a new secret or passkey has been added to it. It calls mayEnrol in the transaction that stores the
-// factor, so the check sees the user's current factors. An enrolment can therefore still fail here, if the user has added
-// a first factor since the enrolment started.
+// factor, so the check sees the user's current factors. If the user had no factor when this enrolment started but has one now,
+// the check can reject the enrolment.
 func (p Person) enrol(ctx context.Context, f *factor, requester enroller) error {
 	if err := p.mayEnrol(ctx, f.method, requester); err != nil {
 		return err
 	}
-	p.Tx.MarkEssential() // a new factor is worth a backup, even if the request is a login
+	p.Tx.MarkEssential() // logins do not normally trigger a backup, but a new factor should
 	return f.save(p.Tx)
 }
 
-// mayBeginEnrolment checks whether the user of a pending login could enrol in m. It assumes that the user will also verify an
-// existing factor.
+// mayBeginEnrolment checks whether the user of a pending login could enrol in m. It assumes that a user who already has
+// a factor will also verify that factor.
 func (p Person) mayBeginEnrolment(ctx context.Context, m Method, constraints ...Constraint) error {
 	return p.mayEnrol(ctx, m, enroller{login: true, constraints: constraints, proved: true})
 }

@@ -16,8 +16,8 @@ type Login struct {
 	Caller         *identity.Caller // nil if the auth method does not identify callers
 }
 
-// appliesTo reports whether e lists the login's accessor, auth method type or entity, or one of its groups. An entity that e lists
-// also matches if it has been merged into the login's entity.
+// appliesTo reports whether e lists the login's accessor, auth method type or entity, or one of its groups. It also returns true if
+// a listed entity has been merged into the login's entity.
 func (e *Enforcement) appliesTo(l Login) bool {
 	if slices.Contains(e.Accessors, l.Accessor) || slices.Contains(e.Types, l.Type) {
 		return true
@@ -27,7 +27,7 @@ func (e *Enforcement) appliesTo(l Login) bool {
 		slices.ContainsFunc(l.Caller.Groups, func(g *identity.Group) bool { return slices.Contains(e.Groups, g.ID) }))
 }
 
-// Constraint is a requirement that a login must pass MFA. The user satisfies the constraint by passing any one of the options.
+// Constraint requires a login to pass MFA. The user satisfies the constraint by passing any one of the options.
 type Constraint struct {
 	Name, Namespace string   // name and namespace of the enforcement
 	Options         []Option // options that the user can use come first
@@ -40,8 +40,8 @@ type Option struct {
 	CanEnrol bool // the user can enrol in the method during this login
 }
 
-// existingFactor names the constraint that requires the user to pass an existing factor before enrolling a new one. This name
-// contains a space, so it cannot collide with an enforcement's name.
+// existingFactor names the constraint that requires the user to authenticate with an existing factor before enrolling a new one.
+// This name contains a space, so it cannot collide with an enforcement's name.
 const existingFactor = "existing factor"
 
 func (n Constraint) option(method string) *Option {
@@ -91,15 +91,15 @@ func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []st
 			if err != nil {
 				return nil, err
 			}
-			constraints = append(constraints, n) // a constraint without options can never be satisfied
+			constraints = append(constraints, n) // keep n even if it offers no MFA method: the login then cannot satisfy it
 		}
 	}
 	slices.SortStableFunc(constraints, func(a, b Constraint) int { return trueFirst(a.enrolled(), b.enrolled()) })
 	if slices.ContainsFunc(constraints, Constraint.enrolled) || !slices.ContainsFunc(constraints, Constraint.canEnrol) {
 		return constraints, nil
 	}
-	// The user has to enrol a new factor. If the user already has a factor, mayEnrol requires proof of it, even if no enforcement uses
-	// that factor. Add a constraint, so that clients prompt for the existing factor.
+	// The user has to enrol a new factor. If the user already has a factor, mayEnrol requires the user to verify that factor, even
+	// if no enforcement uses it. Add a constraint, so that clients prompt for the existing factor.
 	enrolled, err := Person{tx, namespaces, l.Caller.Entity}.EnrolledMethods(ctx)
 	if err != nil || len(enrolled) == 0 {
 		return constraints, err
@@ -151,7 +151,7 @@ func (g *Guard) Check(ctx context.Context, p Person, constraints []Constraint, c
 		if slices.ContainsFunc(n.Options, func(o Option) bool { return passed[o.ID] }) {
 			continue
 		}
-		// Constraints that an existing factor can satisfy are sorted first, so they are verified before any enrolment completes.
+		// The list starts with the constraints that an existing factor can satisfy, so they are verified before any enrolment completes.
 		requester := enroller{login: true, constraints: constraints, proved: len(passed) > 0}
 		id, err := satisfy(n, codes, func(m Method, code string) error {
 			if m.Passkeys != nil {
@@ -167,8 +167,8 @@ func (g *Guard) Check(ctx context.Context, p Person, constraints []Constraint, c
 	return nil
 }
 
-// satisfy calls verify for each of n's options for which the client sent a code. It returns the ID of the first option whose code is
-// accepted. If no code is accepted, it returns the first denial.
+// satisfy calls verify for each option in n, skipping options that the client sent no code for. It returns the ID of the first option
+// whose code is accepted. If no code is accepted, it returns the first denial.
 func satisfy(n Constraint, codes Codes, verify func(m Method, code string) error) (string, error) {
 	var denial error
 	for _, o := range n.Options {

@@ -96,7 +96,7 @@ func (m *Method) Put(tx *storage.Tx) error {
 	return storage.PutJSON(namespaceView(tx, m.Namespace), totpMethodPrefix+m.ID, m.TOTP)
 }
 
-// DeleteMethod deletes a method. Many users may have a secret for the method, so a background task deletes the secrets. That task
+// DeleteMethod deletes a method. A background task deletes the users' secrets for the method, because there may be many. That task
 // starts immediately. The req argument must be a request to the identity/ mount.
 func DeleteMethod(req *engine.Request, id string) {
 	req.Storage.Delete(totpMethodPrefix + id)

@@ -45,9 +45,9 @@ func (p Person) ListPasskeys(ctx context.Context) ([]OwnedPasskey, error) {
 	return all, err
 }
 
-// AddPasskey adds a passkey with the given name for a signed-in user. The browser first uses an existing passkey, then creates the
-// new one. The response argument is the browser's response to the last challenge, or "" in the first call. AddPasskey returns the
-// next challenge, or nil once the passkey is stored.
+// AddPasskey adds a passkey with the given name for a signed-in user. The browser first authenticates with an existing passkey, then
+// creates the new one. The response argument is the browser's response to the last challenge, or "" in the first call. AddPasskey
+// returns the next challenge, or nil once the passkey is stored.
 func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, name string) (*passkey.Options, error) {
 	if len(name) > 64 || strings.ContainsFunc(name, unicode.IsControl) {
 		return nil, engine.Invalidf("the name of a passkey must be at most 64 bytes, without line breaks or other control characters")
@@ -73,11 +73,12 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, na
 		return p.issueAddChallenge(f, true)
 	}
 	f.ring.Keys[len(f.ring.Keys)-1].Name = name
-	// proved is true because the registration challenge is sent only after the caller has used an existing passkey.
+	// The caller has already used an existing passkey, because the registration challenge is sent only after that step.
 	return nil, p.enrol(ctx, f, enroller{proved: true})
 }
 
-// issueAddChallenge returns a challenge for using or creating a passkey, and stores the challenge in f.
+// issueAddChallenge returns the challenge for one step of AddPasskey: using an existing passkey, or creating the new one. It stores
+// the challenge in f.
 func (p Person) issueAddChallenge(f *factor, create bool) (*passkey.Options, error) {
 	options, challenge, err := f.newChallenge(p.Entity.Name, create)
 	if err != nil {
@@ -97,6 +98,6 @@ func (p Person) DeletePasskey(ctx context.Context, o OwnedPasskey) error {
 		return engine.Invalidf("this is your only passkey for this server: add another passkey before you delete this one, or ask an administrator to use admin-destroy")
 	}
 	f.ring.Keys = slices.DeleteFunc(f.ring.Keys, func(k passkey.Key) bool { return string(k.ID) == string(o.ID) })
-	f.ring.AddChallenge = nil // the deleted passkey may have authorized adding another passkey, so cancel that request
+	f.ring.AddChallenge = nil // the deleted passkey may have authorized adding another passkey, so cancel any pending addition
 	return f.save(p.Tx)
 }

@@ -47,8 +47,8 @@ func (p Person) passkeys(ctx context.Context, m Method) (*factor, error) {
 	return cmp.Or(f, &factor{method: m, owner: p.Entity.ID, ring: new(keyring)}), err
 }
 
-// newChallenge returns a challenge to use one of f's passkeys, or to create a passkey. The name argument is the account name that the
-// user's device shows.
+// newChallenge returns a challenge for authenticating with one of f's passkeys, or for creating a passkey. The name argument is the
+// account name that the user's device shows.
 func (f *factor) newChallenge(name string, create bool) (*passkey.Options, *passkey.Challenge, error) {
 	user := passkey.User{ID: f.owner, Name: name, Keys: f.ring.Keys}
 	switch {

@@ -21,8 +21,8 @@ type Person struct {
 // factor is a user's enrolment in one MFA method: a TOTP secret or a set of passkeys.
 type factor struct {
 	method Method
-	// owner is the ID of the entity that enrolled. The record is stored under this ID. A merge keeps this ID, because the user's
-	// device stores the ID with each passkey and returns it whenever the passkey is used.
+	// owner is the ID of the entity that enrolled. The factor is stored under this ID. The user's device stores the ID with
+	// each passkey and returns it whenever the passkey is used. For that reason, owner does not change when entities are merged.
 	owner string
 
 	// One of these is set, depending on the method's type.
@@ -58,7 +58,7 @@ func (f *factor) save(tx *storage.Tx) error {
 	return storage.PutJSON(namespaceView(tx, f.method.Namespace), factorKey(f.method, f.owner), record)
 }
 
-// ids returns the entity's ID and the IDs of the entities merged into it, in order of precedence.
+// ids returns the entity's ID, then the IDs of the entities merged into it. The factor of an earlier ID takes precedence.
 func (p Person) ids() []string { return append([]string{p.Entity.ID}, p.Entity.Merged...) }
 
 // mergedFlag returns a pointer to the factor's Merged flag. An entity merge sets the flag on each factor that it keeps.
@@ -69,9 +69,9 @@ func (f *factor) mergedFlag() *bool {
 	return &f.secret.Merged
 }
 
-// factor returns the user's factor for m, or nil. If another entity was merged into the user's entity, that entity's factor is valid
-// only if the factor's Merged flag is set. Earlier releases left unflagged factors in storage, even after an administrator had reset
-// the user's factors.
+// factor returns the user's factor for m, or nil. A factor inherited through an entity merge is valid
+// only if its Merged flag is set. The flag is needed because earlier releases left a merged entity's factor in storage, even
+// after an administrator had reset the user's factors.
 func (p Person) factor(ctx context.Context, m Method) (*factor, error) {
 	for _, id := range p.ids() {
 		if f, err := loadFactor(ctx, p.Tx, m, id); err != nil || f != nil && (id == p.Entity.ID || *f.mergedFlag()) {
@@ -125,8 +125,8 @@ func (p Person) Reset(methods ...Method) {
 	}
 }
 
-// MergeFactors handles the factors of the entities that this transaction merges into p. The resulting entity can keep only one factor
-// per MFA method. If several entities have a factor for the same method, MergeFactors rejects the merge. If force is set,
+// MergeFactors decides which factors to keep when this transaction merges other entities into p. The resulting entity can keep only
+// one factor per MFA method. If several entities have a factor for the same method, MergeFactors rejects the merge. If force is set,
 // MergeFactors instead keeps the first factor that it finds, looking at p before the other entities.
 func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force bool) error {
 	methods, err := Methods(ctx, p.Tx, p.Namespaces...)
@@ -166,7 +166,7 @@ func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force
 }
 
 // CheckAliasMove checks whether an alias may move from p to another entity. It rejects the move if p has a second factor and the
-// other entity has none. That move would make the alias's password alone enough to enrol a new factor.
+// other entity has none. After such a move, anyone with the alias's password could enrol a new factor.
 func (p Person) CheckAliasMove(ctx context.Context, to *identity.Entity) error {
 	sourceMethods, err := p.EnrolledMethods(ctx)
 	if err != nil || len(sourceMethods) == 0 {

@@ -158,7 +158,7 @@ func (m *TOTPConfig) secretRecord(key string) *secret {
 
 // match returns the time step of the given code, or 0 if the code is not valid at the given time.
 func (s *secret) match(code string, now time.Time) int64 {
-	code = strings.Join(strings.Fields(code), "") // apps show the digits in groups
+	code = strings.Join(strings.Fields(code), "") // remove spaces: authenticator apps show the digits in groups
 	matched := int64(0)
 	current := now.Unix() / s.Period
 	for step := current - s.Skew; step <= current+s.Skew; step++ {

@@ -72,8 +72,8 @@ func NewKeyCache() *KeyCache { return &KeyCache{storage.NewCache[*Key](256)} }
 
 const keyPrefix = "oidc/key/"
 
-// Load returns the named key of namespace ns, or nil if it does not exist. The v argument is the namespace's storage. Until the
-// default key is first stored, Load returns it without key pairs.
+// Load returns the named key of namespace ns, or nil if it does not exist. The v argument is the namespace's storage. If the name is
+// DefaultKey and that key has not been stored yet, Load returns a key that has no key pairs.
 func (k *KeyCache) Load(ctx context.Context, v storage.View, ns, name string) (*Key, error) {
 	key, _, err := k.cache.Get(ctx, v, keyPrefix+name, ns+"/"+name, decodeKey)
 	if err == nil && key == nil && name == DefaultKey {
@@ -151,7 +151,7 @@ func generatePrivateKey(algorithm string) (crypto.Signer, error) {
 	return rsa.GenerateKey(rand.Reader, 2048)
 }
 
-// Rotated returns a copy of k in which k.Next is the signing pair. The given pair becomes the Next pair of the copy. The
+// Rotated returns a copy of k in which k.Next is the signing pair. The copy's Next field is set to next. The
 // public key of the retired pair stays published for verificationTTL.
 func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (*Key, error) {
 	r := *k

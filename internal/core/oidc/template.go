@@ -14,15 +14,15 @@ import (
 const maxTemplateSize = 32 << 10 // bytes
 
 // Template defines the claims that a token has in addition to the standard ones
-// (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token). The template is parsed once as JSON, after each
-// parameter has been replaced with a placeholder string. Values are filled in after parsing, so a caller cannot inject claims through
+// (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token). Parameters are replaced with placeholder strings,
+// and the result is parsed once, as JSON. Values are filled in after parsing, so a caller cannot inject claims through
 // a crafted name.
 type Template struct{ claims map[string]any }
 
 // paramFunc computes the value of a template parameter.
 type paramFunc func(c *identity.Caller, now time.Time) any
 
-// paramMarker is the prefix of the JSON strings that represent parameters.
+// paramMarker is the prefix of the placeholder strings that replace a template's parameters.
 const paramMarker = "\x00"
 
 // ReservedClaims returns the claims that a template may not set.
@@ -90,7 +90,7 @@ func markParameters(text string) (string, error) {
 	}
 }
 
-// compile replaces each marked string in node with its paramFunc.
+// compile walks node and replaces each string that starts with paramMarker with that parameter's paramFunc.
 func compile(node any) (any, error) {
 	switch n := node.(type) {
 	case string:
@@ -232,8 +232,8 @@ func groupsParam(get func(*identity.Group) string) paramFunc {
 	}
 }
 
-// metadataParam returns the function for a metadata parameter. The name "<field>" yields the whole map, and "<field>.<key>" yields
-// one value. For any other name, metadataParam returns nil.
+// metadataParam returns the function that computes a metadata parameter's value. The name "<field>" yields the whole map, and
+// "<field>.<key>" yields one value. For any other name, metadataParam returns nil.
 func metadataParam(name, field string, get func(*identity.Caller) map[string]string) paramFunc {
 	if name == field {
 		return func(c *identity.Caller, _ time.Time) any {

@@ -48,7 +48,7 @@ func listFiles(t *testing.T, dir string) (all []string) {
 	return all
 }
 
-// All files change atomically through one link, and no old file remains.
+// All files change atomically when the ..data symlink is replaced, and no old file remains.
 func TestReplace(t *testing.T) {
 	dir := t.TempDir()
 	file := func(name, text string, mode os.FileMode) volume.File {

@@ -27,7 +27,7 @@ func FromAttributes(attributes map[string]string) (kube.BoundPod, error) {
 	return p, nil
 }
 
-// TokenStore holds the service account tokens that came with the latest request to mount a pod's volume.
+// TokenStore holds the service account tokens from the latest mount request for a pod's volume.
 type TokenStore struct {
 	mu     sync.Mutex
 	tokens map[string]string // by audience

@@ -41,7 +41,7 @@ type Options struct {
 	Defaults   volume.Spec
 	Version    string       // version of this binary
 	Kube       *kube.Client // creates service account tokens; if nil, the driver must send them
-	MaxVolumes int          // maximum number of volumes that stay logged in; leases of any other volumes are not renewed
+	MaxVolumes int          // maximum number of volumes that stay logged in; volumes over this limit do not renew their leases
 	Versioner  *Versioner
 	Logger     hclog.Logger
 }

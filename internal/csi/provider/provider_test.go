@@ -36,7 +36,7 @@ type testEnv struct {
 	provider *Provider
 	driver   v1alpha1.CSIDriverProviderClient
 	root     *api.Client
-	token    string // the attribute with the pod's tokens
+	token    string // value of the volume attribute csi.storage.k8s.io/serviceAccount.tokens
 }
 
 func (w *testEnv) write(t testing.TB, path string, body map[string]any) {
@@ -153,7 +153,7 @@ const objects = `
 - {objectName: key, secretPath: pki/issue/web, secretKey: private_key, method: PUT, secretArgs: {common_name: app.test}}
 `
 
-// TestProvider calls a provider through its socket, with the driver's own client.
+// TestProvider calls a provider through its socket, using the Secrets Store CSI Driver's gRPC client.
 func TestProvider(t *testing.T) {
 	w := newTestEnv(t)
 	t.Run("follows", func(t *testing.T) { testFollows(t, w) })

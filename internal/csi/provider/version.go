@@ -38,7 +38,7 @@ func (s *Versioner) version(ctx context.Context, f volume.File) string {
 }
 
 // loadKey returns the key. If the Secret is unavailable, loadKey generates a key that only this process uses. The only drawback
-// is that the driver then rewrites the files when the provider restarts.
+// is that a provider restart then changes the versions, so the CSI driver rewrites the files.
 func (s *Versioner) loadKey(ctx context.Context) []byte {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -5,7 +5,7 @@ import "testing"
 func TestFilePermission(t *testing.T) {
 	for value, want := range map[string]Mode{
 		`256`: 0o400, `420`: 0o644, `0400`: 0o400, `0o440`: 0o440, `"0440"`: 0o440, `"600"`: 0o600,
-		`400`: 0o400, `440`: 0o440, `600`: 0o600, // parsed as octal; as decimal, 400 would be 0620, 440 would be 0670, and 600 invalid
+		`400`: 0o400, `440`: 0o440, `600`: 0o600, // parsed as octal; decimal parsing would give 0o620, 0o670 and an invalid mode
 	} {
 		s, _, err := ParseClass(map[string]string{roleName: "app", objects: `[{"secretPath": "a", "filePermission": ` + value + `}]`}, Spec{})
 		if err != nil || s.Objects[0].Mode != want {

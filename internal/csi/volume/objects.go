@@ -53,7 +53,7 @@ func checkField(field string, value any) (warning string, err error) {
 	}
 	if field == "objectVersion" {
 		// Vault's provider ignores objectVersion, so existing pods get the latest version. Honouring the field would switch those pods
-		// to an old password.
+		// to an old version of the secret.
 		if version := fmt.Sprint(value); value != nil && !slices.Contains([]string{"", "0", "latest"}, version) {
 			return fmt.Sprintf("objectVersion is ignored: to read a specific version of the secret, add ?version=%s to secretPath", version), nil
 		}

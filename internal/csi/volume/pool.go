@@ -26,12 +26,12 @@ type connections struct {
 	http.RoundTripper
 }
 
-// maxConcurrentFills limits how many volumes may read their first secrets from the same server at a time. A higher limit would
-// use more memory, and the volumes would not be ready any sooner.
+// maxConcurrentFills limits how many volumes at a time may do their initial read of secrets from the same server. A higher limit
+// would use more memory, and the volumes would not be ready any sooner.
 const maxConcurrentFills = 32
 
 // AcquireSlot waits until fewer than maxConcurrentFills volumes are reading their first secrets from the server. The caller must
-// call done when its own volume has read them.
+// call done when its volume has finished reading.
 func (s *Spec) AcquireSlot(ctx context.Context) (done func(), err error) {
 	select {
 	case s.slots <- struct{}{}:
@@ -69,7 +69,7 @@ func (p *Pool) Join(s *Spec) error {
 	return nil
 }
 
-// certStampOf returns a string that changes when one of the certificate files of s changes.
+// certStampOf returns a string that changes when any certificate file configured in s changes.
 func certStampOf(s config.Server) string {
 	files := []string{s.CACert, s.ClientCert, s.ClientKey}
 	if s.CAPath != "" {

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 )
 
-// Once a server has maxConcurrentFills volumes reading from it, its next volume waits. Volumes for other servers do not wait.
+// Once maxConcurrentFills volumes are reading from a server, the next volume for that server waits. Volumes for other servers do not wait.
 func TestTurn(t *testing.T) {
 	pool := new(Pool)
 	join := func(address string) *Spec {

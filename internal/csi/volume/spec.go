@@ -40,7 +40,7 @@ type Object struct {
 	Mode     Mode           `json:"filePermission"`
 }
 
-// DefaultMode is the mode of a file without filePermission.
+// DefaultMode is the file mode to use if neither an object's filePermission nor Spec.Mode is set.
 const DefaultMode = 0o644
 
 // Mode holds a file's permission bits. In JSON, it is a number or a string of octal digits. See settings.ParseMode.
@@ -80,7 +80,7 @@ func serverParameters(s *config.Server) map[string]*string {
 
 const skipVerify = "vaultSkipTLSVerify"
 
-// ParseClass parses the parameters of a SecretProviderClass. Unset parameters are taken from defaults. It also returns warnings
+// ParseClass parses the parameters of a SecretProviderClass. It takes unset parameters from defaults. It also returns warnings
 // for the user.
 func ParseClass(parameters map[string]string, defaults Spec) (s Spec, warnings []string, err error) {
 	s = defaults
@@ -129,8 +129,8 @@ func ParseInline(attributes map[string]string, defaults Spec) (Spec, error) {
 	if len(unrecognized) > 0 {
 		return s, errors.New(unrecognized[0] + fmt.Sprintf(": the supported parameters are %s, %s, %s, %s and %s", roleName, secretPath, objects, authMount, namespace))
 	}
-	// In an inline volume, unknown fields are errors. Only manifests written for Vault need them ignored, and those
-	// manifests do not use this driver.
+	// In an inline volume, unknown fields are errors. Ignoring them would help only manifests written for Vault, which do not use
+	// this driver.
 	ignored, err := s.parseCommon(attributes)
 	if err == nil && len(ignored) > 0 {
 		err = errors.New(ignored[0])

@@ -45,7 +45,7 @@ type Options struct {
 	Interval    time.Duration // how often secrets without a lease are reread
 }
 
-// Open logs in and starts reading the volume's secrets in the background. The caller must call Close.
+// Open starts goroutines that log in and read the volume's secrets. The caller must call Close.
 func Open(spec Spec, token TokenFunc, o Options, logger hclog.Logger) (*Volume, error) {
 	c := &config.Config{
 		Server: spec.Server,
@@ -78,7 +78,7 @@ func Open(spec Spec, token TokenFunc, o Options, logger hclog.Logger) (*Volume, 
 		o := &spec.Objects[i]
 		requests = append(requests, render.Request{Path: o.Path, Write: o.isWrite(), Body: o.Args})
 	}
-	v.running.Go(func() { _ = v.session.Run(volumeCtx) }) // Run fails only with exit_on_err, which is not set
+	v.running.Go(func() { _ = v.session.Run(volumeCtx) }) // Run cannot fail, because exit_on_err is not set
 	v.subscription = v.store.Subscribe(requests)
 	if o.WatchEvents {
 		v.running.Go(func() { v.store.WatchEvents(volumeCtx) })

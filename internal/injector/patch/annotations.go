@@ -92,7 +92,7 @@ func (n *annotationSet) getList(name string) (values []string) {
 	return values
 }
 
-// withPrefix returns the values of the annotations whose names start with family + "-". The map's keys are the rest of each name.
+// withPrefix returns the values of the annotations whose names start with family + "-". Each map key is a name without that prefix.
 func (n *annotationSet) withPrefix(family string) map[string]string {
 	values := map[string]string{}
 	for key, value := range n.explicit {

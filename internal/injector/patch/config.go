@@ -54,8 +54,8 @@ func (d *builder) configs() (initConfig, sidecarConfig object) {
 	return initConfig, sidecarConfig
 }
 
-// cache returns the block for the persistent cache, or nil. With this cache, the sidecar takes over the init container's token
-// and leases. The token and leases also survive a restart of the sidecar.
+// cache returns the block for the persistent cache, or nil if that cache is off. With this cache, the sidecar takes over the init
+// container's token and leases. The token and leases also survive a restart of the sidecar.
 func (d *builder) cache() object {
 	const annotation = "agent-cache-exit-on-err"
 	n := d.annotations
@@ -120,7 +120,7 @@ func (d *builder) method() object {
 	return method
 }
 
-// encode returns c as JSON. It also validates c, merged with the settings in connection. An invalid configuration thus fails
+// encode returns c as JSON. It also merges connection into a copy of c and validates the result. An invalid configuration thus fails
 // during pod admission, before the agent starts.
 func (d *builder) encode(c, connection object) string {
 	text, err := json.Marshal(c)

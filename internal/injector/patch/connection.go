@@ -55,7 +55,7 @@ func (d *builder) connection() (config object, variables []object) {
 	}
 	parseInt := func(text string) (int, error) { return strconv.Atoi(text) }
 	if n.get("client-max-retries") != "" {
-		// VAULT_MAX_RETRIES cannot turn retries off: the agent treats 0 as its default, and the client library rejects -1.
+		// VAULT_MAX_RETRIES cannot turn retries off: 0 selects the agent's default number of retries, and the client library rejects -1.
 		if retries := parseAnnotation(n, "client-max-retries", parseInt, "a number"); retries > 0 {
 			set("VAULT_MAX_RETRIES", strconv.Itoa(retries))
 		} else {

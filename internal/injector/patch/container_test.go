@@ -59,7 +59,7 @@ func TestRevokeScript(t *testing.T) {
 	} {
 		pod, _ := inject(t, cluster(false), annotations{"agent-revoke-on-shutdown": "true", "agent-inject-token": test.shared})
 		dir := t.TempDir()
-		// The revocation fails, as it does for a token that has expired.
+		// This fake vault fails the revocation, as the real one does for an expired token.
 		vault := "#!/bin/sh\nif test $1 = token; then printf %s $VAULT_TOKEN; exit 2; fi\n" + test.agent
 		for name, text := range map[string]string{"vault": vault, ".vault-token": "init"} {
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o700); err != nil {

@@ -14,14 +14,14 @@ import (
 // documented is a test case for one annotation that Vault's injector documents.
 type documented struct {
 	name         string
-	value, shows string      // an example value, and text that the pod or agent configuration must then contain (or lack, after a "!")
+	value, shows string      // an example value, and the text it must add to the pod or agent configuration ("!text": must remove)
 	fallback     string      // the default in Vault's injector; empty if there is none
 	needs        annotations // other annotations that this annotation needs in order to take effect
 }
 
 // documentedAnnotations lists the annotations that are documented for Vault 1.21 at
-// https://developer.hashicorp.com/vault/docs/platform/k8s/injector/annotations. It adds two annotations that the page omits. The
-// annotations agent-inject and agent-inject-status are tested in TestUntouched instead.
+// https://developer.hashicorp.com/vault/docs/platform/k8s/injector/annotations. The list also has two annotations that the page omits.
+// The annotations agent-inject and agent-inject-status are tested in TestUntouched instead.
 func documentedAnnotations() []documented {
 	cache, template := annotations{"agent-cache-enable": "true"}, annotations{"agent-inject-template-DB": "text"}
 	return []documented{
@@ -107,7 +107,7 @@ func documentedAnnotations() []documented {
 	}
 }
 
-// omitted is the value of an annotation that a test leaves out.
+// omitted is a sentinel value: an annotation with this value is not set on the pod.
 const omitted = "\x00"
 
 // describe returns the pod's spec as JSON, followed by the configuration of each agent.

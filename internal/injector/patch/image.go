@@ -3,7 +3,7 @@ package patch
 import "regexp"
 
 // foreignImage matches the images of Vault and OpenBao. The Helm chart checks images in the same way. A private repository named
-// "vault" may hold Strongroom's image, so that name matches only if the tag looks like a Vault version.
+// "vault" may hold Strongroom's image, so such a repository matches only if the tag looks like a Vault version.
 var foreignImage = regexp.MustCompile(`^(` +
 	`(.*/)?[^/:]*(openbao|vault-(enterprise|k8s|csi-provider))[^/:@]*(:[^/@]*)?` + // matches by image name
 	`|(.*[-_/])?(hashicorp|bitnami|chainguard)[a-z]*[-_/]vault(-fips)?(:[^/@]*)?` + // matches by vendor

@@ -34,8 +34,8 @@ func patchContainer(c object, text string) ([]byte, error) {
 	return patched, err
 }
 
-// runsScript reports whether a container passes a script to a shell. In that case command ends with a flag such as -c, and the
-// first element of args is the script.
+// runsScript reports whether a container passes a script to a shell. If so, the container's command field ends with a flag such as
+// -c, and the first element of args is the script.
 func runsScript(container []byte) bool {
 	var c struct{ Command, Args []string }
 	if json.Unmarshal(container, &c) != nil || len(c.Command) == 0 || len(c.Args) == 0 {

@@ -11,11 +11,11 @@ import (
 
 // Cluster holds the settings that apply to all pods.
 type Cluster struct {
-	Defaults map[string]string // default annotations, keyed by name without the prefix; see [Defaults]
+	Defaults map[string]string // default annotations, keyed by name without "vault.hashicorp.com/"; see [Defaults]
 	Native   bool              // true if every kubelet supports native sidecars
-	CA       []byte            // default CA for agents, as PEM; if empty, they use the system's CAs
+	CA       []byte            // default CA for agents, as PEM; if empty, agents use the system's CAs
 
-	SkipImageCheck bool // accept an agent image even if its name suggests Vault or OpenBao
+	SkipImageCheck bool // accept an agent image even if its name looks like that of a Vault or OpenBao image
 }
 
 // Change describes how the injector modifies a pod.
@@ -130,8 +130,8 @@ func warnOfMissingContainer(n *annotationSet, init, onlyInit bool) {
 	}
 }
 
-// shareProcesses sets shareProcessNamespace. If the pod sets that field to false, it isolates its containers on purpose, so the
-// annotation cannot override the field.
+// shareProcesses sets shareProcessNamespace. A pod that sets the field to false isolates its containers on purpose, so the
+// annotation cannot override that value.
 func shareProcesses(n *annotationSet, p *pod) []operation {
 	const annotation = "agent-share-process-namespace"
 	if n.get(annotation) == "" {

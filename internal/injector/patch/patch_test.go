@@ -187,7 +187,7 @@ func TestConfig(t *testing.T) {
 	for _, test := range []struct {
 		name     string
 		a        annotations
-		has, not []string // strings that the sidecar's configuration must and must not contain
+		has, not []string // strings that the sidecar's configuration must contain (has) and must not contain (not)
 	}{
 		{
 			"the least", annotations{"agent-inject-secret-DB.txt": `secret/data/"db`},

@@ -5,8 +5,9 @@ import (
 	"strings"
 )
 
-// Mount paths of service account tokens. serviceAccountDir is Kubernetes' default. vaultTokenDir is for the volume set in
-// agent-service-account-token-volume-name, but only if no container of the pod mounts that volume.
+// Mount paths of service account tokens. serviceAccountDir is Kubernetes' default. The annotation
+// agent-service-account-token-volume-name names a volume. If no container of the pod mounts that volume, the agent's containers
+// mount it at vaultTokenDir.
 const (
 	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 	vaultTokenDir     = "/var/run/secrets/vault.hashicorp.com/serviceaccount"

@@ -38,7 +38,7 @@ func (a *API) authenticatorRoutes() []engine.Route {
 var errNoEntityHere = engine.Invalidf("the request's token has no entity in this namespace: log in with an auth method of this namespace")
 
 // hasEntityHere reports whether the caller has an entity in the request's namespace. The result is false if the request's
-// namespace is below the token's namespace. The caller's MFA factors belong only to the token's namespace.
+// namespace is below the token's namespace. The caller has MFA factors only in the token's namespace.
 func hasEntityHere(c *call.Call) bool { return c.Identity != nil && c.Home.Here == c.Here }
 
 func listAuthenticators(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {

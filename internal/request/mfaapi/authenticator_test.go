@@ -50,7 +50,7 @@ func TestReplaceAuthenticator(t *testing.T) {
 		s.Fails(engine.Denied, "does not allow self-enrolment", token, engine.Update, path, `{}`)
 		old.allowSelfEnrolment(true)
 		app := old.newApp(token, old.method)
-		old.signIn() // generating a new secret changes nothing
+		old.signIn() // the old secret still works after a new one is generated
 
 		s.Fails(engine.Invalid, "current_code is required", token, engine.Update, path, app.setup("", ""))
 		s.Fails(engine.Denied, "invalid", token, engine.Update, path, app.setup("", app.code(0)))
@@ -98,7 +98,7 @@ func TestFirstAuthenticator(t *testing.T) {
 			t.Error("the list lacks her app")
 		}
 		p.reset()
-		s.Fails(engine.NotFound, "", token, engine.List, authenticators, "") // the user has no authenticator app, and may not set one up
+		s.Fails(engine.NotFound, "", token, engine.List, authenticators, "") // the user has no authenticator app, and is not allowed to set one up
 		p.allowSelfEnrolment(true)
 		if enrolled() != false {
 			t.Error("the list shows a deleted app")

@@ -52,7 +52,7 @@ func TestStoredUnfinishedEnrolmentIsIgnored(t *testing.T) {
 	})
 }
 
-// After an entity merge, earlier releases left the old entity's second factor in storage and let the user enrol another. The
+// In earlier releases, an entity merge left the old entity's second factor in storage, and the user could enrol another. The
 // newer factor takes precedence, and an MFA reset deletes both factors.
 func TestStoredFactorOfAMergedEntity(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {

@@ -108,7 +108,7 @@ func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	return saveMethod(ctx, c, req, m)
 }
 
-// loadOrNewMethod loads the method that the request's method_id names. If method_id is empty, it returns a new method.
+// loadOrNewMethod returns the method that the request's method_id names, or a new method if method_id is empty.
 func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, methodType string) (*mfa.Method, error) {
 	id := req.Data.String("method_id")
 	if id == "" {
@@ -146,8 +146,8 @@ func saveMethod(ctx context.Context, c *call.Call, req *engine.Request, m *mfa.M
 // anyType is the method type for routes that accept every method.
 const anyType = ""
 
-// checkType rejects a method whose type does not match the route. Handlers rely on this check. So do ACL policies,
-// because the type is part of the request path.
+// checkType rejects a method whose type does not match the route. Handlers rely on this check. It also stops a caller
+// from bypassing an ACL policy by putting a different type in the request path.
 func checkType(m *mfa.Method, methodType string) error {
 	if methodType != anyType && m.Type() != methodType {
 		return engine.Invalidf("there is no MFA method %q of type %s: the method exists, but its type is %s, so use the paths under identity/mfa/method/%[3]s", m.ID, methodType, m.Type())

@@ -22,7 +22,7 @@ import (
 
 const login = "auth/userpass/login/ada"
 
-// person is the test user ada. It holds her authenticator app's secret, and the MFA method that every userpass login requires.
+// person is the test user ada. The struct holds her TOTP secret and the MFA method that every userpass login requires.
 type person struct {
 	t      testing.TB
 	s      *activetest.Server
@@ -202,7 +202,7 @@ func TestLessonNobodyGetsByASecondFactor(t *testing.T) {
 		p.enforce(`"auth_method_types":"login"`)
 		p.s.Fails(engine.Denied, "does not identify the user", "", engine.Update, "auth/login/login", `{"policies":"p"}`)
 
-		// The auth method is disabled while a login is pending.
+		// A pending login fails if its auth method is disabled in the meantime.
 		p.enforce(`"auth_method_types":"userpass"`)
 		id = p.beginLogin()
 		p.s.Must(p.s.Root, engine.Delete, "sys/auth/userpass", "")
@@ -255,13 +255,13 @@ func TestEnforcementHoldsBelow(t *testing.T) {
 			t.Fatalf("a login in a namespace below: %+v", resp)
 		}
 		_, err := p.s.In("team", "", engine.Update, "sys/mfa/validate", `{"mfa_request_id":"`+resp.MFA.RequestID+`","mfa_payload":{"`+p.method+`":"`+p.code(0)+`"}}`)
-		if err == nil || !strings.Contains(err.Error(), "no secret") { // ada in that namespace is a different entity
+		if err == nil || !strings.Contains(err.Error(), "no secret") { // in namespace "team", user ada is a different entity
 			t.Errorf("with the code of another: %v", err)
 		}
 	})
 }
 
-// Users can generate their own TOTP secret, but the request never replaces an existing secret.
+// Users can generate their own TOTP secret, but doing so never replaces an existing secret.
 func TestGenerateOwn(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		resp, err := p.loginWithHeader(p.method + ":" + p.code(0))

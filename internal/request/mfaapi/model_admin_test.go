@@ -6,8 +6,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// This file has the administrator's actions in TestModel. A user's factors are reset by admin-destroy, or by deleting a method, an
-// entity or an alias.
+// This file defines the actions that TestModel performs as an administrator. A user's factors are reset by admin-destroy, or by
+// deleting a method, an entity or an alias.
 
 const modelPeriod = 10 // seconds
 

@@ -21,7 +21,7 @@ type credential struct {
 	method  *method
 	secret  string
 	devices []*passkeytest.Device
-	created string // the browser's response that completes the enrolment of the first passkey
+	created string // the browser's WebAuthn registration response for the first passkey
 	merged  bool   // the credential was enrolled for an entity that was later merged
 }
 
@@ -34,7 +34,7 @@ func (w *world) app(m *method, data object) *credential {
 	return &credential{method: m, secret: key.Secret()}
 }
 
-// firstProof returns the proof that completes the enrolment of c. For an app, the proof is the current code.
+// firstProof returns the passkey response or current TOTP code that completes the enrolment of c.
 func (w *world) firstProof(c *credential) string {
 	if c.secret == "" {
 		return c.created
@@ -118,8 +118,8 @@ func (w *world) ownerLogsIn(a *account) {
 	}
 }
 
-// chooseMethods picks the first method of each constraint, as the web UI does. It drops a method that needs enrolment if the
-// other chosen methods already satisfy every constraint.
+// chooseMethods picks the first method of each constraint, as the web UI does. If a chosen method needs enrolment and the
+// other chosen methods already satisfy every constraint, that method is dropped.
 func (w *world) chooseMethods(required *openapi.MFARequirement, factors map[*method]*credential) []*method {
 	constraints := slices.Collect(maps.Values(required.Constraints))
 	var chosen []*method
@@ -159,8 +159,8 @@ func (w *world) ownerAddsPasskey(token string, c *credential) {
 	w.reached["owner adds a passkey"]++
 }
 
-// thief is an attacker who knows all passwords. It keeps every token and TOTP secret that it obtains. The attacker
-// never uses a user's current factor.
+// thief is an attacker who knows all passwords. It keeps every token and TOTP secret that it obtains. However, it
+// never uses a second factor that a user currently has enrolled.
 type thief struct {
 	logins []*stolenLogin
 	tokens []stolenToken
@@ -195,8 +195,8 @@ func (w *world) thiefBegins() {
 	w.thief.logins = append(w.thief.logins, l)
 }
 
-// thiefFinishes tries to finish the attacker's most recent pending logins. The attacker usually abandons a user's
-// first enrolment, so that some enrolments stay unfinished.
+// thiefFinishes tries to finish the attacker's most recent pending logins. If the user has no factor yet, the attacker usually skips
+// the login, so that some enrolments stay unfinished.
 func (w *world) thiefFinishes() {
 	w.thief.logins = last(w.thief.logins, 5)
 	for _, l := range w.thief.logins {

@@ -68,8 +68,8 @@ type account struct {
 	alias                 string  // ID
 }
 
-// enforcement applies to an entity ID or a mount accessor. If entity and accessor are both empty, the enforcement applies to all
-// logins.
+// enforcement requires MFA for logins that match an entity ID or a mount accessor. If entity and accessor are both empty, the
+// enforcement applies to all logins.
 type enforcement struct {
 	namespace, name  string
 	methods          []*method
@@ -81,7 +81,7 @@ type world struct {
 	t         *testing.T
 	s         *activetest.Server
 	rand      *rand.Rand
-	namespace string // namespace of the accounts; methods and enforcements use it or the root namespace
+	namespace string // namespace of the accounts; each method or enforcement is in this namespace or the root namespace
 	reached   map[string]int
 
 	accounts     []*account
@@ -192,8 +192,8 @@ func (w *world) admin(namespace string, op engine.Operation, path string, body o
 	return w.must(w.do(namespace, w.s.Root, op, path, body))
 }
 
-// adminIf sends a request as the administrator. The request must succeed if allowed is true, and fail otherwise. The result is
-// the value of allowed.
+// adminIf sends a request as the administrator. The request must succeed if allowed is true, and fail otherwise. adminIf
+// returns allowed unchanged.
 func (w *world) adminIf(allowed bool, namespace string, op engine.Operation, path string, body object) bool {
 	w.t.Helper()
 	if _, err := w.do(namespace, w.s.Root, op, path, body); allowed != (err == nil) {

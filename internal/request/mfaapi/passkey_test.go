@@ -99,7 +99,7 @@ func TestLessonPasskeysAreForTheirSiteAndDevice(t *testing.T) {
 	})
 }
 
-// A user who is enrolled in one of an enforcement's methods cannot enrol in another method with only the password.
+// A user who is enrolled in one of an enforcement's methods needs more than the password to enrol in another method.
 func TestLessonNoEnrolmentBesideAFactor(t *testing.T) {
 	inBubble(t, func(t *testing.T, p *person) {
 		codes := p.method

@@ -50,8 +50,8 @@ func requireEntity(ctx context.Context, c *call.Call, req *engine.Request) (*ide
 	return e, err
 }
 
-// generate calls enrol for the request's method and responds with the new secret. If p already has a secret, generate only returns
-// a warning.
+// generate calls enrol for the requested MFA method and responds with the new secret. If p already has a secret, generate only
+// returns a warning.
 func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Person, enrol func(context.Context, mfa.Method) (*mfa.Enrolment, error)) (*engine.Response, error) {
 	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {

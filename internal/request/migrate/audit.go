@@ -20,8 +20,8 @@ type oldDevice struct {
 	Local                         bool
 }
 
-// importAuditDevices imports the audit devices if [Options.InPlace] is set. Otherwise it only reports the command that
-// enables each device, because the devices' files and sockets are on other machines.
+// importAuditDevices imports the audit devices if [Options.InPlace] is set. Otherwise the devices' files and sockets are on other
+// machines, so it only reports the command that enables each device.
 func (r settingsImporter) importAuditDevices(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	for _, table := range []string{"audit", "local-audit"} {
 		devices, err := readTableEntries[oldDevice](r.source, ns.prefix+"core/"+table)

@@ -61,7 +61,7 @@ func (r settingsImporter) importUIHeaders(ctx context.Context, ns *oldNamespace,
 	return nil
 }
 
-// importBrowserSetting imports the setting at apiPath, unless it is invalid. The callback set applies the setting, and returns
+// importBrowserSetting imports the setting at apiPath, unless it is invalid. The set function applies the setting, and returns
 // false if the cluster already has a different value.
 func (r settingsImporter) importBrowserSetting(ctx context.Context, ns *oldNamespace, w *batchWriter, apiPath string, invalid error, set func(*browser.Settings) bool) error {
 	switch {

@@ -37,7 +37,8 @@ func (ns *oldNamespace) cubbyholePrefix(t *storedToken) string {
 	return ns.cubbyholeRoot() + id + "/"
 }
 
-// importCubbyhole imports the old token's cubbyhole or wrapped response, and updates t to match. It reports whether t is usable.
+// importCubbyhole imports the old token's cubbyhole or wrapped response. It updates the Cubbyhole or Path field of the new token t,
+// and reports whether t is usable.
 func (r tokenImporter) importCubbyhole(ctx context.Context, ns *oldNamespace, w *batchWriter, old *storedToken, t *token.Token) (bool, error) {
 	prefix := ns.cubbyholePrefix(old)
 	if t.Wraps {

@@ -21,7 +21,7 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// flattenValues collects the non-zero values in v, keyed by path.
+// flattenValues adds v's non-zero leaf values to the map. Each key is apiPath followed by the leaf's path within v.
 func flattenValues(into map[string]string, apiPath string, v any) map[string]string {
 	switch v := v.(type) {
 	case map[string]any:

@@ -43,7 +43,7 @@ type exportImporter struct {
 	uuids         []string                   // UUIDs of the imported mounts
 	mounts        map[string]*takeover.Mount // the import report's entry for each imported mount, by UUID
 	builtinUUIDs  map[string]string          // UUIDs of the old root namespace's built-in mounts, mapped to the destination's UUIDs
-	parents       map[string]string          // parent of each token outside the root namespace; keys and values have the form ID.namespace
+	parents       map[string]string          // maps each token outside the root namespace to its parent; both have the form ID.namespace
 	droppedTokens int                        // number of tokens not imported: those of the old root namespace, and their descendants
 }
 
@@ -115,7 +115,7 @@ func (p *exportImporter) recordParent(nsID string, value []byte) error {
 	return nil
 }
 
-// planMountTable fills the mount table of ns with the entries of old.
+// planMountTable fills the mount table of ns with the entries of the old table.
 func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, old mount.Table) (err error) {
 	if ns.moved {
 		if err := p.openDestination(ctx, ns); err != nil {

@@ -41,7 +41,7 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 	if rest, ok := strings.CutPrefix(key, "ns/"); ok {
 		nsID, rest, _ := strings.Cut(rest, "/")
 		if !slices.ContainsFunc(p.namespaces, func(ns *oldNamespace) bool { return ns.id == nsID || ns.moved && nsID == namespace.RootID }) {
-			return nil // the namespace was being deleted
+			return nil // skip the record: its namespace was being deleted at the time of the export
 		}
 		for old, mapped := range p.builtinUUIDs { // tokens and leases refer to mounts by UUID
 			value = bytes.ReplaceAll(value, []byte(old), []byte(mapped))
@@ -68,8 +68,8 @@ func (p *exportImporter) mapNamespace(nsID string) (id, suffix string) {
 	return nsID, ""
 }
 
-// importNamespaceRecord stores a record that belongs to a namespace. The rest argument is the record's key without the namespace
-// prefix.
+// importNamespaceRecord stores a record that belongs to a namespace. The record's key, without the namespace prefix, is
+// passed as rest.
 func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWriter, nsID, rest string, value []byte) error {
 	id, suffix := p.mapNamespace(nsID)
 	part, name, _ := strings.Cut(rest, "/")
@@ -130,7 +130,7 @@ func (p *exportImporter) keepsToken(nsID, name string, value []byte) bool {
 	return true
 }
 
-// importExportedPolicy stores a policy of the export.
+// importExportedPolicy stores one policy from the export.
 func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWriter, id, name, text string) error {
 	if name == policy.ResponseWrapping {
 		return nil
@@ -140,7 +140,8 @@ func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWrite
 	})
 }
 
-// importLease stores a lease. A lease's ID encodes the lease's namespace. For a token's lease, value is empty.
+// importLease stores a lease. A lease ID encodes its namespace, so the ID may get a suffix on import. For a token's lease, value is
+// empty.
 func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, leaseID string, value []byte) error {
 	id, suffix := p.mapNamespace(nsID)
 	if len(value) == 0 {

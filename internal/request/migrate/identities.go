@@ -28,14 +28,14 @@ type oldEntity struct {
 	secrets map[string]*mfa.TOTPConfig
 }
 
-// identityImporter imports the mount identity/.
+// identityImporter imports the identity/ mount.
 type identityImporter struct{ *importRun }
 
 // importIdentities imports a namespace's entities, groups and login MFA. Groups are read first, because they list their member
 // entities.
 //
-// No entity or group is ever skipped. An entity or group may be disabled, have a deny policy or require a second factor. If it were
-// skipped, a login would create a new entity without that restriction.
+// No entity or group is ever skipped. An entity or group may be disabled, have a deny policy or require a second factor. If the
+// import skipped such an entity or group, its users could log in without that restriction.
 func (r identityImporter) importIdentities(ctx context.Context, ns *oldNamespace) error {
 	w := &batchWriter{store: r.store}
 	if err := (mfaImporter{r.importRun, w}).importConfig(ctx, ns); err != nil {
@@ -100,7 +100,7 @@ func (r *source) readLocalAliases(buckets string) (map[string][]identity.Alias, 
 }
 
 // importEntity stores e. If this server does not accept e's name, the entity is renamed. A renamed entity is also disabled,
-// because policy templates may depend on the name.
+// because the new name could change which paths its templated policies allow or deny.
 func (r identityImporter) importEntity(ctx context.Context, tx *storage.Tx, ns *oldNamespace, e *identity.Entity) error {
 	ns.policies.recordAssigned(e.Policies)
 	r.report.Counts["entities"]++
@@ -163,8 +163,8 @@ func (r identityImporter) importGroups(ctx context.Context, ns *oldNamespace, w 
 	return members, nil
 }
 
-// countOrReport counts an imported object. If err means that this server rejects the object, apiPath is reported as not
-// imported instead.
+// countOrReport adds an imported object to the report's count for label. If err means that this server rejects the object, apiPath
+// is reported as not imported instead.
 func (r *source) countOrReport(label, apiPath string, err error) error {
 	if rejection, ok := errors.AsType[*engine.Error](err); ok {
 		r.report.AddLoss(apiPath, "not imported: "+rejection.Error())
@@ -192,7 +192,7 @@ func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, me
 			switch {
 			case err != nil:
 				return err
-			case typeURL == typeLocalAliases && string(name) == typeEntity: // a replica's copy of an entity
+			case typeURL == typeLocalAliases && string(name) == typeEntity: // skip it: a replica keeps copies of entities among its local aliases
 				return nil
 			case string(name) != typeURL:
 				return engine.Invalidf("nothing was imported: this server cannot read a record of type %q in the old identity store. Skipping the record might remove an access restriction", name)
@@ -202,7 +202,7 @@ func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, me
 	})
 }
 
-// readPair returns fields 1 and 2 of a message.
+// readPair returns fields 1 and 2 of a Protocol Buffers message.
 func readPair(b []byte) (first, second []byte, err error) {
 	err = takeover.EachField(b, func(f takeover.Field) error {
 		switch f.ID {

@@ -13,7 +13,7 @@ import (
 )
 
 // importLeases imports the leases of secrets. It includes expired and irrevocable leases, because their secrets still work until
-// this server revokes the leases. The leases of tokens are read when the tokens are imported.
+// this server revokes the leases. Token leases are read separately, when the tokens are imported.
 func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error {
 	if err := r.snapshot.Skip(ns.prefix + "sys/expire/token/"); err != nil {
 		return err
@@ -28,7 +28,7 @@ func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error
 		if _, err := r.readJSON(key, &old); err != nil {
 			return err
 		}
-		if old.Secret == nil { // the lease of a token that no longer exists
+		if old.Secret == nil { // a token's lease; it is still unread, so the token no longer exists
 			continue
 		}
 		apiPath := ns.path + "sys/leases/lookup/" + old.ID
@@ -72,8 +72,8 @@ func (r tokenImporter) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lea
 	return l, nil
 }
 
-// bindToToken makes l expire no later than its token, because the old server would have revoked the lease with the token. The raw
-// argument is that token's ID.
+// bindToToken makes l expire no later than its token, because the old server would have revoked the lease along with the token.
+// The raw argument is that token's ID.
 func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldNamespace, l *lease.Lease, raw string, keys token.OldKeys) (err error) {
 	if parent, expires, ok := keys.BatchParent(raw); ok {
 		raw = parent
@@ -96,7 +96,7 @@ func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldN
 	return err
 }
 
-// capExpiry makes l expire no later than limit, a Unix time, even if l is renewed. A limit of 0 has no effect.
+// capExpiry makes the lease expire no later than limit (a Unix time), even if the lease is renewed. A limit of 0 has no effect.
 func capExpiry(l *lease.Lease, limit int64) {
 	if limit != 0 {
 		l.Expires, l.Max = min(l.Expires, limit), min(l.Max, limit-l.Issued)

@@ -18,10 +18,10 @@ type journal struct {
 	Namespace string   `json:"namespace"` // ID of the destination namespace
 }
 
-// handleLeftovers rejects a destination namespace that contains a partial import from an earlier release. That import's tokens
-// and policies cannot be distinguished from the cluster's own. If the partial import is in a namespace other than the
-// destination, handleLeftovers deletes the data of that import's mounts. It skips mounts that are enabled or still being
-// disabled.
+// handleLeftovers rejects a destination namespace that contains a partial import from an earlier release. It cannot clean up
+// there, because the imported tokens and policies cannot be distinguished from the cluster's own. If the partial import is in a
+// namespace other than the destination, handleLeftovers deletes the data of that import's mounts. It skips mounts that are enabled
+// or still being disabled.
 func handleLeftovers(ctx context.Context, store storage.Store, h *destination, dryRun bool) error {
 	unfinished := journal{Namespace: namespace.RootID}
 	if found, err := storage.GetJSON(ctx, store, journalKey, &unfinished); err != nil || !found {

@@ -32,7 +32,7 @@ var corruptions = []func(r *rand.Rand, value []byte) []byte{
 	func(*rand.Rand, []byte) []byte { return nil },
 }
 
-// When a record is malformed, the import either fails or reports it as not imported. The record never causes a crash, and no
+// A malformed record either fails the import or is reported as not imported. The record never causes a crash, and no
 // mount is served after a failed import. Set MALFORMED=N to try N records instead of a few.
 func TestMalformedRecords(t *testing.T) {
 	tries, err := strconv.Atoi(os.Getenv("MALFORMED"))
@@ -45,7 +45,7 @@ func TestMalformedRecords(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if value, err := from.Get(key); err == nil { // the seal's records cannot be decrypted with the keyring
+		if value, err := from.Get(key); err == nil { // skip the seal's records, which the keyring cannot decrypt
 			plain[key] = slices.Clone(value)
 		}
 	}

@@ -20,8 +20,8 @@ type mfaImporter struct {
 	writer *batchWriter
 }
 
-// importConfig imports the methods and enforcements that are stored in ns. A record's namespace ID can assign it to
-// another namespace.
+// importConfig imports the methods and enforcements that are stored in ns. If a record has the ID of another namespace, the
+// record belongs to that namespace instead.
 func (r mfaImporter) importConfig(ctx context.Context, ns *oldNamespace) error {
 	if err := r.eachRecord(ns.prefix+"sys/login-mfa/method/", func(_ string, value []byte) error { return r.importMethod(ctx, ns, value) }); err != nil {
 		return err
@@ -131,8 +131,8 @@ func (r mfaImporter) importEnforcement(ctx context.Context, ns *oldNamespace, va
 	})
 }
 
-// readEnforcement parses an enforcement. It rejects unknown fields, because an unknown field could extend the enforcement to more
-// logins.
+// readEnforcement parses an enforcement. It rejects unknown fields, because ignoring one could exempt logins that the enforcement
+// should cover.
 func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err error) {
 	e = new(mfa.Enforcement)
 	stringFields := map[int]*string{1: &e.Name, 2: &namespaceID, 8: &e.ID}
@@ -154,8 +154,8 @@ func readEnforcement(b []byte) (e *mfa.Enforcement, namespaceID string, err erro
 	return e, namespaceID, err
 }
 
-// importSecrets imports an entity's TOTP secrets. It imports only the secrets that the entity lists, because a destroyed secret's
-// key may remain in the old server's storage.
+// importSecrets imports an entity's TOTP secrets. The old server's storage may still hold the TOTP keys of destroyed secrets,
+// so only the secrets in e.secrets are imported.
 func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *oldEntity) error {
 	for id, settings := range e.secrets {
 		m, ok := r.mfaMethods[id]

@@ -26,7 +26,7 @@ import (
 // Config describes the cluster that receives an import.
 type Config struct {
 	Store storage.Store // the cluster's storage, behind an unsealed barrier
-	// Scratch is an empty store that holds the imported data until the import commits. If Scratch is nil, the import writes
+	// Scratch holds the imported data until the import commits, and must start empty. If Scratch is nil, the import writes
 	// directly to Store. Leave Scratch nil only if the cluster is not in use yet, and discard that cluster if the import fails.
 	Scratch storage.Store
 	Mounts  *mount.Manager
@@ -52,9 +52,9 @@ type importRun struct {
 	Config
 	*source
 	options  Options
-	store    storage.Store             // receives the import's writes: the staging field, or Config.Store if that is nil
+	store    storage.Store             // receives the import's writes: the staging field, or Config.Store if staging is nil
 	staging  *stage.Store              // nil if Config.Scratch is nil
-	prepared map[string]*mount.Mounted // engines that convert lease and token data, by mount UUID
+	prepared map[string]*mount.Mounted // engines cached for importing leases and tokens, by mount UUID
 }
 
 // Run imports an unsealed snapshot. If the import fails, the cluster is unchanged.
@@ -69,7 +69,7 @@ func Run(ctx context.Context, c Config, snapshot *foreign.Snapshot, o Options) (
 		}
 		return r.importAll(ctx)
 	})
-	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // the RecordError already identifies the record, so drop the errors that wrap it
+	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // return only the RecordError, because it already identifies the record
 		return nil, damage
 	}
 	return report, err

@@ -93,7 +93,8 @@ func unsealSnapshot(t testing.TB, r io.Reader) *foreign.Snapshot {
 	return from
 }
 
-// runAtSnapshotTime calls test() an hour after the snapshot was taken, when the snapshot's tokens and certificates were valid.
+// runAtSnapshotTime calls test() with a fake clock, set to an hour after the snapshot was taken. At that time, the snapshot's tokens
+// and certificates are still valid.
 func runAtSnapshotTime(t *testing.T, test func(t *testing.T, s *activetest.Server)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(time.Date(2026, 12, 20, 17, 0, 0, 0, time.UTC)))
@@ -176,7 +177,7 @@ func differences(apiPath string, before, after any) []string {
 	return []string{fmt.Sprintf("%s: was %v, is %v", apiPath, before, after)}
 }
 
-// The tokens, credentials, ciphertexts and signatures that clients hold keep working.
+// Clients can keep using their tokens, credentials, ciphertexts and signatures.
 func TestClientsNoticeNothing(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		importSnapshot(t, s)
@@ -212,7 +213,7 @@ func TestClientsNoticeNothing(t *testing.T) {
 	})
 }
 
-// A dry run returns the same report and writes nothing. Existing data is not overwritten.
+// A dry run returns the same report as a real import, and writes nothing. Existing data is not overwritten.
 func TestDryRunAndRefusals(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		before := s.CountKeys("")

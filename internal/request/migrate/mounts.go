@@ -20,7 +20,7 @@ func (r *importRun) planMount(ctx context.Context, ns *oldNamespace, m *oldMount
 		return r.tuneBuiltin(ns, m, e)
 	}
 	// Remove any existing mount at this path, even if m is not imported. Otherwise, the policies, tokens and leases imported for m
-	// could apply to that mount.
+	// could apply to the existing mount.
 	if err := r.clearMountPath(ctx, ns, e); err != nil {
 		return err
 	}
@@ -62,8 +62,8 @@ func unknownTuningReason(m *oldMount) string {
 	return fmt.Sprintf("it has tuning settings that this server does not support: %s. These settings may restrict access. Reset them on the old server, and import again", strings.Join(m.Config.unknown, ", "))
 }
 
-// tuneBuiltin applies the settings of m to one of the server's built-in mounts. The built-in mount keeps its own UUID,
-// because its data is not imported through a takeover.Importer.
+// tuneBuiltin applies the settings of m to one of the server's built-in mounts. A mount whose data goes through a
+// takeover.Importer gets its UUID from the old server. A built-in mount uses no Importer, so it keeps its current UUID.
 func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) error {
 	if len(m.Config.unknown) > 0 { // a built-in mount cannot be left out of the import
 		return engine.Invalidf("nothing was imported: the built-in mount %s%s can be neither skipped nor imported, because %s", ns.path, e.Path, unknownTuningReason(m))
@@ -76,7 +76,9 @@ func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) er
 	if untuned, _ := defaults.Find(e.Path); untuned != nil && !sameJSON(existing.Config, untuned.Config) && !sameJSON(existing.Config, e.Config) {
 		return engine.Invalidf("nothing was imported: %s%s is already tuned on this cluster, and an import never overwrites settings. Reset the mount's settings, and tune the mount again after the import", ns.path, e.Path)
 	}
-	if existing.Config = e.Config; !ns.moved { // an import into a non-root namespace drops the old accessor, which the root namespace may already use
+	// If the old root namespace becomes a non-root namespace, drop the old accessor. This cluster's root namespace may already use
+	// that accessor.
+	if existing.Config = e.Config; !ns.moved {
 		existing.Accessor, existing.Description = e.Accessor, e.Description
 	}
 	return nil
@@ -138,7 +140,7 @@ func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMou
 		records++
 	}
 	r.report.Mounts = append(r.report.Mounts, takeover.Mount{Path: apiPath, Type: e.Type, Records: records})
-	if e.Auth() { // a record that the engine did not read may restrict logins
+	if e.Auth() { // report unread records as dangerous, because they might contain login restrictions
 		return r.reportUnread(prefix, apiPath, r.report.Alert)
 	}
 	return r.reportUnread(prefix, apiPath, r.report.AddLoss)

@@ -12,13 +12,13 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// The test recreates the users and passwords that Vault left in its database. The imported lease and passwords must work with
+// The test recreates the users and passwords that Vault left in MySQL. The imported lease and passwords must work with
 // those users.
 func TestMySQLOfVault(t *testing.T) {
 	old, db := vaultdata.Load(t, "mysql"), mysqltest.New(t)
 	user := old.Value(t, "user")
 	db.Query(t, fmt.Sprintf("CREATE USER keeper IDENTIFIED BY '%s', app IDENTIFIED BY '%s', '%s'@'127.0.0.%%'; GRANT ALL ON *.* TO keeper WITH GRANT OPTION", old.Value(t, "root"), old.Value(t, "static"), user))
-	db.Query(t, "CREATE USER keeper@'10.%' IDENTIFIED BY 'other', app@'10.%' IDENTIFIED BY 'other'") // Vault never changed these accounts' passwords
+	db.Query(t, "CREATE USER keeper@'10.%' IDENTIFIED BY 'other', app@'10.%' IDENTIFIED BY 'other'") // same users on another host; rotation must not change their passwords
 	const otherHosts = "SELECT authentication_string FROM mysql.user WHERE Host = '10.%' ORDER BY User"
 	before := db.Query(t, otherHosts)
 	old.Run(t, func(t *testing.T, s *activetest.Server) {

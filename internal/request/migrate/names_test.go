@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// Requests that Vault refused are still refused. The test covers policy templates whose values are empty or contain a slash. It
-// also covers rules that set max_wrapping_ttl without min_wrapping_ttl.
+// Requests that Vault refused are still refused. The test covers policy templates that expand to an empty value or to a value with a
+// slash. It also covers rules that set max_wrapping_ttl without min_wrapping_ttl.
 func TestWhatVaultRefusedIsRefused(t *testing.T) {
 	old := vaultdata.Load(t, "names")
 	var values struct {

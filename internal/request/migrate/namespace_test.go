@@ -76,7 +76,7 @@ func checkOrgNamespace(t *testing.T, s *activetest.Server, report *takeover.Repo
 	}
 }
 
-// A snapshot can be imported into a namespace of a cluster that is in use, but only once.
+// A cluster that is in use can import a snapshot into a namespace. It cannot import the same snapshot twice.
 func TestSnapshotIntoNamespace(t *testing.T) {
 	runAtSnapshotTime(t, func(t *testing.T, s *activetest.Server) {
 		s.Prepare()

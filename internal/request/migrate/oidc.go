@@ -43,7 +43,8 @@ type oldSigningKey struct {
 	} `json:"key_ring"`
 }
 
-// importOIDC imports a namespace's settings for identity tokens and OIDC providers. They are stored below identityPrefix.
+// importOIDC imports a namespace's settings for identity tokens and OIDC providers. It reads the settings from below
+// identityPrefix in the snapshot.
 func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *batchWriter, identityPrefix string) error {
 	e, ok := ns.table.Find("identity/")
 	if !ok {
@@ -112,7 +113,8 @@ func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key strin
 	if old.AuthorizationCode != nil && !*old.AuthorizationCode {
 		unknown = append(unknown, "authorization_code=false")
 	}
-	if len(unknown) > 0 && kind == "provider" && name == "default" { // if this provider were skipped, the built-in one would replace it
+	if len(unknown) > 0 && kind == "provider" && name == "default" {
+		// Fail the import: if this provider were skipped, the built-in one would replace it.
 		return nil, refuseImport(engine.Invalidf("it sets %s", strings.Join(unknown, ", ")), apiPath)
 	}
 	if len(unknown) > 0 {

@@ -93,7 +93,7 @@ func snapshotWithIdentityRecords(t *testing.T, more map[string]any) *foreign.Sna
 	return patchedSnapshot(t, values)
 }
 
-// patchedSnapshot returns the snapshot in testdata, with the given values replaced.
+// patchedSnapshot returns the snapshot in testdata, with each entry of values written to it as a record.
 func patchedSnapshot(t *testing.T, values map[string][]byte) *foreign.Snapshot {
 	t.Helper()
 	return unsealSnapshot(t, repack(t, storedRecords(t), openSnapshot(t), values))
@@ -206,7 +206,7 @@ func TestOpenID(t *testing.T) {
 				t.Errorf("the key %s is not published: %s", id, published)
 			}
 		}
-		time.Sleep(time.Hour + time.Minute) // the next key now signs, and the previous key has expired
+		time.Sleep(time.Hour + time.Minute) // k3 is now the signing key, and k1 has expired
 		published = string(s.Must("", engine.Read, "identity/oidc/.well-known/keys", "").Raw.Body)
 		if strings.Contains(published, `"kid":"k1"`) || strings.Count(published, `"kid"`) != 3 {
 			t.Errorf("after the rotation the keys are %s", published)

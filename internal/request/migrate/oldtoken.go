@@ -121,8 +121,8 @@ func stricterLimit[T ~int | ~int64](a, b T) T {
 	return min(a, b)
 }
 
-// revoked reports whether the old server would reject the token at the given time. The old server would also revoke
-// that token, along with its children and leases.
+// revoked reports whether the old server would reject the token at the given time. If so, the old server would also
+// revoke the token, its children and its leases.
 func (t *storedToken) revoked(now time.Time) bool {
 	switch {
 	case t.NumUses < 0:

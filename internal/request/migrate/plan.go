@@ -100,8 +100,8 @@ func (r *importRun) clearMountPath(ctx context.Context, ns *oldNamespace, e moun
 	return nil
 }
 
-// saveTables writes the mount tables and the new namespaces. It runs last, so that namespace changes during the earlier steps
-// do not cause a write conflict.
+// saveTables writes the mount tables and the new namespaces. It runs last, so that other requests can change namespaces during the
+// earlier steps without causing a write conflict.
 func (r *importRun) saveTables(ctx context.Context) error {
 	var adopted []namespace.Adopted
 	w := &batchWriter{store: r.store}

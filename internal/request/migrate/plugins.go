@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 )
 
-// registeredPlugin returns the registered plugin whose name is m's type, or nil if there is none. The import report lists the
-// mount under apiPath.
+// registeredPlugin returns the plugin that is registered under m's mount type, or nil if there is none. apiPath identifies the mount in
+// the import report.
 func registeredPlugin(ctx context.Context, r *importRun, m *oldMount, apiPath string) (*mount.Plugin, error) {
 	id := catalog.ID{Type: catalog.MountType(m.Table == "auth"), Name: m.mountType()}
 	e, err := r.Plugins.Get(ctx, r.Store, id)
@@ -28,7 +28,7 @@ func registeredPlugin(ctx context.Context, r *importRun, m *oldMount, apiPath st
 	return p, err
 }
 
-// pluginLease converts the lease of a secret or token into the form that mount e's plugin needs.
+// pluginLease converts the lease of a secret or token into the form needed by the plugin mounted at e.
 func pluginLease(e *mount.Entry, old *oldLease) takeover.Lease {
 	l := takeover.Lease{Path: strings.TrimPrefix(old.Path, e.Path)}
 	if s := old.Secret; s != nil {

@@ -76,7 +76,8 @@ func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error 
 var errSentinel = engine.Invalidf("nothing was imported: the old server has Sentinel policies, and this server cannot enforce them. Replace them with ACL policies first")
 
 // importPolicy stores one policy. A policy is never skipped, because its restrictions would then stop applying to the tokens
-// that have the policy. If this server cannot interpret part of the policy, that part denies access instead.
+// that have the policy. If this server cannot interpret a rule, it denies access to that rule's path. If it cannot interpret a path
+// or parse the policy, the policy denies everything.
 func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNamespace, name string, p oldPolicy) error {
 	apiPath, text, parsed := ns.path+"sys/policies/acl/"+name, p.Raw, policy.Salvage(name, p.Raw)
 	_, parseErr := policy.Parse(name, text)
@@ -107,7 +108,7 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 }
 
 // storePolicy stores a policy. It fails the import if this cluster has a different policy with that name. Keeping either policy
-// would give some tokens the wrong rules. But if this cluster's default policy is unmodified, storePolicy replaces it.
+// would give some tokens the wrong rules. The exception is an unmodified default policy on this cluster, which is replaced.
 func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Store, name, text string) error {
 	existing, found, err := acls.Text(ctx, tx, name)
 	if err != nil {
@@ -131,7 +132,7 @@ func denyPaths(p *policy.Policy) string {
 	for _, rule := range p.Rules {
 		paths[rule.Path] = map[string][]string{"capabilities": {"deny"}}
 	}
-	text, _ := json.MarshalIndent(map[string]any{"path": paths}, "", "  ") // maps of strings always encode
+	text, _ := json.MarshalIndent(map[string]any{"path": paths}, "", "  ") // cannot fail for maps of strings
 	return string(text)
 }
 

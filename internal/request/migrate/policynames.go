@@ -11,8 +11,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// checkExistingPolicies fails the import if an imported object refers to a policy that only this cluster has. On the old server,
-// the reference granted nothing. The check marks records as read, so it must run after the unread records have been reported.
+// checkExistingPolicies fails the import if an imported object refers to a policy that only this cluster has. The reference
+// granted nothing on the old server, but would grant that policy here. The check marks records as read, so it must run after the
+// unread records have been reported.
 func (r *importRun) checkExistingPolicies(ctx context.Context, ns *oldNamespace) error {
 	existing, err := acl.Open(ns.id, ns.identities).Names(ctx, storage.Begin(r.store))
 	if err != nil {

@@ -24,8 +24,8 @@ import (
 	"github.com/strongroom/strongroom/test/vaultdata"
 )
 
-// patch replaces old with new in the records whose keys begin with prefix. If old is empty, the patch stores new as a record
-// whose key is prefix.
+// patch replaces old with new in the records whose keys begin with prefix. If old is empty, the patch instead writes one record,
+// with prefix as the key and new as the value.
 type patch struct{ prefix, old, new string }
 
 // loadRestricted loads the Vault test data that contains access restrictions. The patches argument adds records that Vault would
@@ -85,7 +85,7 @@ func wantDangerous(t *testing.T, report *takeover.Report, path, text string) {
 func TestPolicyHoldersGetNoMore(t *testing.T) {
 	for name, tc := range map[string]struct {
 		patches []patch
-		denied  []string // denied after the import, although Vault allowed it
+		denied  []string // KV keys that were readable in Vault, but are denied after the import
 		alert   string
 	}{
 		"an unknown key":      {nil, []string{"coded"}, "denied kv/coded until"},
@@ -258,7 +258,7 @@ func TestMountTypes(t *testing.T) {
 	})
 }
 
-// A role with a parameter that this server does not know is not imported.
+// A role is not imported if it has a parameter that this server does not know.
 func TestUnknownParameterWithholdsItsObject(t *testing.T) {
 	c := loadRestricted(t, patch{"auth/", `"token_policies":["wide"]`, `"only_mondays":true,"token_policies":["wide"]`},
 		patch{"logical/", `"issuer":"https://vault.example.com"`, `"only_mondays":true`})

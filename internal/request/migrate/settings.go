@@ -9,7 +9,7 @@ import (
 )
 
 // internalPrefixes are the storage prefixes of records that describe the old servers and their keys. The list also covers
-// copies of other records. All of these are safe to skip.
+// records that duplicate data stored elsewhere in the snapshot. All of these are safe to skip.
 var internalPrefixes = []string{
 	"core/activation-flags", "core/autoloaded-license", "core/autopilot/", "core/canary-keyring", "core/cluster/", "core/hsm/", "core/index-header-hmac-key",
 	"core/initialize-lock", "core/keyring", "core/leader", "core/license", "core/lock", "core/master", "core/plugin-catalog-initialized", "core/poison-pill", "core/raft/",
@@ -56,7 +56,8 @@ func (r *source) reportEmpty() {
 	}
 }
 
-// reportUnsupported reports each known setting that the import does not support. It also skips the records under internalPrefixes.
+// reportUnsupported reports each known setting that the import does not support. It also marks the records under
+// internalPrefixes as read.
 func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
 	for _, known := range []struct {
 		prefix, path, text string
@@ -87,7 +88,7 @@ func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace,
 }
 
 // reportUnread reports the unread records below prefix, and marks them as read. It adds one report entry under apiPath for
-// each distinct featureName.
+// each feature that has such records.
 func (r *source) reportUnread(prefix, apiPath string, report func(path, reason string)) error {
 	counts := map[string]int{}
 	for key, err := range r.snapshot.Unread(prefix) {

@@ -254,8 +254,8 @@ func (r *source) readNamespaces() error {
 	return r.requireTable("core/auth", "auth/")
 }
 
-// requireTable fails if the mount table at key is missing although mount data exists below prefix. That data would otherwise be
-// mistaken for the remains of disabled mounts.
+// requireTable fails if mount data exists below prefix but the mount table at key is missing. Without this check, that data
+// would be mistaken for the remains of disabled mounts.
 func (r *source) requireTable(key, prefix string) error {
 	for name, err := range r.snapshot.ListKeys(key) {
 		if err != nil || name == key || strings.HasPrefix(name, key+"/") {

@@ -15,7 +15,7 @@ import (
 // maxListedLosses limits how many unimportable items an error lists. A dry run lists them all.
 const maxListedLosses = 100
 
-// runAtomically calls convert to write an import to the staging store, and then commits the import atomically.
+// runAtomically calls convert, which writes the imported data to the staging store. runAtomically then commits that data atomically.
 func runAtomically(ctx context.Context, c Config, o Options, convert func(r *importRun) error) (*takeover.Report, error) {
 	if o.DryRun && c.Scratch == nil {
 		return nil, errors.New("migrate: a dry run needs a scratch store")
@@ -78,7 +78,7 @@ func explainError(err error, h *destination) error {
 	return err
 }
 
-// requireEmpty reports whether the cluster has no key below prefix. If there is none, r.commit repeats the check later.
+// requireEmpty reports whether the cluster has no key below prefix. If the check passes, r.commit repeats it later.
 func (r *importRun) requireEmpty(ctx context.Context, prefix string) (bool, error) {
 	for _, err := range r.Store.Keys(ctx, prefix, "") {
 		return false, err

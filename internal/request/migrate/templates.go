@@ -13,7 +13,7 @@ import (
 )
 
 // checkTemplates reports templated policies that grant an entity less access than on the old server. The old server allows a slash
-// in a template value.
+// in a value that is filled into a template, but on this server such a template grants nothing.
 func (r identityImporter) checkTemplates(ctx context.Context, ns *oldNamespace) error {
 	affected, example := map[string]int{}, map[string]string{}
 	prefix := "ns/" + ns.id + "/identity/entity/id/"

@@ -99,7 +99,7 @@ func (r tokenImporter) importToken(ctx context.Context, ns *oldNamespace, w *bat
 		t.ExplicitMaxTTL = stricterLimit(t.ExplicitMaxTTL, seconds(old.lease.Auth.ExplicitMaxTTL))
 	}
 	issuer, ok := ns.findMount(old.Path), true
-	if issuer == nil || !issuer.Auth() || t.Wraps { // a wrapping token's Path is the path of the original request
+	if issuer == nil || !issuer.Auth() || t.Wraps { // a wrapping token's Path names the wrapped request, not the token's issuer
 		if issuer, ok = ns.table.Find("auth/token/"); !ok {
 			return fmt.Errorf("nothing is mounted at %sauth/token/", ns.path)
 		}
@@ -152,12 +152,12 @@ func (r tokenImporter) importProof(ctx context.Context, tx *storage.Tx, ns *oldN
 	return err
 }
 
-// maxTTL returns the maximum lifetime, in seconds, of a token or lease that the mount e issued. ownLimit is the maximum that is set
+// maxTTL returns the maximum lifetime, in seconds, of a token or lease issued by mount e. ownLimit is the maximum that is set
 // on the token or lease itself, or 0 if none is set.
 //
 // On the old server, the configuration file supplied the default max_lease_ttl of each mount. That file is not imported, so we
-// know only that the old limit was at least as long as the granted lifetime. maxTTL therefore uses this server's limit or the
-// granted lifetime, whichever is longer. This keeps a renewal from shortening the lifetime.
+// know only that the old default was at least the lifetime already granted. If the mount sets no limit, maxTTL uses this server's
+// limit or the granted lifetime, whichever is longer. This keeps a renewal from shortening the lifetime.
 func (r tokenImporter) maxTTL(e *mount.Entry, granted, ownLimit int64) int64 {
 	limit := e.Config.MaxLeaseTTL
 	if limit == 0 {

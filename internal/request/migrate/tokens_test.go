@@ -110,8 +110,8 @@ func TestVaultTokensLookUpAndRenewAsInVault(t *testing.T) {
 			if err != nil {
 				continue
 			}
-			// A maximum TTL is measured from the token's creation. This test renews the token later than Vault did, so it may be
-			// granted a shorter TTL. The difference is at most the token's age.
+			// A maximum TTL is measured from the token's creation. This test renews the token later than Vault did, so the renewal
+			// may grant a shorter TTL. The difference is at most the token's age.
 			age := time.Now().Unix() - int64(c.Lookup["creation_time"].(float64))
 			if granted := int64(resp.Auth.LeaseDuration.Seconds()); granted > c.Renewal || granted < c.Renewal-age || resp.Auth.ClientToken != c.Token {
 				t.Errorf("%s: renewed by %d s as %s, and Vault granted %d s", name, granted, resp.Auth.ClientToken, c.Renewal)
@@ -203,7 +203,7 @@ func TestVaultCubbyholesAndWrappedResponses(t *testing.T) {
 				t.Errorf("the cubbyhole of %s has %v", token, got)
 			}
 		}
-		v.s.Must(v.s.Root, engine.Delete, "sys/auth/approle", "") // disabling a mount must not revoke wrapping tokens for its paths
+		v.s.Must(v.s.Root, engine.Delete, "sys/auth/approle", "") // disabling a mount must not revoke the tokens that wrap its responses
 		for name, c := range v.Wrapped {
 			compareFields(t, name, c.Lookup, activetest.Data(t, v.s.Must("", engine.Update, "sys/wrapping/lookup", tokenBody(c.Token))), "creation_time")
 			again := v.s.Must(v.s.Root, engine.Update, "sys/wrapping/rewrap", tokenBody(c.Token)).WrapInfo.Token

@@ -66,7 +66,7 @@ func (r *source) readTokenTree() error {
 	return nil
 }
 
-// resolve passes the state and expiry of n's ancestors down to n.
+// resolve gives n the strictest state and the earliest expiry among n and its ancestors.
 func (tree tokenTree) resolve(n *tokenNode) {
 	if n.resolved {
 		return

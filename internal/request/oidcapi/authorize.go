@@ -79,7 +79,7 @@ const (
 	maxParamSize = 4096 // maximum size in bytes of a state, nonce, scope or redirect_uri parameter
 )
 
-// hashSecret returns the base64url-encoded SHA-256 hash of a random secret. Only this hash is stored.
+// hashSecret returns the base64url-encoded SHA-256 hash of secret, which is a random value. Only this hash is stored.
 func hashSecret(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return base64.RawURLEncoding.EncodeToString(sum[:])

@@ -162,8 +162,8 @@ func (c *client) allowsRedirect(uri string) bool {
 	return isLoopback && slices.ContainsFunc(c.Redirects, func(known string) bool { known, ok := stripLoopbackPort(known); return ok && known == requested })
 }
 
-// stripLoopbackPort returns uri without its port. The bool is true only if uri is an http URL whose host is localhost or a loopback
-// address.
+// stripLoopbackPort returns a loopback uri without its port. The bool is true only if uri is an http URL whose host is localhost or
+// a loopback address.
 func stripLoopbackPort(uri string) (string, bool) {
 	u, err := url.Parse(uri)
 	if err != nil || u.Scheme != "http" || u.User != nil {

@@ -243,7 +243,7 @@ func (a *API) userinfo(ctx context.Context, c *call.Call, req *engine.Request) (
 	return okResponse(claims)
 }
 
-// validateAccessToken returns what an access token currently allows, or nil if the token is not valid.
+// validateAccessToken returns the part of the token's grant that is still allowed, or nil if the token is not valid.
 func (a *API) validateAccessToken(ctx context.Context, c *call.Call, req *engine.Request, token string) (*validGrant, error) {
 	rec := new(accessToken)
 	if _, err := storage.GetJSON(ctx, req.Storage, accessTokenPrefix+hashSecret(token), rec); err != nil || time.Now().Unix() >= rec.Expires {

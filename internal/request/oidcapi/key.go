@@ -169,7 +169,7 @@ func (a keyring) rotateKey(ctx context.Context, req *engine.Request) (*engine.Re
 	return nil, rotate(req, name, k, next, verificationTTL)
 }
 
-// rotate makes k sign with its next key pair, and schedules the following rotation.
+// rotate promotes k.Next to the signing key pair, replaces k.Next with next, and schedules the following rotation.
 func rotate(req *engine.Request, name string, k *oidc.Key, next oidc.Pair, verificationTTL time.Duration) error {
 	rotated, err := k.Rotated(next, verificationTTL, time.Now())
 	if err != nil {

@@ -114,7 +114,7 @@ func listResponse(names []string, err error) (*engine.Response, error) {
 	return &engine.Response{Data: engine.Keys{Keys: names}}, nil
 }
 
-// sortedSet returns a sorted copy of list without duplicates. Vault stores these lists in the same form.
+// sortedSet returns a sorted copy of list without duplicates. Vault stores the lists in its OIDC objects in the same form.
 func sortedSet(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
 
 func checkName(kind, name string) error {

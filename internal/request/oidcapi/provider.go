@@ -91,7 +91,7 @@ func (a *API) readProvider(ctx context.Context, c *call.Call, req *engine.Reques
 	return &engine.Response{Data: a.showProvider(c, p, req.Data.String("name"))}, nil
 }
 
-// showProvider returns p's API fields. As in Vault, the "issuer" field holds the full URL from the tokens' iss claim.
+// showProvider returns p's API fields. As in Vault, the "issuer" field holds the full issuer URL, as used in a token's iss claim.
 func (a *API) showProvider(c *call.Call, p *provider, name string) map[string]any {
 	info := param.Show(p)
 	if issuer, err := a.providerIssuer(c, p, name); err == nil {

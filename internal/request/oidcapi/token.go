@@ -75,7 +75,7 @@ func (a *API) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{"oidc/role": {}, "oidc/role/{name}": {Recover: a.recoverRole}}
 }
 
-// recoverRole copies a role from a snapshot. The checks for writing a role apply: the role's key must exist, and the key's
+// recoverRole copies a role from a snapshot. As when a role is written, the role's key must exist, and the key's
 // verification TTL must be at least the role's TTL.
 func (a keyring) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("name")

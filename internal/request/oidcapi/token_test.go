@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 )
 
-// start starts a server with the key "k" and the user ada, who may request tokens for all roles.
+// start starts a server with the OIDC key "k" and the user ada, who may request identity tokens for all roles.
 func start(t testing.TB) (s *activetest.Server, ada, entity string) {
 	t.Helper()
 	s, _ = activetest.StartMethods(t)

@@ -21,7 +21,7 @@ import (
 
 const snapshotImportPath = "sys/storage/raft/snapshot-import"
 
-// maxImportKeys limits the number of keys. maxImportField limits the size of each form field, except the snapshot.
+// maxImportKeys limits the number of key shares in a request. maxImportField limits the size of each form field, except the snapshot.
 const (
 	maxImportKeys  = 255
 	maxImportField = 4 << 10 // bytes

@@ -21,9 +21,9 @@ import (
 // These constants limit how much of a snapshot is read into memory at a time.
 const (
 	maxMetadataFile = 1 << 20  // maximum bytes in each archive file other than state.bin
-	maxRecord       = 32 << 20 // size in bytes of one record; Vault's default limit is 1 MiB
+	maxRecord       = 32 << 20 // maximum bytes in one record; Vault's default limit is 1 MiB
 	maxKey          = 32 << 10
-	maxEmptyKeys    = 1000 // limit on keys that have no value
+	maxEmptyKeys    = 1000 // maximum number of keys that have no value
 )
 
 // An index block ends when it reaches either of these limits.
@@ -95,7 +95,7 @@ func openArchive(r io.Reader, dir string) (*Snapshot, error) {
 	if err != nil {
 		return s, err
 	}
-	if _, err := io.Copy(io.Discard, io.LimitReader(gz, maxMetadataFile)); err != nil { // the gzip checksum is at the end of the file
+	if _, err := io.Copy(io.Discard, io.LimitReader(gz, maxMetadataFile)); err != nil { // read to the end, so that gzip verifies its checksum
 		return s, archiveError(err)
 	}
 	for _, name := range []string{"meta.json", "state.bin"} {
@@ -136,7 +136,7 @@ func (s *Snapshot) readArchive(files *tar.Reader) (sums, declared map[string]str
 	}
 }
 
-// readMetadataFile reads a file other than state.bin.
+// readMetadataFile reads one of the snapshot's files other than state.bin, such as meta.json or SHA256SUMS.
 func (s *Snapshot) readMetadataFile(h *tar.Header, files io.Reader, sum hash.Hash, declared map[string]string) error {
 	if h.Size > maxMetadataFile {
 		return damagedSnapshot("%q is too large (%d bytes)", h.Name, h.Size)

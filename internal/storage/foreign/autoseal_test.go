@@ -76,7 +76,7 @@ func TestTransitSealAndRecoveryKeys(t *testing.T) {
 	check(t, back.Unseal(loadRecording(t, "shamir-again").Keys))
 }
 
-// patchedSnapshot returns the named recorded snapshot with some records replaced.
+// patchedSnapshot returns the snapshot testdata/<name>.snap with some records replaced.
 func patchedSnapshot(t testing.TB, name string, replaced map[string][]byte) []byte {
 	all := map[string][]byte{}
 	for r, err := range recordedSnapshot(t, name).recordsFrom("") {
@@ -131,7 +131,7 @@ func TestStaticAndCloudSeals(t *testing.T) {
 	}{
 		"static": {bytesField(slices.Clip(blob), 5, bytesField(nil, 3, []byte("k1"))), static("k1", key), []Unwrapper{static("k1", other), static("k2", key)}},
 		"awskms": {bytesField(slices.Clip(blob), 5, bytesField(nil, 5, []byte("wrapped"))), WithKey(key), []Unwrapper{WithKey(other), WithKey(key[:7]), static("k1", key)}},
-		"gcpckms": { // this message has no data key
+		"gcpckms": { // unlike the awskms blob, this blob has no wrapped data key
 			bytesField(bytesField(nil, 1, []byte("wrapped")), 5, bytesField(nil, 3, []byte("k1"))), WithKey(plain),
 			[]Unwrapper{WithKey(key), WithKey([]byte(`["` + base64.StdEncoding.EncodeToString(key) + `"]`))},
 		},

@@ -142,7 +142,7 @@ type boltWalk struct {
 	start     []byte
 	visit     pairFunc
 	lastKey   []byte // the previous key
-	pagesRead uint64 // a valid tree cannot have more pages than the file
+	pagesRead uint64 // if this exceeds the file's page count, the tree is malformed
 }
 
 func (w *boltWalk) descend(id uint64, depth int) (more bool, err error) {
@@ -182,7 +182,8 @@ func (w *boltWalk) walk(page []byte, depth int) (more bool, err error) {
 	return true, nil
 }
 
-// boltElement is an entry in a page. A leaf page's entry has a key and a value. A branch page's entry has a child page and that page's first key.
+// boltElement is an entry in a page. A leaf page's entry has a key and a value. A branch page's entry has a child's page ID
+// and the child's first key.
 type boltElement struct {
 	key, value []byte
 	child      uint64

@@ -84,7 +84,7 @@ func smallBolt(t testing.TB) []byte {
 	return file[:db.pages*db.pageSize]
 }
 
-// The corruptions include making each page point to itself or to a sibling.
+// The test corrupts one byte at a time. Among other things, it makes each page point to itself or to a sibling.
 func TestDamagedPagesNeverCrash(t *testing.T) {
 	file, refused := smallBolt(t), 0
 	for at := range file {

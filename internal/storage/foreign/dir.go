@@ -80,13 +80,13 @@ type Info struct {
 	ClusterName string    // may be "", because only newer Vault versions store the name unencrypted
 	Fingerprint string    // a hash of the encrypted cluster ID, the same on all nodes; "" before the first unseal
 	Modified    time.Time // modification time of vault.db; zero for the file backend
-	TakenOver   bool      // the directory also has Strongroom's data; always false if ReadDir's path names vault.db or core/
+	TakenOver   bool      // the directory also has Strongroom's data; always false if ReadDir was given the path of vault.db or core/
 
 	// The remaining fields are set only for Raft.
 	NodeID  string   // "" if node_id was set in Vault's configuration, because Vault does not store a configured ID
 	Applied Position // the last log entry that was applied to vault.db
 	// Last is the later of Applied and the last entry of raft/raft.db. The records include all writes up to Last. In any majority of
-	// the voters, the one whose Last is highest (by term, then index) has every acknowledged write.
+	// the voters, the node with the highest Last (by term, then index) has every acknowledged write.
 	Last    Position
 	HasLog  bool     // false if raft/raft.db is missing: writes after Applied are then unknown
 	Pending int      // number of writes that come after Applied and are replayed from the log
@@ -116,7 +116,7 @@ func Inspect(dir string) (Info, error) {
 	return d.Info, d.Close()
 }
 
-// ReadDir opens a data directory. To select a backend, pass the path of vault.db for Raft, or of core/ for the file backend.
+// ReadDir opens a data directory and detects its backend. To force a backend, pass the path of vault.db (Raft) or core/ (file).
 // ReadDir returns ErrInUse if a running Vault has the Raft data open. The file backend has no lock, so ReadDir cannot tell
 // whether Vault is using a file backend's directory. ReadDir returns an ErrDamaged if the data is damaged.
 func ReadDir(path string) (*Dir, error) {

@@ -63,7 +63,7 @@ func openDir(t testing.TB, dir string) *Snapshot {
 	return s
 }
 
-// storedRecords returns the records of a directory as they are stored.
+// storedRecords returns the records in the data directory dir, without decrypting them.
 func storedRecords(t testing.TB, dir string) map[string]string {
 	t.Helper()
 	all := map[string]string{}
@@ -98,7 +98,7 @@ func listFiles(t testing.TB, dir string) (lines []string) {
 	t.Helper()
 	check(t, filepath.Walk(dir, func(path string, stat fs.FileInfo, err error) error {
 		check(t, err)
-		content, _ := os.ReadFile(path) // ignore the error, because reading a directory always fails
+		content, _ := os.ReadFile(path) // ignore the error, because path may be a directory
 		lines = append(lines, fmt.Sprint(path, stat.Mode(), stat.ModTime(), sha256.Sum256(content)))
 		return nil
 	}))

@@ -99,7 +99,7 @@ func (f fileDir) walk(prefix string, visit func(key string, value []byte) error)
 	return nil
 }
 
-// list returns the names below prefix. They are sorted as storage keys, which is not the same order as sorting by file name.
+// list returns the names below prefix. They are sorted in storage key order, which differs from file name order.
 // Directory names end in a slash.
 func (f fileDir) list(prefix string) ([]string, error) {
 	dir := filepath.Join(string(f), prefix)

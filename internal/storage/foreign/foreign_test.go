@@ -121,7 +121,7 @@ func encodeRecord(key string, value []byte) []byte {
 	return append(binary.AppendUvarint(nil, uint64(len(m))), m...)
 }
 
-// All records are found by their keys, whatever their sizes.
+// A record of any size can be found by its key.
 func TestIndex(t *testing.T) {
 	var state []byte
 	sizes := map[string]int{}

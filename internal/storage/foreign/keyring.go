@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// These are the storage paths of a cluster's seal configuration, keys and identity.
+// These are the storage paths of a cluster's seal configuration, keys, ID and name.
 const (
 	sealPath       = "core/seal-config"
 	storedKeysPath = "core/hsm/barrier-unseal-keys"

@@ -31,8 +31,8 @@ func IsDirArchive(r io.Reader) bool {
 	return err == nil && h.Name != "meta.json" && h.Name != "state.bin"
 }
 
-// ReadDirArchive opens the single data directory in a tar archive. It unpacks the archive into tempDir, and Close removes the unpacked
-// files.
+// ReadDirArchive opens a tar archive that must contain exactly one data directory. It unpacks the archive into tempDir, and Close
+// removes the unpacked files.
 func ReadDirArchive(r io.Reader, tempDir string) (d *Dir, err error) {
 	temp, err := os.MkdirTemp(tempDir, "vault-import-") // mode 0700
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Only the leader's next message tells a follower that an entry is committed. So a follower's log can hold acknowledged
+// A follower does not learn that an entry is committed until the leader's next message. So a follower's log can hold acknowledged
 // writes that its vault.db lacks. Replaying the whole log gives the state that this node would have after winning an
 // election. That state may include a write whose client got no response.
 
@@ -20,7 +20,7 @@ const (
 
 const (
 	maxPending  = 64 << 20 // maximum total size, in bytes, of the log entries to replay
-	chunkWindow = 128      // how many applied entries to search for the first chunk of a large write
+	chunkWindow = 128      // number of applied entries to reread, because a large write may start in one of them
 	chunkPrefix = "raftchunking/"
 )
 

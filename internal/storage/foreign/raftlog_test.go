@@ -68,7 +68,7 @@ func TestUnusualLogs(t *testing.T) {
 	entry := func(index, term uint64, data, extensions []byte) raft.Log {
 		return raft.Log{Index: index, Term: term, Data: data, Extensions: extensions}
 	}
-	for name, c := range map[string]struct { // vault.db has applied entry 10 of term 3
+	for name, c := range map[string]struct { // in every case, the last entry applied to vault.db has index 10 and term 3
 		log       []raft.Log
 		want, err string
 	}{

@@ -18,8 +18,8 @@ var errChanged = fmt.Errorf("%w: the files changed while they were being read. S
 // Stream returns the records in the format of a Raft snapshot. Close the stream before you close the Dir.
 //
 // The records are read twice, because the tar header must give their total size before the data. The first pass finds damage
-// before anything is sent. Reading twice also detects a server that is still writing to the file backend. In that case, the stream
-// fails before it sends the checksums.
+// before anything is sent. Reading twice also detects a server that is still writing to the file backend. If the files change, the
+// stream fails before it sends the checksums.
 func (d *Dir) Stream() (io.ReadCloser, error) {
 	if !d.Initialized {
 		return nil, damagedDir("it was never initialized, or its node never joined the cluster")

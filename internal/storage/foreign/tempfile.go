@@ -4,8 +4,8 @@ import "strings"
 
 // The file backend writes a record to a temporary file and then renames it. The temporary name has a random number or ".temp"
 // appended. A crash can leave the temporary file behind, and 'operator migrate' then copies that file to other backends. A real
-// record's name could end in such a suffix too. But a temporary file's value decrypts only if the suffix is removed from
-// its path.
+// record's name could end in such a suffix too. Decryption tells them apart: a temporary file's value decrypts only under the
+// path without the suffix.
 
 // maxTempDigits is the maximum length of the random suffix.
 const maxTempDigits = 10

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Format is the format name in the first line. Version is the format version that this release writes.
+// Format is the format name in an export's header. Version is the format version that this release writes.
 const (
 	Format  = "strongroom-export"
 	Version = 1

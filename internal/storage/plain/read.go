@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// maxLine limits the length of a line. The limit fits the largest value, even if escaping doubles its size.
+// maxLine limits the length of a line. The largest value fits within the limit, even if escaping doubles the value's size.
 const maxLine = 2*storage.MaxBatch + 64<<10
 
 // Reader reads an export.
@@ -66,7 +66,7 @@ func (r *Reader) readLine() error {
 	}
 }
 
-// Next returns the next record. Keys are in ascending order. It returns io.EOF once it has read and verified the whole file.
+// Next returns the next record. Keys are in ascending order. Next returns io.EOF once it has read and verified the whole file.
 func (r *Reader) Next() (*Record, error) {
 	if r.done {
 		return nil, io.EOF

@@ -48,8 +48,8 @@ func (w *Writer) writeLine() error {
 	return nil
 }
 
-// Put writes one record. mountPath is the path of the mount that owns the record, or "" if no mount does. The record argument
-// is either nil or the same value in a human-readable format. The mount's engine can convert that format back to the stored value.
+// Put writes one record. mountPath is the path of the mount that owns the record, or "" if no mount does. The record argument,
+// if not nil, is a human-readable form of the value argument. The mount's engine can convert that form back to the stored value.
 func (w *Writer) Put(key string, value []byte, mountPath, mountType string, record json.RawMessage) error {
 	w.appendField(`{"key":`, key)
 	if mountPath != "" {
@@ -72,7 +72,7 @@ func (w *Writer) Put(key string, value []byte, mountPath, mountType string, reco
 	return w.writeLine()
 }
 
-// appendField appends prefix, then text as a JSON string. The prefix ends with a field name.
+// appendField appends prefix unchanged, followed by text encoded as a JSON string. The prefix includes the field's name, as in `,"mount":`.
 func (w *Writer) appendField(prefix, text string) {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
@@ -81,7 +81,7 @@ func (w *Writer) appendField(prefix, text string) {
 	w.line = append(append(w.line, prefix...), bytes.TrimSuffix(b.Bytes(), []byte("\n"))...)
 }
 
-// isSingleLineJSON reports whether value is JSON that can be embedded in a line unchanged.
+// isSingleLineJSON reports whether value is JSON that can be copied unchanged into a line of the output.
 func isSingleLineJSON(value []byte) bool {
 	return len(value) > 0 && (value[0] == '{' || value[0] == '[') && !bytes.ContainsAny(value, "\r\n") && utf8.Valid(value) && json.Valid(value)
 }

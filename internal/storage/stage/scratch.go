@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	scratchPattern = ".import-*" // the temporary files that store an import's upload also match this pattern
+	scratchPattern = ".import-*" // matches scratch directories, and the temporary files that hold an import's upload
 	memtableSize   = 8 << 20
 	cacheSize      = 4<<20 + 2*memtableSize // Pebble counts its memtables against the cache size
 	// diskReserve is the disk space that a Scratch leaves free for the running server, beyond what Store.Commit needs.
@@ -180,7 +180,7 @@ type discardLogger struct{}
 func (discardLogger) Infof(string, ...any)  {}
 func (discardLogger) Errorf(string, ...any) {}
 
-// Fatalf panics, because Pebble requires that it never returns.
+// Fatalf panics, because Pebble expects Fatalf never to return.
 func (discardLogger) Fatalf(format string, args ...any) {
 	panic("stage: " + fmt.Sprintf(format, args...))
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// stagedVersionOffset is added to the versions of staged keys, so that they differ from all versions in the base store.
+// stagedVersionOffset is added to each staged key's version, so that the result differs from all versions in the base store.
 const stagedVersionOffset = 1 << 62
 
 // Store is a storage.Store that stages writes to a base store until Commit. Reads include the staged writes.
@@ -31,7 +31,7 @@ func New(base, staged storage.Store) *Store {
 	return &Store{base: base, staged: staged, readVersions: map[string]uint64{}, deleted: map[string]bool{}}
 }
 
-// ExistsError means that the caller staged a change to a key that already exists in the base store, without reading that key.
+// ExistsError means that the caller staged a change to a key without reading it, and the key already exists in the base store.
 type ExistsError struct{ Key string }
 
 func (e *ExistsError) Error() string { return fmt.Sprintf("stage: %s already exists", e.Key) }
@@ -123,10 +123,10 @@ func (s *Store) Apply(ctx context.Context, b storage.Batch) error {
 	return s.staged.Apply(ctx, storage.Batch{Writes: b.Writes})
 }
 
-// RequireEmpty makes Commit fail if, at commit time, any key in the base begins with prefix.
+// RequireEmpty makes Commit fail if, at commit time, any key in s.base begins with prefix.
 func (s *Store) RequireEmpty(prefix string) { s.emptyPrefixes = append(s.emptyPrefixes, prefix) }
 
-// Check returns an *ExistsError if Commit would overwrite a key in s.base without a prior read.
+// Check returns an *ExistsError if Commit would overwrite a key in s.base that the caller has not read.
 func (s *Store) Check(ctx context.Context) error {
 	for key, err := range s.base.Keys(ctx, "", "") {
 		if err != nil {
