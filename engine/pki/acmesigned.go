@@ -83,7 +83,7 @@ func requestTooLarge() error {
 }
 
 // requireSignature returns a handler that authenticates the request and then calls handle. The request must be signed for its
-// URL and must not be a replay. The route argument is a path relative to the ACME base URL, such as "new-account".
+// URL and must not be a replay. The route argument is a path relative to the ACME directory, such as "new-account".
 func (h *acme) requireSignature(route string, handle signedHandler) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		v, err := h.resolveDirectory(ctx, req)

@@ -53,7 +53,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 
 // importDefaultCA imports the default CA and returns it.
 func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Target) (defaultCA foreignIssuer, err error) {
-	// The legacy CA remains in storage after the migration to issuers. Always read it, so that it is not reported as not imported.
+	// The legacy CA remains in storage after the migration to issuers. Always read it, so that the import report does not list it.
 	if defaultCA, err = readLegacyCA(from); err != nil {
 		return defaultCA, err
 	}

@@ -209,9 +209,9 @@ func expandList(list string, templates bool, caller engine.Caller) (out []string
 var listTemplate = regexp.MustCompile(`^\{\{\s*identity\.(entity|groups\.(ids|names)\.[^.{}]+)\.metadata\.[^{}]+\}\}$|` +
 	`^\{\{\s*identity\.entity\.aliases\.[^.{}]+\.custom_metadata\.[^{}]+\}\}$`)
 
-// splitValue returns the names in value. entry is a list entry, and value is that entry after template expansion. value is split at
-// commas only if entry matches listTemplate. Without that rule, a user who registers as "eve,root" with an identity provider
-// would get a certificate for root.
+// splitValue returns the names in value, which is the given list entry after template expansion. It splits value at commas only
+// if entry matches listTemplate. Without that rule, a user who registers as "eve,root" with an identity provider would get a
+// certificate for root.
 func splitValue(entry, value string) []string {
 	if listTemplate.MatchString(entry) {
 		return splitList(value)

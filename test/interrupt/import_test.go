@@ -204,7 +204,7 @@ func TestKillsDuringAnImport(t *testing.T) {
 }
 
 // finish runs an uninterrupted import. If the earlier, interrupted import changed the cluster, finish checks that both imports
-// stored the same storage keys. At the end, finish restores the saved snapshot.
+// wrote the same storage keys. At the end, finish restores the saved snapshot.
 func (f fixture) finish(saved []byte, left map[string]string, unchanged bool) {
 	restore := func() {
 		_, client := f.leader()

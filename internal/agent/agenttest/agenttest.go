@@ -75,9 +75,9 @@ func Certificate(notBefore, notAfter time.Duration) Response {
 // Faults returns the standard list of faults. The agent, CSI and operator tests all use this list.
 func Faults() []Fault {
 	const (
-		throttled = 16 // within Duration, a throttled client may request a secret at most this many times
-		logins    = 65 // the most logins within Duration, given that the Kubernetes operator may replace an expired token every ten seconds
-		retries   = 90 // maximum attempts within Duration: a client's backoff may stop growing at ten seconds
+		throttled = 16 // maximum requests for a secret within Duration, if the client is throttled
+		logins    = 65 // maximum logins within Duration, given that the Kubernetes operator may replace an expired token every ten seconds
+		retries   = 90 // maximum attempts within Duration, given that a client's backoff may stop growing at ten seconds
 	)
 	denied, broken := fixed(403, `{"errors":["permission denied","invalid token"]}`), fixed(500, `{"errors":["internal error"]}`)
 	empty, malformed := fixed(204, ""), fixed(200, `{"data":`)

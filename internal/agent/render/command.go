@@ -41,8 +41,8 @@ func (r *Renderer) addCommand(p *templateState, server config.Server) {
 	p.command.timeout = max(p.command.timeout, p.CommandTimeout)
 }
 
-// Inherit takes over the previous renderer's pending commands after a reload. The
-// templates of these commands are already rendered, so no file change would trigger the commands after the reload.
+// Inherit takes over the previous renderer's pending commands after a reload. The templates of these commands are already
+// rendered, so no file change would trigger the commands.
 func (r *Renderer) Inherit(previous *Renderer) {
 	for _, c := range r.commands {
 		c.inherited = slices.ContainsFunc(previous.commands, func(old *command) bool { return (old.due || old.inherited) && slices.Equal(old.args, c.args) })

@@ -95,7 +95,7 @@ func checkSandbox(dir, path string) error {
 }
 
 // writeToFile queues a write to a file. The write waits until the template has all its values, so the file never has partial
-// content. The arguments are the path, user, group, mode, optional flags ("append", "newline" or both), and the content.
+// content. The arguments are the path, user, group, mode, an optional "append", "newline" or "append,newline", and the content.
 func (p *templateState) writeToFile(path, user, group, mode string, rest ...string) (string, error) {
 	if len(rest) == 0 || len(rest) > 2 {
 		return "", p.fail(errors.New("writeToFile needs a path, a user, a group, a mode, optionally \"append\" or \"newline\", and the content"))

@@ -64,7 +64,7 @@ type source struct {
 	ctx    context.Context //nolint:containedctx // done when no template uses the source any more
 	stop   context.CancelFunc
 	reads  throttle.Limiter // rate-limits every fetch attempt; only the poll goroutine uses this field and the next
-	issues throttle.Limiter // limits all writes, and those reads that return a lease or token
+	issues throttle.Limiter // rate-limits all writes, and those reads that return a lease or token
 	wake   chan struct{}    // triggers an immediate read
 
 	value       any  // nil until the first successful read

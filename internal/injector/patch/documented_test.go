@@ -14,7 +14,7 @@ import (
 // documented is a test case for one annotation that Vault's injector documents.
 type documented struct {
 	name         string
-	value, shows string      // an example value, and the text it must add to the pod or agent configuration ("!text": must remove)
+	value, shows string      // an example value, and text that it must add to the pod or agent configuration (or remove, if shows starts with "!")
 	fallback     string      // the default in Vault's injector; empty if there is none
 	needs        annotations // other annotations that this annotation needs in order to take effect
 }
