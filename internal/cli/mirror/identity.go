@@ -42,8 +42,8 @@ func (r identityCopy) copyIdentities(ctx context.Context) error {
 }
 
 // eachIdentity calls fn for each entity or group on the old server. It also deletes copies whose originals no longer exist. If
-// any read fails, logins are prevented by not copying the auth methods' content. Otherwise a restriction, such as a disabled entity
-// or a deny policy, could be missing on the new server.
+// any read fails, logins are prevented by not copying the auth methods' content. This is because the unread entity or group
+// might be disabled or have a deny policy.
 func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id string, data map[string]any) error) error {
 	ids, listedAll, err := r.listSource(ctx, "identity/"+kind+"/id")
 	if err != nil {

@@ -73,7 +73,7 @@ func (g *Guard) AddPasskey(ctx context.Context, p Person, m Method, response, na
 		return p.issueAddChallenge(f, true)
 	}
 	f.ring.Keys[len(f.ring.Keys)-1].Name = name
-	// The caller has already used an existing passkey, because the registration challenge is sent only after that step.
+	// Set proved, because the registration challenge is sent only after the caller has used an existing passkey.
 	return nil, p.enrol(ctx, f, enroller{proved: true})
 }
 

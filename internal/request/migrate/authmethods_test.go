@@ -15,7 +15,7 @@ func TestAuthMethodsReadBackAsInVault(t *testing.T) {
 		for path, want := range v.Reads {
 			got := activetest.Data(t, v.s.Must(v.s.Root, engine.Read, path, ""))
 			if strings.HasPrefix(path, "auth/token/roles/") && want["explicit_max_ttl"] == 0.0 {
-				delete(want, "explicit_max_ttl") // unlike Vault, this server always sets it to token_explicit_max_ttl
+				delete(want, "explicit_max_ttl") // unlike Vault, this server always returns the value of token_explicit_max_ttl in this field
 			}
 			compareFields(t, path, want, got)
 			if before, after := want["allowed_entity_aliases"], got["allowed_entity_aliases"]; (before == nil) != (after == nil) {

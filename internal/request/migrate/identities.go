@@ -34,8 +34,8 @@ type identityImporter struct{ *importRun }
 // importIdentities imports a namespace's entities, groups and login MFA. Groups are read first, because they list their member
 // entities.
 //
-// No entity or group is ever skipped. An entity or group may be disabled, have a deny policy or require a second factor. If the
-// import skipped such an entity or group, its users could log in without that restriction.
+// No entity or group is ever skipped. Either may be disabled, have a deny policy or require a second factor. If it were
+// skipped, its users could log in without that restriction.
 func (r identityImporter) importIdentities(ctx context.Context, ns *oldNamespace) error {
 	w := &batchWriter{store: r.store}
 	if err := (mfaImporter{r.importRun, w}).importConfig(ctx, ns); err != nil {

@@ -28,7 +28,7 @@ func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error
 		if _, err := r.readJSON(key, &old); err != nil {
 			return err
 		}
-		if old.Secret == nil { // a token's lease; it is still unread, so the token no longer exists
+		if old.Secret == nil { // a token's lease that the token import did not read, so its token no longer exists
 			continue
 		}
 		apiPath := ns.path + "sys/leases/lookup/" + old.ID

@@ -32,8 +32,8 @@ var corruptions = []func(r *rand.Rand, value []byte) []byte{
 	func(*rand.Rand, []byte) []byte { return nil },
 }
 
-// A malformed record either fails the import or is reported as not imported. The record never causes a crash, and no
-// mount is served after a failed import. Set MALFORMED=N to try N records instead of a few.
+// A malformed record never crashes the import. If the import fails, the snapshot's secret at secret/data/app/config is not
+// served. Set MALFORMED=N to try N records instead of a few.
 func TestMalformedRecords(t *testing.T) {
 	tries, err := strconv.Atoi(os.Getenv("MALFORMED"))
 	if err != nil {

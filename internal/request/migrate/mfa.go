@@ -20,8 +20,8 @@ type mfaImporter struct {
 	writer *batchWriter
 }
 
-// importConfig imports the methods and enforcements that are stored in ns. If a record has the ID of another namespace, the
-// record belongs to that namespace instead.
+// importConfig imports the methods and enforcements that are stored in ns. If a record's namespace ID names another namespace,
+// the record belongs to that namespace instead.
 func (r mfaImporter) importConfig(ctx context.Context, ns *oldNamespace) error {
 	if err := r.eachRecord(ns.prefix+"sys/login-mfa/method/", func(_ string, value []byte) error { return r.importMethod(ctx, ns, value) }); err != nil {
 		return err

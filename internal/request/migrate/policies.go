@@ -107,8 +107,9 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 	return nil
 }
 
-// storePolicy stores a policy. It fails the import if this cluster has a different policy with that name. Keeping either policy
-// would give some tokens the wrong rules. The exception is an unmodified default policy on this cluster, which is replaced.
+// storePolicy stores a policy. It fails the import if this cluster has a different policy with that name. Keeping
+// either policy would give some tokens the wrong rules. As an exception, storePolicy replaces this cluster's default policy if
+// that policy is unmodified.
 func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Store, name, text string) error {
 	existing, found, err := acls.Text(ctx, tx, name)
 	if err != nil {

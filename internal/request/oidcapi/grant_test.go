@@ -46,7 +46,7 @@ func (p *relyingParty) redeem(code string) map[string]any {
 	return p.claims(out)
 }
 
-// However access is revoked, the change also applies to the codes and access tokens that were already issued.
+// No matter how access is revoked, the revocation also applies to the codes and access tokens that were already issued.
 func TestWithdrawalAppliesToIssuedCodesAndTokens(t *testing.T) {
 	t.Parallel()
 	const provider = `oidc/provider/p {"allowed_client_ids":"*","scopes_supported":"profile"}`

@@ -30,7 +30,7 @@ func (w Wrapped) Sealed() []byte {
 	return w.Ciphertext
 }
 
-// Accepts reports whether a root key can be recovered from w by using unwrapped, the plaintext of w.Sealed().
+// Accepts reports whether the unwrapped argument yields a root key for w. The caller passes the plaintext of w.Sealed().
 func (w Wrapped) Accepts(unwrapped []byte) bool {
 	plain, err := WithKey(unwrapped)(context.Background(), w)
 	defer plain.Zero()
