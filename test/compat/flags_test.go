@@ -27,7 +27,7 @@ func TestRareFlags(t *testing.T) {
 		{run: asRoot + "vault kv delete -format=json secret/a"},
 		{run: asRoot + "vault write secret/a b=c", code: 2, stderr: "WARNING! The server says:\n\n  * Invalid path for a versioned K/V secrets engine: {rest}"},
 		{run: asRoot + "vault delete secret/a", code: 2, stderr: "WARNING! The server says:\n\n  * Invalid path for a versioned K/V secrets engine: {rest}"},
-		{run: asRoot + "vault read -snapshot-id=1 secret/data/a", code: 2, stderr: "Error reading secret/data/a: {any}\n\nURL: {any}\nCode: 400. Errors:\n\n* no snapshot with this ID is loaded, {any}\n"},
+		{run: asRoot + "vault read -snapshot-id=1 secret/data/a", code: 2, stderr: "Error reading secret/data/a: {any}\n\nURL: {any}\nCode: 400. Errors:\n\n* no snapshot with this ID is loaded; {any}\n"},
 		{run: asRoot + "vault list -snapshot-id= secret/metadata", stdout: "Keys\n----\na\n"},
 		{run: asRoot + "vault operator generate-root -init -recovery-token", code: 1, stderr: "Cannot use -recovery-token: {any}\n"},
 		{run: asRoot + "vault operator generate-root -init -dr-token", code: 1, stderr: "Cannot use -dr-token: {any}\n"},
