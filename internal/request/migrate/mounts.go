@@ -76,8 +76,8 @@ func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) er
 	if untuned, _ := defaults.Find(e.Path); untuned != nil && !sameJSON(existing.Config, untuned.Config) && !sameJSON(existing.Config, e.Config) {
 		return engine.Invalidf("nothing was imported: %s%s is already tuned on this cluster, and an import never overwrites settings. Reset the mount's settings, and tune the mount again after the import", ns.path, e.Path)
 	}
-	// If the old root namespace becomes a non-root namespace, drop the old accessor. This cluster's root namespace may already use
-	// that accessor.
+	// Copy the mount's accessor, unless the old root namespace becomes a non-root namespace. In that case, this cluster's root
+	// namespace may already use that accessor.
 	if existing.Config = e.Config; !ns.moved {
 		existing.Accessor, existing.Description = e.Accessor, e.Description
 	}

@@ -21,7 +21,7 @@ const stagedVersionOffset = 1 << 62
 type Store struct {
 	base          storage.Store
 	staged        storage.Store
-	readVersions  map[string]uint64 // the version of each existing key read from base
+	readVersions  map[string]uint64 // for each key that a read found in base, the version that was read
 	deleted       map[string]bool   // keys to delete from base
 	emptyPrefixes []string
 }
