@@ -238,8 +238,8 @@ func (l *generateLab) testRefusedSpecs(t *testing.T) {
 	l.secretStatus(t, generateNamespace, "pinned", "InvalidSpec", "only on the latest version")
 	const entry = "{key: a, passwordPolicy: letters}"
 	for source, want := range map[string]string{
-		"{path: secret/data/a, generate: [" + entry + "]}":                         "generate works only with a kv source",
-		"{find: {path: secret/a}, generate: [" + entry + "]}":                      "generate works only with a kv source",
+		"{path: secret/data/a, generate: [" + entry + "]}":                         "generate works only with kv, not with find or path",
+		"{find: {path: secret/a}, generate: [" + entry + "]}":                      "generate works only with kv, not with find or path",
 		"{kv: {path: secret/a}, generate: [" + entry + ", " + entry + "]}":         "Duplicate value",
 		"{kv: {path: secret/a}, generate: [{key: a, passwordPolicy: ../../seal}]}": "passwordPolicy",
 	} {
@@ -379,7 +379,7 @@ func (l *generateLab) testTakeover(t *testing.T) {
 		l.apply(t, generating(name, "secret/gen/"+name, ""))
 		l.secretStatus(t, generateNamespace, name, "TargetConflict")
 		l.apply(t, generating(name, "secret/gen/"+name, "overwrite: true"))
-		l.secretStatus(t, generateNamespace, name, "GenerateRefused", "(in "+key+")", "`vault kv put secret/gen/"+name+" password=-`")
+		l.secretStatus(t, generateNamespace, name, "GenerateRefused", "(keys: "+key+")", "`vault kv put secret/gen/"+name+" password=-`")
 		l.holds(t, generateNamespace, name, map[string]string{key: canary + name})
 		l.stored(t, "gen/"+name, 0)
 		l.put(t, "gen/"+name, map[string]any{"password": canary + name})

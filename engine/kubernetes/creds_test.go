@@ -178,7 +178,7 @@ func TestShortenedAndWrappedToken(t *testing.T) {
 		id := toJSON(object{"lease_id": resp.LeaseID, "sync": true})
 		left := activetest.Data(t, s.Must(s.Root, engine.Update, "sys/leases/lookup", id))["ttl"].(float64)
 		token, _ := activetest.Data(t, resp)["service_account_token"].(string)
-		if token == "" || resp.Lease.TTL != time.Hour || left > 3601 || !strings.Contains(fmt.Sprint(resp.Warnings), "shortened") {
+		if token == "" || resp.Lease.TTL != time.Hour || left > 3601 || !strings.Contains(fmt.Sprint(resp.Warnings), "set a shorter lifetime") {
 			t.Fatalf("response %d: token of %d bytes, TTL %s, %v s left, warnings %q", i, len(token), resp.Lease.TTL, left, resp.Warnings)
 		}
 		if resp == unwrapped { // the API server would cache the other token, which is to be refused at once

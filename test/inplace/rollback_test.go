@@ -23,7 +23,7 @@ func rolledBack(t *testing.T) *site {
 			t.Errorf("%s has the status %+v", n.Name, got)
 		}
 		for _, line := range []string{"operator unseal " + s.vault.UnsealKeys[0], "operator init", importInPlace} {
-			s.fails(n, line, "has changed since it was imported", "move "+ours(n)+" away", "delete "+ours(n, "vault-data.json"))
+			s.fails(n, line, "has changed since it was imported", "move "+ours(n)+" elsewhere", "delete "+ours(n, "vault-data.json"))
 		}
 	}
 	nothingChanged()

@@ -135,7 +135,7 @@ func TestPasskeyMethod(t *testing.T) {
 			`{"origins":"vault.example.com"}`: "is not a valid origin",
 			`{"origins":"https://a.example.com/ui/"}`:                                "is not a valid origin",
 			`{"origins":"https://10.0.0.1:8200"}`:                                    "IP address",
-			`{"origins":"http://vault.example.com"}`:                                 "https://",
+			`{"origins":"http://vault.example.com"}`:                                 "must use https",
 			`{"origins":"https://vault"}`:                                            "is not a domain name",
 			`{"origins":"https://a.example.com","relying_party_id":"b.example.com"}`: "outside the domain",
 			`{"origins":"https://a.example.com","method_name":"app"}`:                `already has the name "app"`,

@@ -88,7 +88,7 @@ func TestPolicyHoldersGetNoMore(t *testing.T) {
 		denied  []string // KV keys that were readable in Vault, but are denied after the import
 		alert   string
 	}{
-		"an unknown key":      {nil, []string{"coded"}, "denied kv/coded until"},
+		"an unknown key":      {nil, []string{"coded"}, "Until you rewrite the policy, tokens that have it are denied access to kv/coded."},
 		"unreadable syntax":   {[]patch{policyRecord("odd", `path "kv/closed" {`)}, []string{"open", "coded", "star/a/x"}, "every request by a token with this policy is denied"},
 		"an unknown template": {[]patch{policyRecord("odd", `path "kv/{{request.id}}" { capabilities = ["deny"] }`)}, []string{"open", "coded", "star/a/x"}, "every request by a token with this policy is denied"},
 		"an expiry":           {[]patch{{"sys/policy/odd", `"Type":0`, `"Expiration":"2999-01-01T00:00:00Z"`}}, []string{"coded"}, "would expire at 2999"},

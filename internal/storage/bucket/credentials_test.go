@@ -111,7 +111,7 @@ func TestNoAnonymousRequest(t *testing.T) {
 	for want, env := range map[string]map[string]string{
 		"no credentials found":         {"AWS_EC2_METADATA_DISABLED": "TRUE", "AWS_SHARED_CREDENTIALS_FILE": writeFile(t, "[other]\n")},
 		"secret access key is missing": {"AWS_ACCESS_KEY_ID": "id"},
-		"no such profile":              {"AWS_PROFILE": "typo"},
+		"no profile of that name":      {"AWS_PROFILE": "typo"},
 		"unreadable":                   {"AWS_SHARED_CREDENTIALS_FILE": writeFile(t, "[default]\n"+podToken+"\n")},
 		"Not authorized: [redacted]":   {"AWS_WEB_IDENTITY_TOKEN_FILE": mock.tokenFile, "AWS_ROLE_ARN": "arn:other", "AWS_ENDPOINT_URL_STS": mock.url},
 		"HTTP 403":                     {"AWS_CONTAINER_CREDENTIALS_FULL_URI": mock.url + "/container"},

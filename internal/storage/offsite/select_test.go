@@ -47,11 +47,11 @@ func TestSelectByTimeAndCluster(t *testing.T) {
 	f.wantSelected(offsite.Query{}, third)
 	f.wantSelected(offsite.Query{At: hour(3)}, second)
 	f.wantSelected(offsite.Query{At: hour(3).Add(-time.Millisecond)}, first)
-	f.wantRefused(offsite.Query{At: hour(0)}, offsite.ErrNoMatch, "old (3 from 2026-03-01T01:00:00Z to 2026-03-01T05:00:00Z)")
+	f.wantRefused(offsite.Query{At: hour(0)}, offsite.ErrNoMatch, "old (3 taken between 2026-03-01T01:00:00Z and 2026-03-01T05:00:00Z)")
 	f.wantRefused(offsite.Query{ClusterID: "typo"}, offsite.ErrNoMatch)
 
 	f.add(offsite.Writer{ClusterID: "new", ID: "empty"}, 24*30, 1)
-	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous, "new (1 from", "old (3 from", "-cluster-id")
+	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous, "new (1 taken between", "old (3 taken between", "-cluster-id")
 	f.wantSelected(offsite.Query{ClusterID: "old"}, third)
 	f.wantSelected(offsite.Query{At: hour(8)}, third)
 }
