@@ -111,7 +111,7 @@ func TestRoles(t *testing.T) {
 	}
 	m.wantInvalid("roles/-web", body{"key_type": "otp", "default_user": "u"}, "the role name may contain only")
 	resp, err := m.Do(engine.Update, "roles/web", body{"key_type": "ca", "allow_user_certificates": true, "ttl": "4h", "cidr_list": "10.0.0.0/8", "port": 22})
-	if err != nil || len(resp.Warnings) != 1 || resp.Warnings[0] != "ignored for key_type=ca: cidr_list" {
+	if err != nil || len(resp.Warnings) != 1 || resp.Warnings[0] != "these parameters are ignored for key_type=ca: cidr_list" {
 		t.Errorf("a parameter without effect: %v, %v", resp, err)
 	}
 	got := m.read("roles/web")
