@@ -52,7 +52,7 @@ func TestWrapNeedsPermissionToUnwrap(t *testing.T) {
 	cloud, c := start(t)
 	cloud.Deny("unwrapkey")
 	_, err := open(t, c).Wrap(t.Context(), secret.NewKey())
-	cloudtest.Expect(t, "wrap", err, seal.ErrRefused, "allow unwrapkey")
+	cloudtest.Expect(t, "wrap", err, seal.ErrRefused, "has permission for unwrapkey")
 }
 
 func TestSignedRefusesWhatOthersWrapped(t *testing.T) {
