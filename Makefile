@@ -8,11 +8,11 @@ ARCH    ?= amd64,arm64
 SYSTEMS ?= linux
 LDFLAGS  = $(shell build/ldflags $(VERSION))
 
-# Binaries, tests and linters share compiled packages. test/gobuild explains the flags.
+# Binaries, tests and linters share compiled packages. test/helpers/gobuild explains the flags.
 export CGO_ENABLED ?= 0
 export GOFLAGS     ?= -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
 
-# No test may dial a cloud's metadata address. test/nometadata has the same values.
+# No test may dial a cloud's metadata address. test/helpers/nometadata has the same values.
 export AWS_EC2_METADATA_DISABLED := true
 export GCE_METADATA_HOST := 127.0.0.1:0
 export IDENTITY_ENDPOINT := http://127.0.0.1:0
@@ -66,7 +66,7 @@ licences:
 # It builds the rest itself, and says how far it is. Not by go run, which would leave it behind when it is told to end.
 demo: ## the walkthrough on three servers and a Kubernetes; KUBECONFIG=FILE uses yours, DEMO_EXIT=1 ends after it
 	@[ -e bin/demo ] || echo "compiling the demo itself: half a minute when nothing is cached"
-	@go build -ldflags '-s -w' -o bin/demo ./test/demo && exec bin/demo
+	@go build -ldflags '-s -w' -o bin/demo ./test/quick/demo && exec bin/demo
 
 check: ## while you work: the linters and tests of the packages that you changed, and of their importers; BASE=COMMIT compares with that
 	@./.ci/test -check -base "$${BASE:-}"
@@ -77,7 +77,7 @@ test: ## before you submit: the linters and every test; a failed package runs on
 # KUBECONFIG=FILE make e2e: on that cluster, with three nodes or more that have the images (make image), in namespaces that it makes and removes again.
 # What needs the power switches of nodes is left out there, and named.
 e2e: ## the production guide on real pods, typed into a terminal, and the days on which things break; needs root
-	STRONGROOM_E2E_KUBECONFIG=$(abspath $(KUBECONFIG)) go test -count=1 -timeout 40m -v -run 'TestPods|TestGitOps' ./test/e2e
+	STRONGROOM_E2E_KUBECONFIG=$(abspath $(KUBECONFIG)) go test -count=1 -timeout 40m -v -run 'TestPods|TestGitOps' ./test/integration/e2e
 
 lint: lint-go lint-ui ## gofmt, go vet and staticcheck; types, Biome and unit tests of the web UI
 
@@ -102,32 +102,32 @@ generate: ## what is generated: deep copies, CRDs, RBAC
 bench: build ## measure beside a bare net/http server, or with VAULT=FILE beside that Vault
 	go run ./test/bench $(if $(VAULT),-length 10s -vault "$(abspath $(VAULT))")
 
-# CHAOS_SEED=N repeats a run's choices; test/chaos/chaos_test.go says what else can be set.
+# CHAOS_SEED=N repeats a run's choices; test/integration/chaos/chaos_test.go says what else can be set.
 chaos: ## break a cluster for CHAOS_MINUTES (10) while clients work, and check what they saw; needs root
-	CHAOS_MINUTES=$${CHAOS_MINUTES:-10} go test -count=1 -timeout 0 -v -run TestChaos ./test/chaos
+	CHAOS_MINUTES=$${CHAOS_MINUTES:-10} go test -count=1 -timeout 0 -v -run TestChaos ./test/integration/chaos
 
 soak: ## work the operator for SOAK_MINUTES (10) while everything around it fails, and look at every revision of every Secret
-	SOAK_MINUTES=$${SOAK_MINUTES:-10} go test -count=1 -timeout 0 -v ./test/soak
+	SOAK_MINUTES=$${SOAK_MINUTES:-10} go test -count=1 -timeout 0 -v ./test/integration/soak
 
 # Without PROVIDER=FILE, micromamba installs the provider, and Terraform too if it is not on the PATH.
 terraform: ## apply, change, import and destroy one of everything with a real Terraform, and record the requests for make test
-	TERRAFORM_RECORD=1 TERRAFORM_PROVIDER="$(abspath $(PROVIDER))" go test -count=1 -timeout 30m -v -run TestTerraform ./test/terraform
+	TERRAFORM_RECORD=1 TERRAFORM_PROVIDER="$(abspath $(PROVIDER))" go test -count=1 -timeout 30m -v -run TestTerraform ./test/integration/terraform
 
 # Without VAULT=FILE, micromamba installs Vault. RUN=TestInPlace runs one test; TestPods needs root.
 takeover: ## move a real Vault cluster to Strongroom as the guides say, while clients work; VAULT=FILE names the binary
-	TAKEOVER=1 TAKEOVER_VAULT="$(abspath $(VAULT))" go test -count=1 -timeout 45m -v -run '$(RUN)' ./test/takeover
+	TAKEOVER=1 TAKEOVER_VAULT="$(abspath $(VAULT))" go test -count=1 -timeout 45m -v -run '$(RUN)' ./test/integration/takeover
 
-# Without VAULT=FILE, micromamba installs Vault. test/compare/README.md explains RUN, RECORD and ACCEPTED.
+# Without VAULT=FILE, micromamba installs Vault. test/quick/compare/README.md explains RUN, RECORD and ACCEPTED.
 compare: ## send the same requests and commands to Strongroom and to Vault, and print what differs; VAULT=FILE names the binary
-	@vault="$(abspath $(VAULT))"; [ -n "$$vault" ] || vault=$$(go run ./test/compare/install) || exit; \
+	@vault="$(abspath $(VAULT))"; [ -n "$$vault" ] || vault=$$(go run ./test/quick/compare/install) || exit; \
 	export COMPARE_VAULT="$$vault" COMPARE_RECORD="$(RECORD)" COMPARE_ACCEPTED="$(ACCEPTED)"; failed=0; \
-	[ "$(RUN)" = agent ] || (cd test/compare && go test -timeout 60m -run '^TestCompare$$/$(if $(RUN),^($(RUN))$$)') || failed=1; \
-	[ -n "$(filter-out agent,$(RUN))" ] || (cd test/compare/agent && go test -timeout 30m) || failed=1; \
+	[ "$(RUN)" = agent ] || (cd test/quick/compare && go test -timeout 60m -run '^TestCompare$$/$(if $(RUN),^($(RUN))$$)') || failed=1; \
+	[ -n "$(filter-out agent,$(RUN))" ] || (cd test/quick/compare/agent && go test -timeout 30m) || failed=1; \
 	exit $$failed
 
 # The first run builds the plugins from the module proxy. VAULT=FILE runs the same steps on that Vault.
 plugins: ## run the documented first steps of unmodified plugins: Redis, Kubernetes and JWT
-	VAULT="$(abspath $(VAULT))" go test -count=1 -timeout 60m -v -tags plugins -run Proof ./test/plugins
+	VAULT="$(abspath $(VAULT))" go test -count=1 -timeout 60m -v -tags plugins -run Proof ./test/integration/plugins
 
 # ARCH=amd64 builds for one. busybox and the CA certificates are Debian's packages, so it wants apt-get; the Dockerfile brings its own.
 image: ui ## dist/: container images of both programs as OCI archives, and what is in them; no Docker needed

@@ -272,7 +272,7 @@ internal/storage/  . < raftstore     data
 		{"programs and tests on anything", "cmd/strongroom", []string{"github.com/strongroom/strongroom/internal/core/token", "github.com/strongroom/strongroom/operator"}, ""},
 		{"unlisted", "internal/brandnew", nil, "add it to the Layers"},
 		{"Vault itself", "internal/core/token", []string{"github.com/hashicorp/vault/builtin/logical/kv"}, "licence"},
-		{"Vault's operator", "test/e2e", []string{"github.com/hashicorp/vault-secrets-operator/api/v1beta1"}, "licence"},
+		{"Vault's operator", "test/integration/e2e", []string{"github.com/hashicorp/vault-secrets-operator/api/v1beta1"}, "licence"},
 		{"Vault's client", "internal/cli", []string{"github.com/hashicorp/vault/api", "github.com/hashicorp/vault/api/auth/kubernetes"}, ""},
 	}
 	for _, test := range tests {

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/test/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/pgtest"
 )
 
 // testManual applies the manifests of docs/guides/config-resources.md, and tries its tenant's policy.

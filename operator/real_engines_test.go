@@ -11,7 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/test/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/pgtest"
 )
 
 // testRealEngines has the operator sync what our own engines issue: certificates, and users of a real PostgreSQL and MariaDB.

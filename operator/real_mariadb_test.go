@@ -7,7 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/test/mysqltest"
+	"github.com/strongroom/strongroom/test/helpers/mysqltest"
 )
 
 // The Secret holds a MariaDB user that logs in. The operator replaces it at max_ttl, and drops it with the resource.

@@ -15,8 +15,8 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/plugin"
-	"github.com/strongroom/strongroom/test/ldaptest"
-	"github.com/strongroom/strongroom/test/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/ldaptest"
+	"github.com/strongroom/strongroom/test/helpers/pgtest"
 )
 
 // eventCutter is a proxy that can end event streams, and refuse new ones.

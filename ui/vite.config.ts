@@ -12,7 +12,7 @@ export default defineConfig({
     target: 'es2022',
     assetsInlineLimit: 0, // the policy of the page allows no data: but for images
     modulePreload: { polyfill: false },
-    chunkSizeWarningLimit: 600, // kB, before compression; test/ui sees how much the pages take
+    chunkSizeWarningLimit: 600, // kB, before compression; the browser tests limit the size of each page
     rolldownOptions: {
       output: {
         // Each file is a request of its own: what the first page takes is one, and what several other pages share is another.

@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
-	"github.com/strongroom/strongroom/test/githubtest"
+	"github.com/strongroom/strongroom/test/helpers/githubtest"
 )
 
 func TestInvalidInput(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/test/githubtest"
+	"github.com/strongroom/strongroom/test/helpers/githubtest"
 )
 
 type object = map[string]any

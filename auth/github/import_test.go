@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/core/mount"
-	"github.com/strongroom/strongroom/test/githubtest"
-	"github.com/strongroom/strongroom/test/vaultdata"
+	"github.com/strongroom/strongroom/test/helpers/githubtest"
+	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
 func TestImport(t *testing.T) {

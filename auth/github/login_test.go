@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/test/githubtest"
+	"github.com/strongroom/strongroom/test/helpers/githubtest"
 )
 
 func TestLogin(t *testing.T) {

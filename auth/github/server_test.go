@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/core/mount"
-	"github.com/strongroom/strongroom/test/githubtest"
+	"github.com/strongroom/strongroom/test/helpers/githubtest"
 )
 
 const (

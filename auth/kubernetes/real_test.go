@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/test/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
 
 // kubectlOf returns a function that runs kubectl against cp, and fails the test on an error.

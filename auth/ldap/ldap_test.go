@@ -13,7 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/test/ldaptest"
+	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 )
 
 func TestLogin(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/test/ldaptest"
+	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 )
 
 func TestRotateRoot(t *testing.T) {

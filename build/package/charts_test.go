@@ -19,8 +19,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/strongroom/strongroom/build/program"
-	"github.com/strongroom/strongroom/test/conda"
-	"github.com/strongroom/strongroom/test/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/conda"
+	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
 
 // helm renders a chart, apart from the user's configuration.

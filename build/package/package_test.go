@@ -20,8 +20,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/build/program"
-	"github.com/strongroom/strongroom/test/apt"
-	"github.com/strongroom/strongroom/test/released/former"
+	"github.com/strongroom/strongroom/test/helpers/apt"
+	"github.com/strongroom/strongroom/test/quick/released/former"
 )
 
 const version = "0.2.0-rc.1"

@@ -18,7 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/pluginhost"
 	"github.com/strongroom/strongroom/internal/storage/seal/kmsplugin"
-	"github.com/strongroom/strongroom/test/apt"
+	"github.com/strongroom/strongroom/test/helpers/apt"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/test/pgtest"
-	"github.com/strongroom/strongroom/test/redistest"
+	"github.com/strongroom/strongroom/test/helpers/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/redistest"
 )
 
 // realDatabase is a running database with the administrator keeper and the user app. Both have the password "first".

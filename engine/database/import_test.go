@@ -10,10 +10,10 @@ import (
 	"github.com/strongroom/strongroom/engine/enginetest"
 	"github.com/strongroom/strongroom/engine/takeover/takeovertest"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/test/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/pgtest"
 )
 
-// The records that these helpers build are shortened copies of the Vault 2.0.1 records in test/vaultdata/engines.
+// The records that these helpers build are shortened copies of the Vault 2.0.1 records in test/helpers/vaultdata/engines.
 func oldStaticRole(user, password, last, schedule string) string {
 	return fmt.Sprintf(`{"db_name":"pg","credential_type":0,"static_account":{"username":%q,"password":%q,"last_vault_rotation":%q,%s}}`, user, password, last, schedule)
 }

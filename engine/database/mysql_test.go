@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/test/mysqltest"
+	"github.com/strongroom/strongroom/test/helpers/mysqltest"
 )
 
 // mysqlCreation creates two accounts, so that a crash can fall between them.

@@ -19,7 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
-// fakePlugin records the users that it creates and deletes. test/plugins runs real plugins, but cannot make the store fail.
+// fakePlugin records the users that it creates and deletes. test/integration/plugins runs real plugins, but cannot make the store fail.
 type fakePlugin struct {
 	created func() // runs before NewUser returns
 	calls   []string

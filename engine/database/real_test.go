@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/test/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/pgtest"
 )
 
 type (

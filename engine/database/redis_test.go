@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/engine/enginetest"
 	"github.com/strongroom/strongroom/engine/takeover/takeovertest"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/test/redistest"
+	"github.com/strongroom/strongroom/test/helpers/redistest"
 )
 
 // redisMount is an engine beside a real server that has the user "app".

@@ -26,7 +26,7 @@ import (
 	"github.com/strongroom/strongroom/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/test/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
 
 type object = map[string]any

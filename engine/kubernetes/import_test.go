@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/engine/kubernetes"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/core/lease"
-	"github.com/strongroom/strongroom/test/vaultdata"
+	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
 // The test sets the clock to the time when Vault's data was recorded. No lease has expired at that time, so no revocation tries

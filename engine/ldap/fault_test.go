@@ -15,7 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/test/ldaptest"
+	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 )
 
 // crash counts the moments before and after each commit and each LDAP request. From one of them on, the node is dead.

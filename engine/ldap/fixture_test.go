@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/test/ldaptest"
+	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 )
 
 type object = map[string]any

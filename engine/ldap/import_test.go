@@ -12,8 +12,8 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover/takeovertest"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/test/ldaptest"
-	"github.com/strongroom/strongroom/test/vaultdata"
+	"github.com/strongroom/strongroom/test/helpers/ldaptest"
+	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
 // The test data comes from Vault 2.0.1. That server had rotated bindpass, and was still rotating the role named "pending".

@@ -10,7 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
-	"github.com/strongroom/strongroom/test/ldaptest"
+	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 )
 
 func TestStaticRole(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/strongroom/strongroom/test/ldaptest"
-	"github.com/strongroom/strongroom/test/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/ldaptest"
+	"github.com/strongroom/strongroom/test/helpers/pgtest"
 )
 
 // The agent renders the new password after a manual rotation, even if the agent was not subscribed to events during the rotation.

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/kube/registration"
 	"github.com/strongroom/strongroom/internal/kube/tlssecret"
-	"github.com/strongroom/strongroom/test/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
 
 // rights are those that the charts' Roles give a server's service account, and the one of the job that keeps certificates.

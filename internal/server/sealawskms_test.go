@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/storage/foreign"
-	"github.com/strongroom/strongroom/test/mototest"
+	"github.com/strongroom/strongroom/test/helpers/mototest"
 )
 
 // The cases without a bucket show the order that Vault 2.0.1 has.

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/seal/azurekeyvault"
-	"github.com/strongroom/strongroom/test/cloudtest"
+	"github.com/strongroom/strongroom/test/helpers/cloudtest"
 )
 
 // openCloudSeal constructs the only seal of a configuration, which dials nothing. It sets the variables in env, which spaces separate.

@@ -21,7 +21,7 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/instant"
 	"github.com/strongroom/strongroom/operator/vaultclient"
-	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
 // soon is how long what happens at once may take on a busy machine.

@@ -16,7 +16,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/operator/serverconfig"
-	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
 // specs has a path of every method and engine, with values that the server normalizes. CERT stands for a certificate.

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/crypto/bcrypt"
 
-	"github.com/strongroom/strongroom/test/apt"
+	"github.com/strongroom/strongroom/test/helpers/apt"
 )
 
 func newTestHasher(saltKey string) *hasher {

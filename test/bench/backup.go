@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/test/s3test"
+	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
 // backups is what snapshots after changes achieve and cost.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
 // rest is what a server takes that nobody asks.

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
 // versusWorkloads are the names of the requests that are compared with Vault.

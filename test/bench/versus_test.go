@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
 // make test has no Vault, so Strongroom's own binary takes its place here.

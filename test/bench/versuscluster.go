@@ -15,7 +15,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
 const appRoleLogin = `{"role_id":"bench","secret_id":"bench-secret"}`

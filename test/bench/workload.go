@@ -19,7 +19,7 @@ import (
 	"github.com/hashicorp/vault/api"
 	"golang.org/x/crypto/ocsp"
 
-	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
 // The service account that logs in.

@@ -77,8 +77,8 @@ func (all packages) owner(file string) string {
 	dir := packageName(path.Dir(file))
 	switch {
 	case within(dir, "./charts"):
-		return "./test/charts"
-	case within(dir, "./test/kube"): // a module of its own
+		return "./test/integration/charts"
+	case within(dir, "./test/helpers/kube"): // a module of its own
 		return kubernetesHelper
 	}
 	for all[dir] == nil && dir != "." {

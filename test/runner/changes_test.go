@@ -12,43 +12,43 @@ func TestAffectedBy(t *testing.T) {
 	dir := t.TempDir()
 	imports := func(name string) string { return "package p\n\nimport _ \"m/" + name + "\"\n" }
 	writeFiles(t, dir, map[string]string{
-		"go.mod":                "module m\n\ngo 1.26\n",
-		"root_test.go":          "package p\n",
-		"low/low.go":            "package p\n\nimport _ \"embed\"\n\n//go:embed page.txt\nvar page string\n",
-		"low/page.txt":          "",
-		"mid/mid.go":            imports("low"),
-		"top/top.go":            imports("mid"),
-		"tester/t_test.go":      imports("low"),
-		"overtester/o.go":       imports("tester"),
-		"reader/r_test.go":      "package p\n\nconst page = \"../docs/kv.md\"\n",
-		"orphan/orphan.go":      imports("deleted"),
-		"test/cluster/c.go":     "package p\n",
-		"test/ui/ui_test.go":    imports("test/cluster") + "import _ \"m/low\"\n\nconst page = \"../../docs/kv.md\"\n",
-		"test/charts/c_test.go": imports("test/cluster"),
+		"go.mod":                            "module m\n\ngo 1.26\n",
+		"root_test.go":                      "package p\n",
+		"low/low.go":                        "package p\n\nimport _ \"embed\"\n\n//go:embed page.txt\nvar page string\n",
+		"low/page.txt":                      "",
+		"mid/mid.go":                        imports("low"),
+		"top/top.go":                        imports("mid"),
+		"tester/t_test.go":                  imports("low"),
+		"overtester/o.go":                   imports("tester"),
+		"reader/r_test.go":                  "package p\n\nconst page = \"../docs/kv.md\"\n",
+		"orphan/orphan.go":                  imports("deleted"),
+		"test/helpers/cluster/c.go":         "package p\n",
+		"test/integration/ui/ui_test.go":    imports("test/helpers/cluster") + "import _ \"m/low\"\n\nconst page = \"../../docs/kv.md\"\n",
+		"test/integration/charts/c_test.go": imports("test/helpers/cluster"),
 	})
 	all, err := loadPackages(t.Context(), dir)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for files, want := range map[string]string{
-		"low/low.go":                 ". ./low ./mid ./tester ./top",
-		"low/page.txt":               ". ./low ./mid ./tester ./top",
-		"low/low_test.go":            ". ./low",
-		"low/testdata/deep/a.json":   ". ./low",
-		"top/top.go mid/mid_test.go": ". ./mid ./top",
-		"deleted/d.go":               ". ./orphan",
-		"README.md":                  ".",
-		"docs/kv.md":                 ". ./reader",
-		"test/cluster/c.go":          ". ./test/cluster",
-		"test/ui/browser/main.mjs":   ". ./test/ui",
-		"charts/vault/values.yaml":   ". ./test/charts",
-		"go.sum":                     ". ./low ./mid ./orphan ./overtester ./reader ./test/cluster ./tester ./top",
+		"low/low.go":                           ". ./low ./mid ./tester ./top",
+		"low/page.txt":                         ". ./low ./mid ./tester ./top",
+		"low/low_test.go":                      ". ./low",
+		"low/testdata/deep/a.json":             ". ./low",
+		"top/top.go mid/mid_test.go":           ". ./mid ./top",
+		"deleted/d.go":                         ". ./orphan",
+		"README.md":                            ".",
+		"docs/kv.md":                           ". ./reader",
+		"test/helpers/cluster/c.go":            ". ./test/helpers/cluster",
+		"test/integration/ui/browser/main.mjs": ". ./test/integration/ui",
+		"charts/vault/values.yaml":             ". ./test/integration/charts",
+		"go.sum":                               ". ./low ./mid ./orphan ./overtester ./reader ./test/helpers/cluster ./tester ./top",
 	} {
 		if got, _ := all.affectedBy(strings.Fields(files)); strings.Join(got, " ") != want {
 			t.Errorf("%s affects %q, want %q", files, got, want)
 		}
 	}
-	if _, linted := all.affectedBy([]string{"test/cluster/c.go"}); strings.Join(linted, " ") != ". ./test/charts ./test/cluster ./test/ui" {
+	if _, linted := all.affectedBy([]string{"test/helpers/cluster/c.go"}); strings.Join(linted, " ") != ". ./test/integration/charts ./test/helpers/cluster ./test/integration/ui" {
 		t.Errorf("a change of the suites' helper lints %q", linted)
 	}
 }
@@ -121,7 +121,7 @@ func TestPlanCoversTheRepository(t *testing.T) {
 			t.Errorf("no job runs the tests of %s at scale", name)
 		}
 	}
-	for _, name := range []string{"./test/ui", "./test/e2e", "./test/chaos", "./test/soak", "./test/compat", "./build/package"} {
+	for _, name := range []string{"./test/integration/ui", "./test/integration/e2e", "./test/integration/chaos", "./test/integration/soak", "./test/integration/compat", "./build/package"} {
 		if !all.isSuite(name) {
 			t.Errorf("make check does not leave out %s", name)
 		}

@@ -54,26 +54,26 @@ func plan(all packages, selected, lint []string) []lane {
 	}
 	// Browsers and clusters use CPU time for as long as their test lasts, so they get priority.
 	driving := []job{
-		{flags: "-parallel 4", packages: only("./test/e2e")},
-		{packages: only("./test/ui")},
-		{packages: only("./test/compat")},
+		{flags: "-parallel 4", packages: only("./test/integration/e2e")},
+		{packages: only("./test/integration/ui")},
+		{packages: only("./test/integration/compat")},
 		{flags: "-parallel 6", packages: only(httpapi)},
-		{packages: only("./test/chaos")},
+		{packages: only("./test/integration/chaos")},
 		{race: true, flags: "-parallel 2 -run ^Test(ThreeNodes|Event|Subscri|Forward|Wrap|Rekey)", packages: only(httpapi)},
 	}
 	// Jobs with niceness 19 have no deadlines. The operator's replicas exit if their API server is starved.
 	others := []job{
 		raced(true, "./internal"),
-		{nice: 5, packages: below("./test", "./test/e2e", "./test/ui", "./test/chaos", "./test/compat", kubernetesHelper, "./test/install", "./test/charts")},
+		{nice: 5, packages: below("./test", "./test/integration/e2e", "./test/integration/ui", "./test/integration/chaos", "./test/integration/compat", kubernetesHelper, "./test/integration/install", "./test/integration/charts")},
 		{nice: 10, flags: "-skip ^TestInstallCharts", packages: only("./build/package")}, // without caches, niceness 19 starves its builds past the timeout
 		{nice: 19, packages: below("./build", "./build/package")},
 		{nice: 5, race: true, flags: "-cpu 2 -skip ^TestScaleOf", packages: only(raftstore)}, // on one thread, Raft waits for its own disk
 		{race: true, flags: "-skip ^TestScaleOf", packages: only("./operator", gateway)},
-		{nice: 5, packages: only(kubernetesHelper, "./test/install")},
+		{nice: 5, packages: only(kubernetesHelper, "./test/integration/install")},
 		{nice: 19, lint: lint},
 		raced(false, "./internal", "./operator"),
 		raced(true, "./operator"),
-		{nice: 5, packages: only("./test/charts")},
+		{nice: 5, packages: only("./test/integration/charts")},
 		{nice: 5, flags: "-run ^TestInstallCharts", packages: only("./build/package")}, // it starts an API server
 		{nice: 5, flags: "-run ^Test(Exhaustive|ScaleOf)", packages: only(raftstore, "./internal/cluster/active", gateway)},
 		{nice: 19, packages: units(false)},

@@ -75,7 +75,7 @@ func buildPrerequisites(ctx context.Context, r *runner, all packages, selected [
 		return cmd.Run()
 	}
 	if needed(kubernetesHelper) {
-		if err := goCommand("run", "./test/kubetest/cmd/kubeup", "build"); err != nil {
+		if err := goCommand("run", "./test/helpers/kubetest/cmd/kubeup", "build"); err != nil {
 			return fmt.Errorf("build the test Kubernetes: %w", err)
 		}
 	}

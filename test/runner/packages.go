@@ -15,8 +15,8 @@ import (
 
 // The packages through which tests start real servers and a real Kubernetes.
 const (
-	serversHelper    = "./test/cluster"
-	kubernetesHelper = "./test/kubetest"
+	serversHelper    = "./test/helpers/cluster"
+	kubernetesHelper = "./test/helpers/kubetest"
 )
 
 // packages are those of the module, by their names on the command line: "." or "./engine/kv".

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/strongroom/strongroom/test/violation"
+	"github.com/strongroom/strongroom/test/helpers/violation"
 )
 
 // result is the outcome of one package in one job, or of the linters.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/strongroom/strongroom/test/nometadata"
+	"github.com/strongroom/strongroom/test/helpers/nometadata"
 )
 
 // errFailed means that tests or linters failed, and that the summary has named them.

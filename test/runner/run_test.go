@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/test/violation"
+	"github.com/strongroom/strongroom/test/helpers/violation"
 )
 
 // writeFiles writes files below dir.

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
-	"github.com/strongroom/strongroom/test/mysqltest"
+	"github.com/strongroom/strongroom/test/helpers/mysqltest"
 )
 
 const (

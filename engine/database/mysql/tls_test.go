@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
-	"github.com/strongroom/strongroom/test/mysqltest"
+	"github.com/strongroom/strongroom/test/helpers/mysqltest"
 )
 
 // selfSigned returns a certificate for the host name, and the same followed by its key.

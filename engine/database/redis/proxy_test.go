@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/strongroom/strongroom/test/redistest"
+	"github.com/strongroom/strongroom/test/helpers/redistest"
 )
 
 // proxy forwards connections to a real server, and lets a test act just before a command arrives.

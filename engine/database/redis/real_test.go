@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
-	"github.com/strongroom/strongroom/test/redistest"
+	"github.com/strongroom/strongroom/test/helpers/redistest"
 )
 
 func must[T any](v T, err error) T {

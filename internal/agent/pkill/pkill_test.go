@@ -8,7 +8,7 @@ import (
 	"testing/fstest"
 )
 
-// These tests send no signals. The tests in test/charts do: they run the real pkill in a PID namespace.
+// These tests send no signals. The tests in test/integration/charts do: they run the real pkill in a PID namespace.
 
 func podProcesses() fstest.MapFS {
 	proc := fstest.MapFS{"self/stat": {}, "99/cmdline": {}} // process 99 exits while its files are being read

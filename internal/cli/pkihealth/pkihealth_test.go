@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// test/compare/scenarios/pki.cli runs the checks against real servers.
+// test/quick/compare/scenarios/pki.cli runs the checks against real servers.
 
 func merged(t *testing.T, text string) (Config, []string, error) {
 	file, err := usertext.Object(text)

@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/cluster/member"
-	"github.com/strongroom/strongroom/test/vaultdata/volumes"
+	"github.com/strongroom/strongroom/test/helpers/vaultdata/volumes"
 )
 
-// test/inplace has the tests with real servers.
+// test/integration/inplace has the tests with real servers.
 
 func TestStoredFormsMatchTheDocs(t *testing.T) {
 	root := t.TempDir()

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
-	"github.com/strongroom/strongroom/test/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
 
 func TestStatefulSet(t *testing.T) {

@@ -27,7 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/config"
 	"github.com/strongroom/strongroom/internal/csi/socket"
 	"github.com/strongroom/strongroom/internal/csi/volume"
-	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
 // testEnv holds a real server and a provider that listens on a socket. The server trusts the tokens that the test signs.

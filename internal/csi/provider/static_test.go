@@ -9,7 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/csi/pod"
 	"github.com/strongroom/strongroom/internal/csi/volume"
-	"github.com/strongroom/strongroom/test/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/pgtest"
 )
 
 // After a static role is rotated manually, the provider's volumes get the new password at the next poll. Strongroom's own driver

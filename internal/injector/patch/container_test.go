@@ -44,7 +44,7 @@ func TestDefaultsThatNoSecretNeeds(t *testing.T) {
 	inject(t, cluster(true), annotations{"agent-inject-token": "true", "preserve-secret-case": "true"})
 }
 
-// This test uses a shell script in place of the vault binary. The tests in test/charts use the real agent and server.
+// This test uses a shell script in place of the vault binary. The tests in test/integration/charts use the real agent and server.
 func TestRevokeScript(t *testing.T) {
 	const login = `echo own > "$HOME/.vault-token"; `
 	for _, test := range []struct {

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/request/gateway"
-	"github.com/strongroom/strongroom/test/vaultdata"
+	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
 // flattenValues adds v's non-zero leaf values to the map. Each key is apiPath followed by the leaf's path within v.

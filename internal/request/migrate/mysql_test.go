@@ -8,8 +8,8 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
-	"github.com/strongroom/strongroom/test/mysqltest"
-	"github.com/strongroom/strongroom/test/vaultdata"
+	"github.com/strongroom/strongroom/test/helpers/mysqltest"
+	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
 // The test recreates the users and passwords that Vault left in MySQL. The imported lease and passwords must work with

@@ -8,7 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
-	"github.com/strongroom/strongroom/test/vaultdata"
+	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
 // Requests that Vault refused are still refused. The test covers policy templates that expand to an empty value or to a value with a

@@ -8,8 +8,8 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
-	"github.com/strongroom/strongroom/test/redistest"
-	"github.com/strongroom/strongroom/test/vaultdata"
+	"github.com/strongroom/strongroom/test/helpers/redistest"
+	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
 // The test recreates Vault's users in a real Redis server. The imported connection logs in with the root password that Vault

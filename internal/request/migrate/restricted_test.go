@@ -21,7 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/observe/audit"
 	"github.com/strongroom/strongroom/internal/request/migrate"
-	"github.com/strongroom/strongroom/test/vaultdata"
+	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
 // patch replaces old with new in the records whose keys begin with prefix. If old is empty, the patch instead writes one record,

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/migrate"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
-	"github.com/strongroom/strongroom/test/vaultdata"
+	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
 // steppedScratch calls step before each batch of an import's writes.

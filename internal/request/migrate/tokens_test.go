@@ -16,11 +16,11 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/request/gateway"
-	"github.com/strongroom/strongroom/test/ldaptest"
-	"github.com/strongroom/strongroom/test/vaultdata"
+	"github.com/strongroom/strongroom/test/helpers/ldaptest"
+	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
-// vaultClients holds the tokens and responses that test/vaultdata/tokens recorded from Vault. It also holds the server that
+// vaultClients holds the tokens and responses that test/helpers/vaultdata/tokens recorded from Vault. It also holds the server that
 // Vault's data was imported into.
 type vaultClients struct {
 	Tokens map[string]struct {

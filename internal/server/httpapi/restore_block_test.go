@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
-	"github.com/strongroom/strongroom/test/s3test"
+	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
 const (

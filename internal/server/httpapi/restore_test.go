@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
-	"github.com/strongroom/strongroom/test/vaultdata/volumes"
+	"github.com/strongroom/strongroom/test/helpers/vaultdata/volumes"
 )
 
 // backup is what is left of a lost cluster. Its secret/data/k has the value "kept".

@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
-	"github.com/strongroom/strongroom/test/s3test"
+	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
 const autoPath = "sys/storage/raft/snapshot-auto/"

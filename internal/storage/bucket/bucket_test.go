@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage/bucket"
-	"github.com/strongroom/strongroom/test/s3test"
+	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
 func open(t *testing.T, c bucket.Config) *bucket.Bucket {

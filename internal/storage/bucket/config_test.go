@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/storage/bucket"
-	"github.com/strongroom/strongroom/test/s3test"
+	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
 func TestAddressAndRegion(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
-	"github.com/strongroom/strongroom/test/s3test"
+	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
 func (f fixture) wantSelected(q offsite.Query, want offsite.Snapshot) {

@@ -24,7 +24,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/strongroom/strongroom/test/cluster"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
 func main() {

@@ -27,8 +27,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/strongroom/strongroom/test/cluster"
-	"github.com/strongroom/strongroom/test/stage"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/stage"
 )
 
 type options struct {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/test/stage"
+	"github.com/strongroom/strongroom/test/helpers/stage"
 )
 
 // What scale rests on, in small and without a clock: one login a role, and at the start one read a resource, which says

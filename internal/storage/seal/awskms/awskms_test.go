@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/seal/sealtest"
 	"github.com/strongroom/strongroom/internal/storage/secret"
-	"github.com/strongroom/strongroom/test/mototest"
+	"github.com/strongroom/strongroom/test/helpers/mototest"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/storage/secret"
-	"github.com/strongroom/strongroom/test/mototest"
+	"github.com/strongroom/strongroom/test/helpers/mototest"
 )
 
 const role = "arn:aws:iam::123456789012:role/unseal"

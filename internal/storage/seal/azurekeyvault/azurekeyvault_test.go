@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal/restkms"
 	"github.com/strongroom/strongroom/internal/storage/seal/sealtest"
 	"github.com/strongroom/strongroom/internal/storage/secret"
-	"github.com/strongroom/strongroom/test/cloudtest"
+	"github.com/strongroom/strongroom/test/helpers/cloudtest"
 )
 
 func start(t *testing.T) (*cloudtest.Cloud, Config) {

@@ -21,7 +21,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
-	"github.com/strongroom/strongroom/test/tpmtest"
+	"github.com/strongroom/strongroom/test/helpers/tpmtest"
 )
 
 func TestUnusableDevices(t *testing.T) {

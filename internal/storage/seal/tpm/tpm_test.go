@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/seal/sealtest"
 	"github.com/strongroom/strongroom/internal/storage/secret"
-	"github.com/strongroom/strongroom/test/tpmtest"
+	"github.com/strongroom/strongroom/test/helpers/tpmtest"
 )
 
 const testKey = "a key of thirty-two bytes, plain"

@@ -1,0 +1,123 @@
+package charts
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+const digest = "sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+
+// TestImages gives each image value of both charts the same images.
+func TestImages(t *testing.T) {
+	t.Parallel()
+	for value, switches := range map[string]string{
+		"server.image":             "",
+		"injector.image":           "injector.enabled=true",
+		"injector.agentImage":      "injector.enabled=true",
+		"csi.image":                "csi.driver.enabled=true",
+		"controller.manager.image": "crds.install=false",
+	} {
+		c, ours := vault, "strongroom"
+		if strings.HasPrefix(value, "controller.") {
+			c, ours = operatorChart, "strongroom-operator"
+		}
+		// want is the rendered image, or "refused". warns is whether the chart cannot tell.
+		for _, image := range []struct {
+			repository, tag, want string
+			warns                 bool
+		}{
+			{repository: "hashicorp/vault", want: "refused"},
+			{repository: "hashicorp/vault-secrets-operator", tag: "latest", want: "refused"},
+			{repository: "hashicorp/vault@sha256", tag: digest[7:], want: "refused"},
+			{repository: "mirror.example:5000/hashicorp/vault", tag: digest, want: "refused"},
+			{repository: "mirror.example/mirrored-hashicorp-vault", tag: "latest", want: "refused"},
+			{repository: "registry.connect.redhat.com/hashicorp/vault", tag: "1.20.4-ubi", want: "refused"},
+			{repository: "mirror.example/vault", tag: "1.20.4@" + digest, want: "refused"},
+			{repository: "mirror.example/secrets", tag: "1.20.4-ent", want: "refused"},
+			{repository: "mirror.example/vault-enterprise", want: "refused"},
+			{repository: "mirror.example/vault-k8s", want: "refused"},
+			{repository: "mirror.example/vault-csi-provider", want: "refused"},
+			{repository: "quay.io/openbao/openbao", tag: "2.4.1", want: "refused"},
+			{repository: "vault", tag: "latest", want: "refused"},
+			{tag: "1.20.4", want: "refused"},
+			{tag: "2.0.4", want: "refused"},
+			{tag: "0.1.1", want: ours + ":0.1.1"},
+			{tag: "2026.10.1", want: ours + ":2026.10.1"},
+			{tag: "latest", want: ours + ":latest", warns: true},
+			{tag: digest, want: ours + "@" + digest},
+			{repository: "registry.example/hashicorp/" + ours, tag: "0.1.0@" + digest, want: "registry.example/hashicorp/" + ours + ":0.1.0@" + digest},
+			{repository: "registry.example/vault", tag: "0.1.0", want: "registry.example/vault:0.1.0"},
+			{repository: "registry.example/secrets", tag: "1.2.3", want: "registry.example/secrets:1.2.3"},
+			{repository: "registry.example/vault", tag: "stable", want: "registry.example/vault:stable", warns: true},
+			{repository: "registry.example/" + ours, tag: "1.20.4", want: "registry.example/" + ours + ":1.20.4", warns: true},
+		} {
+			t.Run(value+"/"+image.repository+":"+image.tag, func(t *testing.T) {
+				t.Parallel()
+				args := []string{"--set", switches}
+				for key, given := range map[string]string{"repository": image.repository, "tag": image.tag} {
+					if given != "" {
+						args = append(args, "--set", value+"."+key+"="+given)
+					}
+				}
+				rendered, err := c.template(t, args...)
+				manifests, warnings := splitWarnings(t, rendered)
+				if image.want == "refused" {
+					if err == nil || !strings.Contains(helmMessage(err), value) {
+						t.Errorf("want an error that names the value, got %v", err)
+					}
+				} else if err != nil || !strings.Contains(strings.ReplaceAll(manifests, `"`, ""), ": "+image.want+"\n") || strings.HasPrefix(warnings, value) != image.warns {
+					t.Errorf("want the image %s, and a warning: %t. Got the error %v and the warnings %q", image.want, image.warns, err, warnings)
+				}
+			})
+		}
+	}
+}
+
+func TestVaultImages(t *testing.T) {
+	const server, injector, image = "server-statefulset.yaml", "injector-deployment.yaml", ".spec.template.spec.containers[0].image"
+	const on, vaultServer = "injector.enabled=true", "server.image.repository=hashicorp/vault,server.image.tag=1.20.4"
+	const external = "global.externalVaultAddr=https://vault.example"
+	testBehaviours(t, vault, []behaviour{
+		{
+			name: "one message for all", set: []string{on, vaultServer, "injector.agentImage.tag=1.20.3"},
+			fails: "injector.agentImage.tag is 1.20.3, which is not a version of Strongroom; server.image names hashicorp/vault:1.20.4, which is not Strongroom's image. " +
+				"Remove the repository and the tag, or set them to your copy of strongroom:",
+		},
+		{name: "the check is off", set: []string{vaultServer, "global.skipImageCheck=true"}, file: server, want: map[string]string{image: "hashicorp/vault:1.20.4"}},
+		{
+			name: "parts that are off", set: []string{"injector.enabled=false,injector.image.repository=hashicorp/vault-k8s,csi.image.repository=hashicorp/vault-csi-provider"},
+			file: server, want: map[string]string{image: "strongroom:*"},
+		},
+		{name: "no server", set: []string{external, vaultServer}, file: server, none: true},
+		{name: "the injector inherits it", set: []string{external, vaultServer, on}, fails: "server.image names hashicorp/vault:1.20.4"},
+		{name: "the provider", set: []string{"csi.enabled=true,csi.image.tag=1.7.0"}, fails: "csi.image.tag is 1.7.0"},
+		{name: "an old injector", set: []string{on, "injector.image.tag=0.17.0"}, fails: "injector.image.tag is 0.17.0"},
+		{
+			name: "the agents' variable", set: []string{on, "injector.extraEnvironmentVars.AGENT_INJECT_VAULT_IMAGE=mirror:5000/vault:1.20.4"},
+			fails: "AGENT_INJECT_VAULT_IMAGE names mirror:5000/vault:1.20.4",
+		},
+		{
+			name: "a tag in the server's repository", set: []string{on, "server.image.repository=example.com/mine,injector.image.tag=next"},
+			file: injector, want: map[string]string{image: "example.com/mine:next"},
+		},
+		{
+			name: "the server's tag", set: []string{on, "server.image.repository=example.com/mine,server.image.tag=1.2.3,injector.image.tag=1.2.3"},
+			file: injector, want: map[string]string{image: "example.com/mine:1.2.3"},
+		},
+	})
+}
+
+// Each chart must be complete without the other, so the operator's has a copy of the shared templates.
+func TestSharedTemplates(t *testing.T) {
+	shared, copied := read(t, filepath.Join(vault.dir(), "templates", "_shared.tpl")), filepath.Join(operatorChart.dir(), "templates", "_shared.tpl")
+	if *update {
+		if err := os.WriteFile(copied, []byte(shared), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if read(t, copied) != shared {
+		t.Errorf("%s differs from that of the chart vault: go test ./test/integration/charts -update", copied)
+	}
+}

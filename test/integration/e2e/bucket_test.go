@@ -1,0 +1,77 @@
+package e2e_test
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/s3test"
+)
+
+// bucketEndpoint is the address of the S3 server for pods. It is a name, so that it is the same in every cluster.
+const bucketEndpoint = "http://bucket.default:9000"
+
+const bucketService = `
+apiVersion: v1
+kind: Service
+metadata: {name: bucket, namespace: default}
+spec: {ports: [{port: 9000}]}
+---
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {name: bucket, namespace: default, labels: {kubernetes.io/service-name: bucket}}
+addressType: IPv4
+endpoints: [{addresses: [%s]}]
+ports: [{name: "", port: %d}]
+`
+
+// connectBucket forwards bucketEndpoint to an S3 server on loopback, which is outside the cluster and outlives it.
+func (p *pods) connectBucket(t *testing.T, s3 s3test.Access) {
+	t.Helper()
+	target, err := url.Parse(s3.Endpoint)
+	if err != nil {
+		t.Fatal(err)
+	}
+	listener, err := net.Listen("tcp", net.JoinHostPort(p.cluster.HostAddress(), "0"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &http.Server{Handler: httputil.NewSingleHostReverseProxy(target), ReadHeaderTimeout: time.Minute}
+	go server.Serve(listener)
+	t.Cleanup(func() { server.Close() })
+	p.pipe(t, fmt.Sprintf(bucketService, p.cluster.HostAddress(), listener.Addr().(*net.TCPAddr).Port), "create", "-f", "-")
+}
+
+// awaitBucket waits until every server reaches the bucket. A new Service takes a moment on each node.
+func (p *pods) awaitBucket(t *testing.T) {
+	t.Helper()
+	for name := range p.servers(t, "vault") {
+		eventually(t, 2*time.Minute, func() string {
+			if out, err := p.inPod(t, "vault", name, "timeout", "5", "wget", "-q", "-O", "/dev/null", bucketEndpoint); err != nil && !strings.Contains(out, " HTTP/1.1 4") {
+				return fmt.Sprintf("%s does not reach the bucket: %v\n%s", name, err, out)
+			}
+			return ""
+		})
+	}
+}
+
+// awaitBackup waits until a schedule's bucket has every change.
+func (p *pods) awaitBackup(t *testing.T, token, schedule string) {
+	t.Helper()
+	client := p.client(t, "vault-0", token)
+	eventually(t, 3*time.Minute, func() string {
+		status, err := client.Logical().ReadWithContext(t.Context(), "sys/storage/raft/snapshot-auto/status/"+schedule)
+		if err != nil || status == nil {
+			return fmt.Sprint("the schedule has no status: ", err)
+		}
+		if fmt.Sprint(status.Data["behind_seconds"]) != "0" || status.Data["last_snapshot_url"] == "" {
+			return fmt.Sprint("the bucket is behind: ", status.Data)
+		}
+		return ""
+	})
+}

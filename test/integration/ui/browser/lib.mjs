@@ -1,0 +1,275 @@
+// What the steps share: the browser, pages of it that report what they must not do, the API and the command line.
+import { execFile } from 'node:child_process'
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { isDeepStrictEqual, promisify } from 'node:util'
+
+const require = createRequire(new URL('../../../../ui/package.json', import.meta.url))
+const { chromium } = require('playwright-core')
+const axeSource = readFileSync(require.resolve('axe-core/axe.min.js'), 'utf8')
+
+export const nodes = [0, 1, 2].map((i) => process.env['NODE_' + i])
+/** What the test has besides the servers: an issuer, a Kubernetes API, owners of PGP keys. */
+export const setting = JSON.parse(process.env.SETTING)
+export const shots = process.env.SHOTS
+if (shots) mkdirSync(shots, { recursive: true })
+// What Playwright switches off, and ScriptStreaming: Chromium would compile a script in the background although it has compiled it for an earlier page.
+// It heeds only the last --disable-features, which is this one.
+const switchedOff = ['ScriptStreaming', 'AvoidUnnecessaryBeforeUnloadCheckSync', 'DestroyProfileOnBrowserClose', 'HttpsUpgrades', 'HttpsFirstBalancedModeAutoEnable',
+  'LensOverlay', 'MediaRouter', 'PaintHolding', 'ThirdPartyStoragePartitioning', 'AvoidCorsURLLoaderRestartOnRedirect', 'TcpPortRandomizationWin', 'OptimizationHints',
+  'NetworkTimeServiceQuerying', 'AimEnabled', 'PreconnectToSearch', 'msForceBrowserSignIn', 'msEdgeUpdateLaunchServicesPreferredVersion']
+// One process for all pages: what one has compiled is there for the next. V8 optimizes no code: pages live too briefly to gain from that.
+const launched = ['--no-sandbox', '--disable-dev-shm-usage', '--renderer-process-limit=1', '--js-flags=--no-opt,--no-maglev', '--disable-features=' + switchedOff]
+export const browser = await chromium.launch({ executablePath: process.env.SHELL_OF_CHROMIUM, args: launched })
+const { commandLine } = await (await browser.newBrowserCDPSession()).send('SystemInfo.getInfo')
+const forgotten = commandLine.match(/--disable-features=(\S*)/)[1].split(',').filter((feature) => !switchedOff.includes(feature))
+check(forgotten.length === 0, `Playwright switches off ${forgotten} too: add it to switchedOff in lib.mjs`)
+/** What the cluster was given; the first step fills it in. */
+export const keys = { shares: [], root: '' }
+
+export function check(ok, what) { if (!ok) throw new Error(what) }
+export function equal(got, want, what) { check(isDeepStrictEqual(got, want), `${what}: got ${JSON.stringify(got)}, want ${JSON.stringify(want)}`) }
+
+const complaints = []
+/** What pages did that they must not, since the last call. */
+export const takeComplaints = () => complaints.splice(0)
+
+// Answers that a page provokes on purpose are not faults of it; the console tells of them all the same.
+const expected = /Failed to load resource: the server responded with a status of (400|403|404|405|503)/
+
+// What pages are answered is written down; the test holds it against the server's OpenAPI document, of which their types are made.
+// Answers of other namespaces are not: the document is the root's.
+const reading = new Set()
+function writeDown(response) {
+  const asked = response.request(), url = new URL(response.url())
+  if (!url.pathname.startsWith('/v1/') || asked.headers()['x-vault-namespace']) return
+  const line = response.text().then((Body) => appendFileSync(process.env.ANSWERS, JSON.stringify({
+    Method: asked.method(), URL: url.pathname + url.search, Status: response.status(), Type: response.headers()['content-type'] ?? '', Body,
+  }) + '\n'), () => {}) // the page has gone
+  reading.add(line)
+  void line.finally(() => reading.delete(line))
+}
+
+let described = '' // the mounts that the last document was of
+
+/** Ends a step: with the document, as the server then is, if that has changed. An answer that was cut off, as by a node that is sealed, never has a text. */
+export async function endAnswers() {
+  await Promise.race([Promise.all(reading), new Promise((r) => setTimeout(r, 5000))])
+  if (!keys.root) return
+  const all = await Promise.all(['sys/mounts', 'sys/auth'].map((path) => api('GET', path))).catch(() => undefined) // it may be sealed just now
+  if (!all) return
+  const mounted = JSON.stringify(all.map(({ data }) => Object.entries(data).map(([path, m]) => [path, m.type, m.options])))
+  const document = mounted === described ? {} : await api('GET', 'sys/internal/specs/openapi')
+  described = mounted
+  appendFileSync(process.env.ANSWERS, JSON.stringify({ Document: document }) + '\n')
+}
+
+// What a context is that lasts for all steps, and the page that stays open in it. Chromium ends the process of a context without pages, and
+// another would have to compile all scripts anew.
+const lasting = new Map()
+
+async function last() {
+  const context = await browser.newContext({ reducedMotion: 'reduce', colorScheme: 'light' })
+  lasting.set(context, await context.newPage())
+  return context
+}
+
+/** The pages of a context that steps opened. */
+const opened = (context) => context.pages().filter((page) => page !== lasting.get(context))
+
+let strangers // where a page is opened as nobody; a second one at the same time would find the session of the first there
+
+/** A page of its own, signed in as nobody. */
+export async function open(url, { clock = false, ignoreHTTPSErrors = false } = {}) {
+  const common = await (strangers ??= last())
+  const apart = clock || ignoreHTTPSErrors || opened(common).length > 0
+  return watched(apart ? await browser.newContext({ ignoreHTTPSErrors, reducedMotion: 'reduce', colorScheme: 'light' }) : common, url, clock, async (p) => {
+    await p.setViewportSize({ width: 1280, height: 820 })
+    await p.addInitScript(() => { // once: what the page keeps after that counts
+      if (origin === 'null') return // about:blank has no storage
+      if (!sessionStorage.getItem('test.opened')) localStorage.clear()
+      sessionStorage.setItem('test.opened', '1')
+    })
+  })
+}
+
+/** A page at `url` of someone whose browser has a certificate, in `home`, and shows it to that server. `use` is called with it; then it is closed. */
+export async function holding(home, url, use) {
+  const { origin } = new URL(url)
+  const profile = join(home, 'profile')
+  mkdirSync(join(profile, 'Default'), { recursive: true })
+  // What the policy AutoSelectCertificateForUrls sets: nobody is there to choose.
+  writeFileSync(join(profile, 'Default', 'Preferences'), JSON.stringify({ profile: { managed_auto_select_certificate_for_urls: [JSON.stringify({ pattern: origin, filter: {} })] } }))
+  const context = await chromium.launchPersistentContext(profile, {
+    executablePath: process.env.CHROMIUM, args: launched, env: { ...process.env, HOME: home }, viewport: { width: 1280, height: 820 }, ignoreHTTPSErrors: true, reducedMotion: 'reduce',
+  })
+  try { await use(await watched(context, url)) } finally { await context.close() }
+}
+
+async function watched(context, url, clock = false, prepare = async () => {}) {
+  context.setDefaultTimeout(30_000)
+  await context.grantPermissions(['clipboard-read', 'clipboard-write'], { origin: new URL(url).origin })
+  const page = await context.newPage()
+  await prepare(page)
+  const origin = new URL(url).origin
+  page.on('console', (m) => { if (['error', 'warning'].includes(m.type()) && !expected.test(m.text())) complaints.push(`console: ${m.text().slice(0, 300)}`) })
+  page.on('pageerror', (e) => complaints.push(`error: ${e.message}`))
+  page.on('request', (r) => { if (!r.url().startsWith(origin + '/') && !r.url().startsWith('blob:')) complaints.push(`asked another origin: ${r.url().slice(0, 200)}`) })
+  page.on('response', writeDown)
+  if (clock) await page.clock.install()
+  await page.goto(url)
+  return page
+}
+
+export async function signIn(page, token) {
+  await page.getByLabel('Method').selectOption('token')
+  await page.getByLabel('Token', { exact: true }).fill(token)
+  await page.getByRole('button', { name: 'Sign in' }).click()
+}
+
+let shared // by all pages that enter gives: they find in its cache what others have loaded
+
+/**
+ * A page at `path` below /ui with a session of `token`, as a reload finds one. Steps about signing in use open and signIn. `ahead` is how many
+ * milliseconds its clock is ahead of the server's. A page with a clock shares nothing: Playwright moves the clocks of all pages of a context.
+ */
+export async function enter(token, path = '/secrets', { node = nodes[0], width = 1280, height = 820, ahead = undefined } = {}) {
+  const context = await (ahead === undefined ? (shared ??= last()) : browser.newContext({ reducedMotion: 'reduce', colorScheme: 'light' }))
+  const page = await watched(context, node + '/ui' + path, false, async (p) => {
+    if (ahead !== undefined) await p.clock.install({ time: Date.now() + ahead })
+    await p.setViewportSize({ width, height })
+    await p.addInitScript((t) => { // once: what the page does with its session after that counts
+      if (!sessionStorage.getItem('test.entered')) sessionStorage.setItem('strongroom.session', t)
+      sessionStorage.setItem('test.entered', '1')
+    }, token)
+  })
+  await page.locator('nav[aria-label="Main"]').waitFor({ state: 'attached' })
+  return page
+}
+
+/** The address and the visible text of each open page, for the report of a step that failed. */
+export async function seen() {
+  const pages = browser.contexts().flatMap(opened)
+  const texts = await Promise.all(pages.map((page) => Promise.race([
+    page.locator('body').innerText({ timeout: 2000 }).catch((e) => String(e)),
+    new Promise((r) => setTimeout(r, 3000, 'the page does not answer')),
+  ])))
+  return pages.map((page, i) => `\npage ${page.url()}: ${texts[i].replace(/\s+/g, ' ').slice(0, 600)}`).join('')
+}
+
+/** Closes all pages of a step. */
+export async function closePages() {
+  for (const context of browser.contexts()) {
+    if (lasting.has(context)) for (const page of opened(context)) await page.close()
+    else await context.close()
+  }
+}
+
+/** Asks a server past the UI; the answer's JSON, or null. Throws on refusal. */
+export async function api(method, path, body, token = keys.root, node = nodes[0]) {
+  const answer = await fetch(`${node}/v1/${path}`, { method, headers: { 'X-Vault-Token': token }, body: body && JSON.stringify(body) })
+  const text = await answer.text()
+  if (!answer.ok) throw new Error(`${method} ${path}: ${answer.status} ${text}`)
+  return text ? JSON.parse(text) : null
+}
+
+/** A token with one policy: capabilities by path. */
+export async function tokenWith(rules, name = 'creator') {
+  const policy = Object.entries(rules).map(([path, capabilities]) => `path "${path}" { capabilities = ${JSON.stringify(capabilities)} }`).join('\n')
+  await api('POST', `sys/policies/acl/${name}`, { policy })
+  return (await api('POST', 'auth/token/create', { policies: [name] })).auth.client_token
+}
+
+export async function vault(...args) {
+  const env = { PATH: process.env.PATH, HOME: process.env.HOME, VAULT_ADDR: nodes[1], VAULT_TOKEN: keys.root }
+  return (await promisify(execFile)(process.env.VAULT_BIN, args, { env })).stdout
+}
+
+/** Logs in as a user with the policy app, whom the step of auth methods makes in forms; so does this where it did not run. */
+export async function ada() {
+  const have = (await api('GET', 'sys/auth')).data
+  for (const type of ['userpass', 'approle']) if (!have[type + '/']) await api('POST', 'sys/auth/' + type, { type })
+  await api('POST', 'sys/policies/acl/app', { policy: 'path "secret/data/app/*" { capabilities = ["read"] }' })
+  await api('POST', 'auth/userpass/users/ada', { password: 'correct horse', token_policies: 'app' })
+  return (await api('POST', 'auth/userpass/login/ada', { password: 'correct horse' }, '')).auth
+}
+
+/**
+ * Puts text in the place of what an editor holds, by pasting, which the editor handles itself. Playwright's fill has the browser edit, which
+ * keeps the colours of what was there as inline styles: the page's policy refuses those and says so.
+ */
+export async function retype(editor, what) {
+  const page = editor.page()
+  await page.evaluate((t) => navigator.clipboard.writeText(t), what)
+  await editor.click()
+  await page.keyboard.press('ControlOrMeta+a')
+  await page.keyboard.press('ControlOrMeta+v')
+}
+
+// The rules that look at colours. All others find the same in both themes.
+const colourRules = { runOnly: { type: 'rule', values: ['color-contrast', 'link-in-text-block'] } }
+
+/** Has a page run axe's source, which its context keeps: sending that takes longer than all the rest. */
+async function bringAxe(page) {
+  const cdp = await page.context().newCDPSession(page) // it ends with the page; detaching it would take the page's passkeys away
+  const run = async (expression) => (await cdp.send('Runtime.evaluate', { expression, awaitPromise: true, returnByValue: true })).result.value
+  const take = () => run(`caches.open('axe').then((c) => c.match('/axe')).then((kept) => kept?.text()).then((text) => Boolean(window.axeSource = text))`)
+  if (!await take()) {
+    await run(`caches.open('axe').then((c) => c.put('/axe', new Response(${JSON.stringify(axeSource)})))`)
+    await take()
+  }
+  await run('(0, eval)(axeSource); delete window.axeSource') // as a debugger: the page's policy lets no one else
+}
+
+/** Fails if axe finds a violation on the page as it is. */
+export async function axe(page, name, rules = {}) {
+  if (!await page.evaluate(() => 'axe' in window)) await bringAxe(page)
+  const found = await page.evaluate(async (rules) => (await window.axe.run(document, { ...rules, resultTypes: ['violations'], selectors: false, preload: false })).violations
+    .map((v) => `${v.id}: ${v.nodes.slice(0, 3).map((n) => n.html.slice(0, 160) + ' ' + (n.any[0]?.message ?? n.all[0]?.message ?? '')).join(' | ')}`), rules)
+  equal(found, [], `axe on ${name}`)
+}
+
+/** Runs axe on the page in both themes, checks that it fits the window, and takes its picture. `rules: false` skips axe. */
+export async function both(page, name, { fullPage = false, rules = true } = {}) {
+  await page.bringToFront() // Chromium may draw no frames of a page that is behind another
+  for (const theme of rules || shots ? ['light', 'dark'] : ['light']) {
+    await page.evaluate(async (t) => {
+      document.documentElement.dataset.theme = t
+      const settled = async () => {
+        for (let i = 0; i < 2; i++) await new Promise(requestAnimationFrame)
+        await Promise.all(document.getAnimations().filter((a) => a instanceof CSSTransition).map((a) => a.finished.catch(() => {})))
+      }
+      await Promise.race([settled(), new Promise((r) => setTimeout(r, 3000))])
+    }, theme)
+    if (rules) await axe(page, `${name}, ${theme}`, theme === 'dark' ? colourRules : {})
+    if (shots) await page.screenshot({ path: join(shots, `${name}-${theme}.png`), fullPage })
+  }
+  const { wide, sideways } = await page.evaluate(() => {
+    const root = document.documentElement
+    root.dataset.theme = 'light'
+    const tables = innerWidth > 800 ? [] : [...document.querySelectorAll('.table-wrap')]
+    return { wide: root.scrollWidth - root.clientWidth, sideways: tables.filter((t) => t.scrollWidth > t.clientWidth).map((t) => t.getAttribute('aria-label')) }
+  })
+  check(wide <= 0, `${name} is ${wide} px wider than the window`)
+  equal(sideways, [], `tables of ${name} that must be scrolled sideways`)
+}
+
+/** Waits until `try_` is true. */
+export async function until(what, try_, ms = 30_000) {
+  for (const end = Date.now() + ms; ;) {
+    if (await try_()) return
+    if (Date.now() > end) throw new Error(`never: ${what}`)
+    await new Promise((r) => setTimeout(r, 50))
+  }
+}
+
+/** Opens a page in a window of 360 pixels, once it has all that it shows, and has a look at it. */
+export async function narrowWindow(name, path) {
+  const page = await enter(keys.root, path, { width: 360, height: 720 })
+  await page.getByRole('heading', { level: 1 }).waitFor()
+  const loaded = async () => (await page.locator('.spinner').count()) === 0 && (await page.locator('main .card').count()) > 0
+  await until(`${path} has loaded`, loaded).catch(async (e) => { throw new Error(`${e.message}; it shows ${(await page.locator('main').innerText()).slice(0, 500)}`) })
+  await both(page, 'small-' + name)
+  await page.close()
+}

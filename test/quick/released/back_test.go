@@ -1,0 +1,83 @@
+package released_test
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/quick/released/former"
+)
+
+// Who has upgraded can go back: the former release opens what this one stored, and this one what
+// the former added.
+func TestWayBack(t *testing.T) {
+	old, program := former.Program(t), ""
+	c := cluster.NewWith(t, cluster.Options{Wrap: func(_ int, command []string) []string {
+		if program != "" {
+			command[0] = program
+		}
+		return command
+	}})
+	if err := c.Ready(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	n := c.Nodes[0]
+	vault := func(args ...string) string {
+		t.Helper()
+		cmd := c.Vault(t.Context(), n, args...)
+		cmd.Env = append(cmd.Env, "VAULT_TOKEN="+c.Keys.Root)
+		out, err := cmd.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%v: %v\n%s\n%s", args, err, out, n.Tail())
+		}
+		return strings.TrimSpace(string(out))
+	}
+	runs := func(release string) {
+		t.Helper()
+		program = release
+		if err := errors.Join(n.Terminate(), n.Restart(t.Context()), c.Unseal(context.WithoutCancel(t.Context()), n)); err != nil {
+			t.Fatalf("%v\n%s", err, n.Tail())
+		}
+	}
+	for _, args := range []string{"secrets enable -version=2 kv", "secrets enable transit", "secrets enable pki", "auth enable userpass", "auth enable approle",
+		"write -f transit/keys/k", "write pki/root/generate/internal common_name=example.com", "write auth/userpass/users/ann password=pass token_policies=app",
+		"write auth/approle/role/app token_policies=app", "namespace create team"} {
+		vault(strings.Fields(args)...)
+	}
+	rules := filepath.Join(t.TempDir(), "app.hcl")
+	if err := os.WriteFile(rules, []byte(`path "kv/*" { capabilities = ["read"] }`), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	vault("policy", "write", "app", rules)
+	ciphertext := vault("write", "-field=ciphertext", "transit/encrypt/k", "plaintext=YWJj")
+	for i := range 300 { // more than one file of the state
+		vault("kv", "put", fmt.Sprint("kv/new/", i), "v="+string(bytes.Repeat([]byte("x"), 20_000)))
+	}
+	check := func() {
+		t.Helper()
+		if got := vault("write", "-field=plaintext", "transit/decrypt/k", "ciphertext="+ciphertext); got != "YWJj" {
+			t.Errorf("transit decrypts to %q", got)
+		}
+		vault("write", "auth/userpass/login/ann", "password=pass")
+		vault("read", "auth/approle/role/app/role-id")
+		vault("read", "pki/cert/ca")
+		vault("namespace", "lookup", "team")
+		if got := vault("kv", "get", "-field=v", "kv/new/299"); len(got) != 20_000 {
+			t.Errorf("a secret has %d bytes", len(got))
+		}
+	}
+	runs(old)
+	check()
+	vault("kv", "put", "kv/old", "v=1")
+	runs("")
+	check()
+	if got := vault("kv", "get", "-field=v", "kv/old"); got != "1" {
+		t.Errorf("what the former release wrote reads %q", got)
+	}
+}

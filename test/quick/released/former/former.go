@@ -1,0 +1,86 @@
+// Package former has the release before this one, for tests that come from it or go back to it.
+package former
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/cluster"
+)
+
+// release is its commit.
+const release = "e0fdd71"
+
+// Program is the server program of that release, built from the history.
+func Program(t testing.TB) string {
+	t.Helper()
+	return Keep(t, "strongroom", func() string {
+		root, err := cluster.Root()
+		if err != nil {
+			t.Fatal(err)
+		}
+		look := exec.CommandContext(t.Context(), "git", "-c", "safe.directory=*", "cat-file", "-e", release+"^{commit}")
+		look.Dir = root
+		if look.Run() != nil {
+			t.Skip("this clone has no history to build the former release from: git fetch --unshallow")
+		}
+		sources := t.TempDir()
+		command(t, root, "sh", "-c", `git -c "safe.directory=*" archive "$1" | tar -x -C "$2"`, "archive", release, sources)
+		useCurrentRaft(t, root, sources)
+		made := filepath.Join(sources, "former")
+		command(t, sources, "go", "build", "-mod=mod", "-buildvcs=false", "-o", made, "./cmd/strongroom")
+		return made
+	})
+}
+
+// useCurrentRaft gives the release in the directory sources today's versions of the Raft libraries, because
+// its own are not available to our builds (ADR 1). All other modules, Pebble included, keep their versions.
+func useCurrentRaft(t testing.TB, root, sources string) {
+	t.Helper()
+	flags := command(t, root, "go", "list", "-m", "-f", "-require={{.Path}}@{{.Version}}",
+		"github.com/hashicorp/raft", "github.com/hashicorp/raft-wal", "github.com/hashicorp/go-metrics")
+	command(t, sources, "go", append([]string{"mod", "edit"}, strings.Fields(flags)...)...)
+}
+
+// Keep is the file name, where the tests keep other programs. Once, it is copied from what build returns. It replaces others with its extension.
+func Keep(t testing.TB, name string, build func() (path string)) string {
+	t.Helper()
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(cache, "strongroom", "released", release, name)
+	if _, err := os.Stat(file); err == nil {
+		return file
+	}
+	built := build()
+	err = errors.Join(os.MkdirAll(filepath.Dir(file), 0o755), exec.Command("cp", built, file+".new").Run())
+	if kind := filepath.Ext(name); kind != "" {
+		replaced, globbed := filepath.Glob(filepath.Join(filepath.Dir(file), "*"+kind))
+		err = errors.Join(err, globbed)
+		for _, other := range replaced {
+			err = errors.Join(err, os.Remove(other))
+		}
+	}
+	if err = errors.Join(err, os.Rename(file+".new", file)); err != nil {
+		t.Fatal(err)
+	}
+	return file
+}
+
+// command runs a command in dir and returns its standard output.
+func command(t testing.TB, dir, name string, args ...string) string {
+	t.Helper()
+	var stderr strings.Builder
+	cmd := exec.CommandContext(t.Context(), name, args...)
+	cmd.Dir, cmd.Stderr = dir, &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("%s %s: %v\n%s%s", name, strings.Join(args, " "), err, out, &stderr)
+	}
+	return string(out)
+}

@@ -1,0 +1,51 @@
+package released_test
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/quick/released/former"
+)
+
+// A member of the previous release could not read several seals, so the change waits for its upgrade.
+func TestChangeOfSealsWaitsForAnOldMember(t *testing.T) {
+	t.Parallel()
+	old := former.Program(t)
+	c := cluster.NewWith(t, cluster.Options{Nodes: 2, Patience: 5, Wrap: func(i int, command []string) []string {
+		if i == 1 {
+			command[0] = old
+		}
+		return command
+	}})
+	if err := c.Ready(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	n := c.Nodes[0]
+	config, err := os.ReadFile(n.Config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	config = fmt.Appendf(config, "\nenable_multiseal = true\nseal \"shamir\" {}\nseal \"static\" {\n current_key_id = \"one\"\n current_key = %q\n}\n", strings.Repeat("ab", 32))
+	if err := os.WriteFile(n.Config, config, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := syscall.Kill(n.PID(), syscall.SIGHUP); err != nil {
+		t.Fatal(err)
+	}
+	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+		cmd := c.Vault(t.Context(), n, "operator", "seals", "apply", "-init")
+		cmd.Env = append(cmd.Env, "VAULT_TOKEN="+c.Keys.Root)
+		out, err := cmd.CombinedOutput()
+		if err != nil && strings.Contains(string(out), `Node "vault-1" runs an older release`) {
+			return
+		}
+		if !strings.Contains(string(out), "Nothing to apply") || time.Now().After(deadline) { // until the reload
+			t.Fatalf("%v: %s", err, out)
+		}
+	}
+}
