@@ -4,10 +4,15 @@ import (
 	"bytes"
 	"os"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
 
 // ui/dist/modules.json is committed.
 func TestListIsCurrent(t *testing.T) {
+	if err := gobuild.TrackSources(); err != nil { // go list reads them
+		t.Fatal(err)
+	}
 	want, err := text("../..")
 	if err != nil {
 		t.Fatal(err)

@@ -1,10 +1,11 @@
+//go:build integration
+
 package main
 
 import (
 	"bytes"
 	"context"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -26,7 +27,7 @@ import (
 // helm renders a chart, apart from the user's configuration.
 func helm(t *testing.T, chart, name string, args ...string) string {
 	t.Helper()
-	programs, err := kubetest.BuildAddons(t.Context(), t.Output())
+	programs, err := kubetest.InstallHelm(t.Context(), t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -109,22 +110,15 @@ func TestRepositoryIndex(t *testing.T) {
 // TestInstallCharts installs the packaged charts on a real API server, from the repository and as K3s does.
 func TestInstallCharts(t *testing.T) {
 	dist, cp := packageCharts(t), kubetest.New(t)
-	addons, err := kubetest.BuildAddons(t.Context(), t.Output())
+	helmDir, err := kubetest.InstallHelm(t.Context(), t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Run("repository with Helm 3", func(t *testing.T) { testRepository(t, newTerminal(t, cp, addons), dist) })
+	t.Run("repository with Helm 3", func(t *testing.T) { testRepository(t, newTerminal(t, cp, helmDir), dist) })
 	t.Run("repository with Helm 4", func(t *testing.T) {
-		helm4, err := conda.Helm4(t.Context(), t.Output())
-		if errors.Is(err, conda.ErrNoMicromamba) {
-			t.Skip("Helm 4 comes from conda-forge: ", err)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		testRepository(t, newTerminal(t, cp, filepath.Dir(helm4)), dist)
+		testRepository(t, newTerminal(t, cp, filepath.Dir(conda.Helm4(t))), dist)
 	})
-	t.Run("K3s", func(t *testing.T) { testK3s(t, newTerminal(t, cp, addons), dist) })
+	t.Run("K3s", func(t *testing.T) { testK3s(t, newTerminal(t, cp, helmDir), dist) })
 }
 
 // testRepository runs the commands of the README that install from the chart repository, with only the URL changed.

@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -21,7 +23,7 @@ import (
 
 	"github.com/strongroom/strongroom/build/program"
 	"github.com/strongroom/strongroom/test/helpers/apt"
-	"github.com/strongroom/strongroom/test/quick/released/former"
+	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
 const version = "0.2.0-rc.1"

@@ -11,11 +11,12 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
+	"sync"
 	"syscall"
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/filelock"
+	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
 
 // BinDirVariable names the environment variable that says where the programs
@@ -25,28 +26,10 @@ const BinDirVariable = "STRONGROOM_BIN_DIR"
 // programs are what the folder holds, besides the link vault to strongroom.
 var programs = []string{"strongroom", "strongroom-operator"}
 
-// Root is the folder of the module that the working directory is
-// in. go test runs in the package's own folder, so it works there too.
-func Root() (string, error) {
-	out, err := exec.Command("go", "env", "GOMOD").Output()
-	if err != nil {
-		return "", fmt.Errorf("cluster: go env GOMOD: %w; is Go installed and on the PATH?", err)
-	}
-	mod := strings.TrimSpace(string(out))
-	text, err := os.ReadFile(mod)
-	if err != nil || !bytes.HasPrefix(text, []byte("module github.com/strongroom/strongroom\n")) {
-		return "", errors.New("cluster: this is not inside Strongroom's module: run it in the repository")
-	}
-	return filepath.Dir(mod), nil
-}
-
-// Build returns the folder of the programs strongroom, vault (a link to it) and
-// strongroom-operator: what $STRONGROOM_BIN_DIR names, or else a folder of the
-// user's cache, which go build brings up to date, without the race detector
-// even when the caller has it. Its output, if any, goes to progress.
+// Build returns a directory with strongroom, vault (a link to it) and strongroom-operator. This is $STRONGROOM_BIN_DIR
+// if it is set. Otherwise go build updates a directory in the user's cache, never with the race detector.
 //
-// Processes that build at the same time take turns, and a program is replaced
-// as a whole, so those that run the old one go on with it.
+// Concurrent builds wait for one another. A binary is replaced atomically, so running servers are not affected.
 func Build(ctx context.Context, progress io.Writer) (binDir string, err error) {
 	return build(ctx, progress, "", programs)
 }
@@ -65,11 +48,20 @@ func BuildOperator(ctx context.Context, progress io.Writer) (binDir string, err 
 // serverOnly is a build tag of cmd/strongroom, and the name of the folder for what is built with it.
 const serverOnly = "serveronly"
 
+// built has the targets that this process has updated. Even a go build that does nothing takes a second.
+var (
+	building sync.Mutex
+	built    = map[string]bool{}
+)
+
 func build(ctx context.Context, progress io.Writer, tags string, programs []string) (binDir string, err error) {
 	if dir := os.Getenv(BinDirVariable); dir != "" {
 		return dir, checkPrograms(dir, programs)
 	}
-	root, err := Root()
+	if err := gobuild.TrackSources(); err != nil {
+		return "", err
+	}
+	root, err := gobuild.Root()
 	if err != nil {
 		return "", err
 	}
@@ -82,13 +74,18 @@ func build(ctx context.Context, progress io.Writer, tags string, programs []stri
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
+	building.Lock()
+	defer building.Unlock()
 	unlock, err := filelock.Acquire(ctx, filepath.Join(dir, ".lock"), func() {})
 	if err != nil {
 		return "", err
 	}
 	defer unlock()
-	if err := compile(ctx, progress, root, dir, tags, programs); err != nil {
-		return "", err
+	if target := fmt.Sprint(dir, programs); !built[target] {
+		if err := compile(ctx, progress, root, dir, tags, programs); err != nil {
+			return "", err
+		}
+		built[target] = true
 	}
 	return dir, checkPrograms(dir, programs)
 }
@@ -101,7 +98,7 @@ func compile(ctx context.Context, progress io.Writer, root, dir, tags string, pr
 	var output bytes.Buffer
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = root
-	cmd.Env = append([]string{"GOGC=400"}, os.Environ()...) // a tenth less time, and up to 700 MB for a compiler
+	cmd.Env = append(os.Environ(), gobuild.Env()...)
 	cmd.Stdout = progress
 	cmd.Stderr = io.MultiWriter(progress, &output)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }

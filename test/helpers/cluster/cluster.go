@@ -12,20 +12,20 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
-const (
-	// startLimit bounds a start that hangs; three nodes take well under a second.
-	startLimit = 30 * time.Second
-	// pollEvery is the pause between looks at something that is about to happen.
-	pollEvery = 10 * time.Millisecond
-)
+// startLimit bounds a start that hangs. Three nodes take well under a second.
+const startLimit = 30 * time.Second
 
 // Options says how to run a cluster. The zero value is one node.
 type Options struct {
@@ -62,7 +62,7 @@ type Cluster struct {
 
 	processes *Supervisor
 	dir       string
-	claims    []ports
+	freePorts []func()
 }
 
 // Start starts servers that keep all their files in dir, which it creates, and
@@ -132,14 +132,14 @@ func NewReady(t testing.TB, n int) *Cluster {
 
 func (c *Cluster) start(ctx context.Context, options Options) error {
 	for i := range max(1, options.Nodes) {
-		p, err := c.place(i, options)
+		host, port, err := c.place(i, options)
 		if err != nil {
 			return err
 		}
-		n := newNode(c, i, p, options.Env)
+		n := newNode(c, i, host, port, options.Env)
 		n.patience = options.Patience
 		if options.TLSDir != "" {
-			n.tlsDir, n.Addr = options.TLSDir, "https://"+p.addr()
+			n.tlsDir, n.Addr = options.TLSDir, "https://"+net.JoinHostPort(host, strconv.Itoa(port))
 		}
 		if options.Wrap != nil {
 			n.wrap = func(command []string) []string { return options.Wrap(i, command) }
@@ -171,20 +171,20 @@ func (c *Cluster) start(ctx context.Context, options Options) error {
 	return nil
 }
 
-// place says where node i listens.
-func (c *Cluster) place(i int, options Options) (ports, error) {
+// place returns the host and API port of node i. Its cluster port is the next one.
+func (c *Cluster) place(i int, options Options) (host string, port int, err error) {
 	if options.Host != nil {
-		return ports{host: options.Host(i), api: 8200}, nil
+		return options.Host(i), 8200, nil
 	}
 	var preferred []int
 	if i < len(options.Ports) {
 		preferred = options.Ports[i : i+1]
 	}
-	p, err := claimPorts(preferred...)
+	port, release, err := freeport.Reserve(preferred...)
 	if err == nil {
-		c.claims = append(c.claims, p)
+		c.freePorts = append(c.freePorts, release)
 	}
-	return p, err
+	return "127.0.0.1", port, err
 }
 
 // Run starts another program beside the servers, such as an operator, with
@@ -210,8 +210,8 @@ func (c *Cluster) Stop() error {
 	for range c.Nodes {
 		<-done
 	}
-	for _, p := range c.claims {
-		p.release()
+	for _, release := range c.freePorts {
+		release()
 	}
 	c.processes.Close()
 	c.processes = nil
@@ -237,25 +237,4 @@ func (c *Cluster) Vault(ctx context.Context, n *Node, args ...string) *exec.Cmd 
 	cmd.Env = n.Env()
 	cmd.Dir = n.home
 	return cmd
-}
-
-// poll tries until try has no error, and gives up when ctx ends.
-func poll(ctx context.Context, try func() error) error {
-	tick := time.NewTicker(pollEvery)
-	defer tick.Stop()
-	var last error
-	for {
-		err := try()
-		if err == nil {
-			return nil
-		}
-		if ctx.Err() == nil {
-			last = err
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return fmt.Errorf("%w; last try: %v", context.Cause(ctx), last)
-		}
-	}
 }

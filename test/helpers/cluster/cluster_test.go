@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // TestFailover kills the leader of three; a survivor serves what was written,
@@ -120,12 +121,12 @@ func TestDieWithParent(t *testing.T) {
 		t.Fatal(err)
 	}
 	_ = parent.Wait()
-	for deadline := time.Now().Add(10 * time.Second); alive(pid); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
+	defer func() {
+		if alive(pid) {
 			_ = syscall.Kill(pid, syscall.SIGKILL)
-			t.Fatal("the server outlives the process that started it")
 		}
-	}
+	}()
+	poll.Until(t, "the server exits with its parent", func() bool { return !alive(pid) })
 }
 
 // alive tells whether a process runs; a zombie, which waits for init, does not.

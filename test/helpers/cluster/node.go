@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -15,6 +17,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/nometadata"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // Node is one server of a cluster: a process now and then, and what stays of
@@ -36,11 +39,11 @@ type Node struct {
 	proc     atomic.Pointer[Process]         // nil when it does not run
 }
 
-func newNode(c *Cluster, i int, p ports, env []string) *Node {
+func newNode(c *Cluster, i int, host string, port int, env []string) *Node {
 	name := fmt.Sprintf("vault-%d", i)
 	dir := filepath.Join(c.dir, name)
 	return &Node{
-		Name: name, Addr: "http://" + p.addr(), ClusterAddr: p.clusterAddr(),
+		Name: name, Addr: "http://" + net.JoinHostPort(host, strconv.Itoa(port)), ClusterAddr: net.JoinHostPort(host, strconv.Itoa(port+1)),
 		Config: filepath.Join(dir, "config.hcl"), Data: filepath.Join(dir, "data"), home: filepath.Join(dir, "home"),
 		log: filepath.Join(c.Logs, name+".log"), env: env, c: c,
 	}
@@ -121,7 +124,7 @@ func (n *Node) await(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 	}()
-	err := poll(ctx, func() error {
+	err := poll.Wait(ctx, func(ctx context.Context) error {
 		_, err := n.get(ctx, "sys/seal-status")
 		return err
 	})

@@ -12,6 +12,8 @@ import (
 	"runtime"
 	"syscall"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const (
@@ -117,7 +119,7 @@ func (p *Process) pause() error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), stopGrace)
 	defer cancel()
-	return poll(ctx, func() error {
+	return poll.Wait(ctx, func(ctx context.Context) error {
 		threads, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", p.PID()))
 		if err != nil || len(threads) == 0 {
 			return errors.Join(err, fmt.Errorf("%s is gone", p.Name))

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // readyLimit bounds the wait for an active node.
@@ -77,7 +79,7 @@ func (c *Cluster) Leader(ctx context.Context) (*Node, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, readyLimit, fmt.Errorf("no active node within %v", readyLimit))
 	defer cancel()
 	var active *Node
-	err := poll(ctx, func() error {
+	err := poll.Wait(ctx, func(ctx context.Context) error {
 		for _, n := range c.Nodes {
 			if !n.Running() {
 				continue
@@ -113,7 +115,7 @@ func (c *Cluster) AwaitVoters(ctx context.Context, count int) error {
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, readyLimit, fmt.Errorf("not within %v", readyLimit))
 	defer cancel()
-	err = poll(ctx, func() error {
+	err = poll.Wait(ctx, func(ctx context.Context) error {
 		got, err := voters(ctx, client)
 		if err == nil && got != count {
 			err = fmt.Errorf("%d nodes have a vote", got)

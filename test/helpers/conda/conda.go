@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/filelock"
@@ -70,8 +71,37 @@ func Install(ctx context.Context, progress io.Writer, packages ...string) (binDi
 	return filepath.Join(prefix, "bin"), os.WriteFile(complete, []byte(names+"\n"), 0o644)
 }
 
-// Helm4 returns the path of Helm 4. Tests build Helm 3 from source.
-func Helm4(ctx context.Context, progress io.Writer) (string, error) {
-	bin, err := Install(ctx, progress, "kubernetes-helm=4")
-	return filepath.Join(bin, "helm"), err
+// MaySkip reports whether a test may go without a package after this error of [Install]. In CI it never may.
+func MaySkip(err error) bool { return errors.Is(err, ErrNoMicromamba) && os.Getenv("CI") == "" }
+
+// Require is [Install] for an integration test, which it skips or fails after an error.
+func Require(t testing.TB, packages ...string) (binDir string) {
+	t.Helper()
+	binDir, err := Install(t.Context(), t.Output(), packages...)
+	if MaySkip(err) {
+		t.Skipf("this test needs %s from conda-forge: %v", packages[0], err)
+	}
+	if err != nil {
+		t.Fatalf("this test needs %s from conda-forge: %v", packages[0], err)
+	}
+	return binDir
+}
+
+// Helm4 returns the path of Helm 4, as [Require] does.
+func Helm4(t testing.TB) string {
+	t.Helper()
+	return filepath.Join(Require(t, "kubernetes-helm=4"), "helm")
+}
+
+// OpenSSL returns the path of openssl. Nearly every system has it; for the others, it comes from conda-forge.
+func OpenSSL(t testing.TB) string {
+	t.Helper()
+	if path, err := exec.LookPath("openssl"); err == nil {
+		return path
+	}
+	binDir, err := Install(t.Context(), t.Output(), "openssl=3")
+	if err != nil {
+		t.Fatalf("this test needs openssl on the PATH, or from conda-forge: %v", err)
+	}
+	return filepath.Join(binDir, "openssl")
 }

@@ -3,7 +3,7 @@ package gobuild
 
 import "strings"
 
-// Flags is GOFLAGS for all builds, so that they share Go's cache. The Makefile and .ci/test have the same value.
+// Flags is GOFLAGS for all builds, so that they share Go's cache. The Makefile has the same value.
 // Our binaries are linked without debug information. Omitting it in the compiler, and collecting its garbage
 // less often, saves a tenth of the CPU time for small packages, and a third for large ones.
 const Flags = "-trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'"

@@ -8,9 +8,7 @@ import (
 
 // With different flags, make test would compile every dependency twice.
 func TestScriptsHaveTheSameFlags(t *testing.T) {
-	for file, want := range map[string]string{"../../../Makefile": "?= " + Flags + "\n", "../../../.ci/test": `GOFLAGS="` + Flags + `"`} {
-		if script, err := os.ReadFile(file); err != nil || !strings.Contains(string(script), want) {
-			t.Errorf("%s lacks %q: %v", file, want, err)
-		}
+	if makefile, err := os.ReadFile("../../../Makefile"); err != nil || !strings.Contains(string(makefile), ":= "+Flags+"\n") {
+		t.Errorf("the Makefile lacks %q: %v", Flags, err)
 	}
 }

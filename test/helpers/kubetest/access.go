@@ -26,18 +26,18 @@ func (c *Cluster) Access() Access {
 // ForeignAccess returns the access to the cluster of a kubeconfig, with the
 // same kubectl and helm that a [Cluster] has.
 func ForeignAccess(ctx context.Context, kubeconfig string) (Access, error) {
-	binDir, err := Build(ctx, os.Stderr)
+	binDir, err := Install(ctx, os.Stderr)
 	if err != nil {
 		return Access{}, err
 	}
-	addonsDir, err := BuildAddons(ctx, os.Stderr)
+	helmDir, err := InstallHelm(ctx, os.Stderr)
 	if err != nil {
 		return Access{}, err
 	}
 	if kubeconfig, err = filepath.Abs(kubeconfig); err != nil {
 		return Access{}, err
 	}
-	return Access{Kubeconfig: kubeconfig, Env: environment("KUBECONFIG="+kubeconfig, searchPath(binDir, addonsDir))}, nil
+	return Access{Kubeconfig: kubeconfig, Env: environment("KUBECONFIG="+kubeconfig, searchPath(binDir, helmDir))}, nil
 }
 
 // searchPath is the variable PATH with these folders first.

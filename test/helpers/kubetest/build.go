@@ -1,7 +1,6 @@
 package kubetest
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -14,7 +13,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -23,105 +21,55 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
 
-// CPU time and packages of a build when nothing is cached, for the progress that it reports. The first pair is an estimate.
-const (
-	coldBuildCPU      = 1150 * time.Second
-	coldBuildPackages = 2880
-	// A control plane, after the demo has compiled its server.
-	coldControlCPU      = 1000 * time.Second
-	coldControlPackages = 2140
-	// The add-ons, after kubeall.
-	coldAddonsCPU     = 40 * time.Second
-	coldAddonPackages = 273
-)
-
-// programs are the names kubeall answers to; kubecontrol to the first of them.
-var (
-	controlPrograms = []string{"etcd", "kube-apiserver", "kube-controllers"}
-	programs        = append(slices.Clone(controlPrograms), "kube-controller-manager", "kube-scheduler", "kube-proxy", "kubelet")
-)
-
-// Build returns the directory that holds Kubernetes' programs: kubectl, and
-// etcd, kube-apiserver, kube-controllers and the rest, which are links
-// to one program, kubeall. When it is not there yet, Build compiles it
-// from test/helpers/kube, which takes minutes from empty caches and about 4 GB of Go's
-// build cache, and says so on progress every few seconds.
-//
-// The directory lies outside the repository, under $XDG_CACHE_HOME (or what
-// [os.UserCacheDir] says) in strongroom/kube/, keyed by the version of
-// Kubernetes and the module's content. It appears whole or not at all, and
-// processes that want it at the same time wait for one build.
-func Build(ctx context.Context, progress io.Writer) (binDir string, err error) {
-	return build(ctx, progress, "", kubernetesFiles, source.compileKubernetes)
+// binarySet is a group of binaries that are built together from test/helpers/kube.
+type binarySet struct {
+	name    string // of its directory in the user's cache
+	title   string
+	compile func(s source, ctx context.Context, progress io.Writer, out string) error
 }
 
 var (
-	sharedFiles     = []string{"component/component.go", "component/heap.go", "controllers/controllers.go", "kubectl/main.go", "kubectld/main.go", "kubectld/serve.go"}
-	kubernetesFiles = append(slices.Clone(sharedFiles), "kubeall/main.go")
+	kubernetesSet  = binarySet{"kubernetes", "Kubernetes", source.compileKubernetes}
+	helmSet        = binarySet{"helm", "Helm", source.compileHelm}
+	addonSet       = binarySet{"addons", "CoreDNS and kubenode", source.compileAddons}
+	rendererSet    = binarySet{"renderer", "helmrender", source.compileRenderer}
+	storeDriverSet = binarySet{"secrets-store", "the Secrets Store CSI driver", source.compileStoreDriver}
 )
 
-// BuildControlPlane is like [Build] for a control plane alone ([StartFrom]), which is compiled sooner. Where Build has
-// been, it returns that directory.
-func BuildControlPlane(ctx context.Context, progress io.Writer) (binDir string, err error) {
-	if _, dir, err := place("", kubernetesFiles); err == nil && exists(dir) {
-		return dir, nil
-	}
-	files := append(slices.Clone(sharedFiles), "kubecontrol/main.go")
-	return build(ctx, progress, "control-", files, source.compileControlPlane)
-}
-
-// BuildAddons is like [Build] for what is needed beside Kubernetes: the program
-// helm; and for clusters with nodes ([StartCluster]) kubenode, and the images
-// of CoreDNS and of pods' first process, pause. Where Kubernetes is built it
-// takes less than a minute.
-func BuildAddons(ctx context.Context, progress io.Writer) (dir string, err error) {
-	return build(ctx, progress, "addons-", []string{"coredns/main.go", "kubenode/main.go", "kubenode/node.go"}, source.compileAddons)
-}
-
-// BuildRenderer is like [Build] for the program helmrender, which answers `helm template` many times.
+// BuildRenderer returns a directory with helmrender, which runs `helm template` many times in one process.
 func BuildRenderer(ctx context.Context, progress io.Writer) (dir string, err error) {
-	return build(ctx, progress, "render-", []string{"helmrender/main.go"}, source.compileRenderer)
+	return rendererSet.build(ctx, progress)
 }
 
-// place is the module with these files, and the directory for what is made from them; its name begins with prefix.
-func place(prefix string, files []string) (src source, dir string, err error) {
-	if src, err = findSource(files...); err != nil {
-		return src, "", fmt.Errorf("kubetest: %w", err)
+// build returns the set's directory in the user's cache, and compiles it on first use.
+func (b binarySet) build(ctx context.Context, progress io.Writer) (string, error) {
+	src, err := findSource()
+	if err != nil {
+		return "", fmt.Errorf("kubetest: %w", err)
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
-		return src, "", fmt.Errorf("kubetest: where to keep the built Kubernetes: %w; set HOME or XDG_CACHE_HOME", err)
+		return "", fmt.Errorf("kubetest: find the cache directory: %w; set HOME or XDG_CACHE_HOME", err)
 	}
-	return src, filepath.Join(cache, "strongroom", "kube", prefix+src.key()), nil
-}
-
-// build makes the directory of one set of programs.
-func build(ctx context.Context, progress io.Writer, prefix string, files []string,
-	compile func(source, context.Context, io.Writer, string) error) (string, error) {
-	src, dir, err := place(prefix, files)
-	if err != nil {
-		return "", err
-	}
+	dir := filepath.Join(cache, "strongroom", "kube", b.name+"-"+src.key)
 	err = buildOnce(ctx, progress, dir, func(ctx context.Context, progress io.Writer, out string) error {
-		return compile(src, ctx, progress, out)
+		fmt.Fprintf(progress, "building %s from source, this once\n", b.title)
+		return b.compile(src, ctx, progress, out)
 	})
 	if err != nil {
-		return "", fmt.Errorf("kubetest: building Kubernetes %s: %w", src.version, err)
+		return "", fmt.Errorf("kubetest: build %s: %w", b.title, err)
 	}
 	return dir, nil
 }
 
-// source is the module that the programs are built from.
+// source is the module test/helpers/kube.
 type source struct {
-	dir     string // test/helpers/kube
-	version string // of Kubernetes, as 1.37.2
-	helm    string // version of helm, as v3.21.4
-	hash    []byte // of all that decides what is built
-
+	dir      string
+	version  string   // of Kubernetes, such as 1.37.2
+	helm     string   // version of Helm, such as v3.21.4
+	key      string   // changes with any file that is compiled
 	unshared []string // prefixes of packages that the product does not import
 }
-
-func (s source) key() string { return s.version + "-" + hex.EncodeToString(s.hash[:6]) }
 
 const helmModule = "helm.sh/helm/v3"
 
@@ -130,114 +78,75 @@ var (
 	helmVersion       = regexp.MustCompile(`(?m)^\s*(?:require\s+)?helm\.sh/helm/v3 (v\S+)`)
 )
 
-// findSource looks for test/helpers/kube in the module github.com/strongroom/strongroom that the working
-// directory is in; go test runs in the package's own folder. The key covers the
-// files, which are named relative to test/helpers/kube.
-func findSource(files ...string) (source, error) {
-	root, err := os.Getwd()
+func findSource() (source, error) {
+	root, err := gobuild.Root()
 	if err != nil {
 		return source{}, err
 	}
-	for !isStrongroom(root) {
-		if root == filepath.Dir(root) {
-			return source{}, errors.New("no go.mod of module github.com/strongroom/strongroom here or above; run this inside the repository")
-		}
-		root = filepath.Dir(root)
-	}
 	s := source{dir: filepath.Join(root, "test/helpers/kube"), unshared: []string{"k8s.io/kubernetes", "k8s.io/kubectl", "sigs.k8s.io/kustomize", "helm.sh"}}
+	goMod, err := os.ReadFile(filepath.Join(s.dir, "go.mod"))
+	if err != nil {
+		return source{}, err
+	}
+	kubernetes, helm := kubernetesVersion.FindSubmatch(goMod), helmVersion.FindSubmatch(goMod)
+	if kubernetes == nil || helm == nil {
+		return source{}, fmt.Errorf("%s/go.mod must require k8s.io/kubernetes and %s", s.dir, helmModule)
+	}
+	s.version, s.helm = string(kubernetes[1]), string(helm[1])
+	s.key, err = cacheKey(os.DirFS(s.dir))
+	return s, err
+}
+
+// cacheKey hashes the platform and all files but the docs.
+func cacheKey(module fs.FS) (string, error) {
 	hash := sha256.New()
 	fmt.Fprintln(hash, runtime.GOOS, runtime.GOARCH)
-	for _, name := range append([]string{"go.mod", "go.sum"}, files...) {
-		content, err := os.ReadFile(filepath.Join(s.dir, name))
-		if err != nil {
-			return source{}, err
+	err := fs.WalkDir(module, ".", func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || filepath.Ext(path) == ".md" {
+			return err
 		}
-		fmt.Fprintln(hash, name, len(content))
-		hash.Write(content)
-		if name == "go.mod" {
-			s.version, s.helm = version(kubernetesVersion, content), version(helmVersion, content)
-		}
-	}
-	if s.version == "" {
-		return source{}, fmt.Errorf("%s requires no k8s.io/kubernetes; make it with: go run ./bump VERSION", filepath.Join(s.dir, "go.mod"))
-	}
-	s.hash = hash.Sum(nil)
-	return s, nil
+		content, err := fs.ReadFile(module, path)
+		fmt.Fprintf(hash, "%s %d\n%s", path, len(content), content)
+		return err
+	})
+	return hex.EncodeToString(hash.Sum(nil)[:6]), err
 }
 
-func version(of *regexp.Regexp, goMod []byte) string {
-	if m := of.FindSubmatch(goMod); m != nil {
-		return string(m[1])
-	}
-	return ""
-}
-
-func isStrongroom(dir string) bool {
-	mod, err := os.ReadFile(filepath.Join(dir, "go.mod"))
-	return err == nil && bytes.HasPrefix(mod, []byte("module github.com/strongroom/strongroom\n"))
-}
-
-// compileKubernetes builds kubeall and kubectl, and kubeall's links, in the directory out.
 func (s source) compileKubernetes(ctx context.Context, progress io.Writer, out string) error {
-	what := announce(progress, "building Kubernetes "+s.version+" from source", coldBuildCPU, coldBuildPackages)
-	return s.compileComponents(ctx, progress, what, out, "kubeall", programs)
-}
-
-// compileControlPlane is the same without the node programs.
-func (s source) compileControlPlane(ctx context.Context, progress io.Writer, out string) error {
-	what := announce(progress, "building Kubernetes "+s.version+" from source", coldControlCPU, coldControlPackages)
-	return s.compileComponents(ctx, progress, what, out, "kubecontrol", controlPrograms)
-}
-
-func (s source) compileComponents(ctx context.Context, progress io.Writer, what, out, program string, names []string) error {
-	err := s.goBuild(ctx, progress, what, s.ldflags(), out+"/", "./"+program, "./kubectl", "./kubectld") // one links while the other compiles
-	for _, name := range names {
-		err = errors.Join(err, os.Symlink(program, filepath.Join(out, name)))
+	packages := []string{"go.etcd.io/etcd/server/v3"}
+	for _, name := range []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kube-proxy", "kubelet", "kubectl"} {
+		packages = append(packages, "k8s.io/kubernetes/cmd/"+name)
 	}
-	return err
-}
-
-// compileAddons builds helm, kubenode and the images in the directory out.
-func (s source) compileAddons(ctx context.Context, progress io.Writer, out string) error {
-	what := announce(progress, "building helm, CoreDNS and what nodes need", coldAddonsCPU, coldAddonPackages)
-	coredns := filepath.Join(out, "coredns")
-	err := errors.Join(
-		s.goBuild(ctx, progress, what, s.helmFlags(), filepath.Join(out, "helm"), helmModule+"/cmd/helm"),
-		s.goBuild(ctx, progress, what, "-s -w", filepath.Join(out, "kubenode"), "./kubenode"),
-		s.goBuild(ctx, progress, what, "-s -w", coredns, "./coredns"),
-	)
-	if err != nil {
+	if err := s.goBuild(ctx, progress, s.ldflags(), out, packages...); err != nil {
 		return err
 	}
-	err = errors.Join(
+	return os.Rename(filepath.Join(out, "server"), filepath.Join(out, "etcd"))
+}
+
+func (s source) compileHelm(ctx context.Context, progress io.Writer, out string) error {
+	return s.goBuild(ctx, progress, s.helmFlags(), out, helmModule+"/cmd/helm")
+}
+
+func (s source) compileRenderer(ctx context.Context, progress io.Writer, out string) error {
+	return s.goBuild(ctx, progress, s.helmFlags(), out, "./helmrender")
+}
+
+// compileAddons builds kubenode, and the images of CoreDNS and of the pause container.
+func (s source) compileAddons(ctx context.Context, progress io.Writer, out string) error {
+	if err := s.goBuild(ctx, progress, "-s -w", out, "./kubenode", "./coredns"); err != nil {
+		return err
+	}
+	coredns := filepath.Join(out, "coredns")
+	return errors.Join(
 		image{name: pauseImage, entrypoint: "/pause", files: map[string]string{"pause": filepath.Join(out, "kubenode")}}.write(filepath.Join(out, "pause.tar")),
 		image{name: dnsImage, entrypoint: "/coredns", files: map[string]string{"coredns": coredns}}.write(filepath.Join(out, "coredns.tar")),
+		os.Remove(coredns),
 	)
-	return errors.Join(err, os.Remove(coredns))
 }
 
-// compileRenderer builds helmrender in the directory out, with the flags that make it render as helm does.
-func (s source) compileRenderer(ctx context.Context, progress io.Writer, out string) error {
-	what := announce(progress, "building what renders charts", coldAddonsCPU, coldAddonPackages)
-	return s.goBuild(ctx, progress, what, s.helmFlags(), filepath.Join(out, "helmrender"), "./helmrender")
-}
-
-// announce says what a build may cost, and returns its name.
-func announce(progress io.Writer, what string, cpu time.Duration, packages int) string {
-	cores := runtime.GOMAXPROCS(0)
-	fmt.Fprintf(progress, "%s, this once; about %.1f minutes on %d cores when nothing is cached (%d packages)\n",
-		what, cpu.Minutes()/float64(cores), cores, packages)
-	return what
-}
-
-// goBuild builds packages of the module, or that it requires, at the path out: a folder if it ends with a slash.
-func (s source) goBuild(ctx context.Context, progress io.Writer, what, ldflags, out string, packages ...string) error {
-	args := []string{"build", "-v", "-buildvcs=false", "-ldflags", ldflags, "-o", out}
-	return s.runGo(ctx, progress, what, append(args, packages...)...)
-}
-
-// runGo runs a go command in the module, and reports its progress.
-func (s source) runGo(ctx context.Context, progress io.Writer, what string, args ...string) error {
+// goBuild builds packages into the directory out, and reports its progress.
+func (s source) goBuild(ctx context.Context, progress io.Writer, ldflags, out string, packages ...string) error {
+	args := append([]string{"build", "-v", "-buildvcs=false", "-ldflags", ldflags, "-o", out + "/"}, packages...)
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Dir = s.dir
 	cmd.Env = append(os.Environ(), gobuild.Env(gobuild.NoInlining(s.unshared...)...)...)
@@ -250,9 +159,9 @@ func (s source) runGo(ctx context.Context, progress io.Writer, what string, args
 	if err := cmd.Start(); err != nil {
 		return fmt.Errorf("%w; is Go installed and on the PATH?", err)
 	}
-	problems := reportBuild(stderr, progress, what)
+	problems := reportBuild(stderr, progress, "building")
 	if err := cmd.Wait(); err != nil {
-		return errors.Join(context.Cause(ctx), fmt.Errorf("go %s in %s: %w\n%s", args[0], s.dir, err, problems))
+		return errors.Join(context.Cause(ctx), fmt.Errorf("go build in %s: %w\n%s", s.dir, err, problems))
 	}
 	return nil
 }

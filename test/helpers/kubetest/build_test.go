@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/fstest"
 	"testing/synctest"
 	"time"
 )
@@ -84,29 +84,46 @@ func TestWaitingForTheLockEndsWithTheContext(t *testing.T) {
 	}
 }
 
-// A file that no key covers could change, and the old programs would stay.
+// If the key missed a file, the old binaries would stay after that file changes.
 func TestKeysCoverAllFiles(t *testing.T) {
-	builds, err := os.ReadFile("build.go")
-	if err != nil {
-		t.Fatal(err)
+	module, keys := fstest.MapFS{}, map[string]bool{}
+	for _, name := range []string{"go.mod", "coredns/main.go", "storedriver/go.sum"} {
+		for _, content := range []string{"old", "new"} {
+			module[name] = &fstest.MapFile{Data: []byte(content)}
+			key, err := cacheKey(module)
+			if err != nil || keys[key] {
+				t.Errorf("with the %s %s, the key is still %s (%v)", content, name, key, err)
+			}
+			keys[key] = true
+		}
 	}
-	module, files := os.DirFS("../kube"), 0
-	err = fs.WalkDir(module, ".", func(path string, _ fs.DirEntry, err error) error {
-		if filepath.Ext(path) != ".go" || strings.HasPrefix(path, "bump/") { // which updates the module, and is no part of a cluster
-			return err
+}
+
+// Without a working micromamba, the binaries are built from source. A warning appears only if micromamba failed.
+func TestFallbackToSourceBuild(t *testing.T) {
+	set := binarySet{"sample", "a sample", func(_ source, _ context.Context, _ io.Writer, out string) error {
+		return os.WriteFile(filepath.Join(out, "sample"), nil, 0o700)
+	}}
+	path := t.TempDir()
+	t.Setenv("PATH", path)
+	for _, wantWarning := range []bool{false, true} {
+		t.Setenv("XDG_CACHE_HOME", t.TempDir())
+		var progress strings.Builder
+		dir, err := installOrBuild(t.Context(), &progress, set, "sample=1")
+		if err != nil || !exists(filepath.Join(dir, "sample")) {
+			t.Fatalf("%s has no binary (%v)", dir, err)
 		}
-		if files++; !strings.Contains(string(builds), `"`+path+`"`) {
-			t.Errorf("no set of programs names %s", path)
+		if warned := strings.Contains(progress.String(), "warning: ") && strings.Contains(progress.String(), "no network"); warned != wantWarning {
+			t.Errorf("warning: %t, want %t:\n%s", warned, wantWarning, &progress)
 		}
-		return err
-	})
-	if err != nil || files < 8 {
-		t.Errorf("%d files, %v", files, err)
+		if err := os.WriteFile(filepath.Join(path, "micromamba"), []byte("#!/bin/sh\necho no network; exit 1\n"), 0o700); err != nil {
+			t.Fatal(err)
+		}
 	}
 }
 
 func TestSource(t *testing.T) {
-	s, err := findSource("kubeall/main.go")
+	s, err := findSource()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,15 +134,15 @@ func TestSource(t *testing.T) {
 		t.Errorf("ldflags lack %q", want)
 	}
 	t.Chdir(t.TempDir())
-	if _, err := findSource("kubeall/main.go"); err == nil || !strings.Contains(err.Error(), "inside the repository") {
+	if _, err := findSource(); err == nil || !strings.Contains(err.Error(), "inside the repository") {
 		t.Errorf("outside the repository: %v", err)
 	}
 }
 
 func TestReportBuildKeepsOnlyTheProblems(t *testing.T) {
 	problems := reportBuild(strings.NewReader("go: downloading k8s.io/api v0.37.2\nk8s.io/api/core/v1\n"+
-		"# strongroom/test/helpers/kube/kubeall\nkubeall/main.go:1:1: syntax error\n"), io.Discard, "")
-	want := "# strongroom/test/helpers/kube/kubeall\nkubeall/main.go:1:1: syntax error\n"
+		"# strongroom/test/helpers/kube/coredns\ncoredns/main.go:1:1: syntax error\n"), io.Discard, "")
+	want := "# strongroom/test/helpers/kube/coredns\ncoredns/main.go:1:1: syntax error\n"
 	if problems != want {
 		t.Errorf("problems are %q, want %q", problems, want)
 	}

@@ -11,7 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // cgroupMount is where the machine has its control groups: one hierarchy (v2),
@@ -106,21 +107,15 @@ func (g controlGroups) join(path string, pid int) error {
 // remove removes the group at path with all below it, once their processes are
 // gone. It gives up when ctx ends, and then has removed nothing.
 func (g controlGroups) remove(ctx context.Context, path string) error {
-	for {
-		var err error
+	err := poll.Wait(ctx, func(context.Context) (err error) {
 		for _, root := range g.roots {
 			err = errors.Join(err, isEmpty(filepath.Join(root, path)))
 		}
-		if err == nil {
-			break
-		}
-		select {
-		case <-time.After(pollEvery):
-		case <-ctx.Done():
-			return err
-		}
+		return err
+	})
+	if err != nil {
+		return err
 	}
-	var err error
 	for _, root := range g.roots {
 		err = errors.Join(err, removeTree(filepath.Join(root, path)))
 	}

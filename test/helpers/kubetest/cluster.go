@@ -34,13 +34,14 @@ var manifests embed.FS
 // and Diagnose.
 type Cluster struct {
 	*ControlPlane
-	Nodes     []string // their names: node1, node2, ...
-	AddonsDir string   // where helm is; see [BuildAddons]
+	Nodes   []string // their names: node1, node2, ...
+	HelmDir string   // contains Helm 3
 
-	slot    *slot
-	network network
-	nodes   []*node
-	volumes *provisioner
+	addonsDir string // contains kubenode and the images
+	slot      *slot
+	network   network
+	nodes     []*node
+	volumes   *provisioner
 }
 
 // StartCluster starts a cluster of up to nine nodes. It keeps its files in dir
@@ -56,17 +57,21 @@ func StartCluster(ctx context.Context, dir string, nodes int) (*Cluster, error) 
 	if err := installPackages(ctx, os.Stderr); err != nil {
 		return nil, fmt.Errorf("kubetest: %w", err)
 	}
-	binDir, err := Build(ctx, os.Stderr)
+	binDir, err := Install(ctx, os.Stderr)
 	if err != nil {
 		return nil, err
 	}
-	addonsDir, err := BuildAddons(ctx, os.Stderr)
+	helmDir, err := InstallHelm(ctx, os.Stderr)
+	if err != nil {
+		return nil, err
+	}
+	addonsDir, err := addonSet.build(ctx, os.Stderr)
 	if err != nil {
 		return nil, err
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, clusterStartLimit, fmt.Errorf("not ready within %v", clusterStartLimit))
 	defer cancel()
-	c := &Cluster{ControlPlane: &ControlPlane{BinDir: binDir}, AddonsDir: addonsDir}
+	c := &Cluster{ControlPlane: &ControlPlane{BinDir: binDir}, HelmDir: helmDir, addonsDir: addonsDir}
 	if err := c.start(ctx, dir, nodes); err != nil {
 		return nil, fmt.Errorf("kubetest: %w", errors.Join(err, c.Stop()))
 	}
@@ -101,7 +106,7 @@ func (c *Cluster) start(ctx context.Context, dir string, nodes int) (err error) 
 		}
 	}
 	for _, archive := range []string{"pause.tar", "coredns.tar"} {
-		if err := c.Import(ctx, filepath.Join(c.AddonsDir, archive)); err != nil {
+		if err := c.Import(ctx, filepath.Join(c.addonsDir, archive)); err != nil {
 			return err
 		}
 	}
@@ -192,7 +197,7 @@ func (c *Cluster) processes() []*process {
 // Helm prepares a helm command as the administrator; the caller sets its input
 // and output, and runs it. Its own files are the cluster's, not the user's.
 func (c *Cluster) Helm(ctx context.Context, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(ctx, filepath.Join(c.AddonsDir, "helm"), args...)
+	cmd := exec.CommandContext(ctx, filepath.Join(c.HelmDir, "helm"), args...)
 	cmd.Env = c.Env()
 	return cmd
 }
@@ -202,7 +207,7 @@ func (c *Cluster) Helm(ctx context.Context, args ...string) *exec.Cmd {
 func (c *Cluster) Env() []string {
 	helm := filepath.Join(c.dir, "helm")
 	return environment(append(c.KubectlEnv(), "HELM_CACHE_HOME="+helm, "HELM_CONFIG_HOME="+helm, "HELM_DATA_HOME="+helm,
-		searchPath(c.BinDir, c.AddonsDir))...)
+		searchPath(c.BinDir, c.HelmDir))...)
 }
 
 // Import gives the images of an OCI or Docker archive to all running nodes, as

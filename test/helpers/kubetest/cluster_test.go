@@ -1,3 +1,5 @@
+//go:build integration
+
 package kubetest
 
 import (
@@ -17,6 +19,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/gobuild"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 func TestCluster(t *testing.T) {
@@ -201,7 +206,7 @@ func testEndsWithItsParent(t *testing.T) {
 	defer func() { _ = parent.Process.Kill() }()
 	line, err := bufio.NewReader(out).ReadString('\n')
 	said := strings.Fields(line)
-	if len(said) < 6 {
+	if len(said) < 5 {
 		t.Fatalf("the parent said %q: %v", line, err)
 	}
 	var numbers []int
@@ -229,11 +234,7 @@ func testEndsWithItsParent(t *testing.T) {
 	_ = parent.Process.Kill()
 	_ = parent.Wait()
 	for _, pid := range children {
-		for deadline := time.Now().Add(10 * time.Second); alive(pid); time.Sleep(pollEvery) {
-			if time.Now().After(deadline) {
-				t.Fatalf("process %d is still there 10 s after its parent was killed", pid)
-			}
-		}
+		poll.Until(t, fmt.Sprintf("process %d exits with its parent", pid), func() bool { return !alive(pid) })
 	}
 
 	fresh, err := takeSlot()
@@ -276,7 +277,7 @@ func deploy(t *testing.T, c *Cluster) {
 	t.Helper()
 	program := filepath.Join(t.TempDir(), "guest")
 	build := exec.CommandContext(t.Context(), "go", "build", "-trimpath", "-o", program, "./testdata/guest")
-	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	build.Env = append(os.Environ(), gobuild.Env()...)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -1,11 +1,8 @@
 package kubetest
 
 import (
-	"errors"
 	"net/netip"
 	"strconv"
-
-	"golang.org/x/sys/unix"
 )
 
 // issuer is the `iss` of service-account tokens, as kubeadm sets it.
@@ -18,7 +15,6 @@ type site struct {
 	services string   // CIDR of the Services' addresses
 	enter    []string // command line that enters its network namespace; none for the machine's own
 	nodes    bool     // whether there are nodes
-	prebuilt bool     // whether it runs stock binaries instead of those of test/helpers/kube
 }
 
 // firstService is the address of the Service of the API itself.
@@ -48,10 +44,7 @@ func (s site) apiServerArgs() []string {
 		"--service-account-extend-token-expiration=false", // a token lives as long as asked for, not a year
 	}
 	if !s.nodes {
-		return append(args,
-			"--permit-port-sharing",           // see reservePort
-			"--endpoint-reconciler-type=none", // nobody reaches the API by its Service, and loopback is no endpoint
-		)
+		return append(args, "--endpoint-reconciler-type=none") // a loopback address is not a valid endpoint
 	}
 	return append(args,
 		"--kubelet-client-certificate=pki/kubelet-client.crt", "--kubelet-client-key=pki/kubelet-client.key",
@@ -65,43 +58,12 @@ func schedulerArgs() []string {
 }
 
 func (s site) controllerManagerArgs() []string {
-	args := []string{"--kubeconfig=controller-manager.kubeconfig",
-		"--service-account-private-key-file=pki/service-account.key", "--root-ca-file=pki/ca.crt",
-	}
-	if s.prebuilt {
-		return append([]string{"kube-controller-manager", "--secure-port=0", "--leader-elect=false",
-			// the controllers that kube-controllers runs
-			"--controllers=serviceaccount,serviceaccount-token,root-ca-cert-publisher,namespace,clusterrole-aggregation,garbagecollector",
-		}, args...)
+	args := []string{"kube-controller-manager", "--kubeconfig=controller-manager.kubeconfig", "--secure-port=0", "--leader-elect=false",
+		"--service-account-private-key-file=pki/service-account.key", "--root-ca-file=pki/ca.crt", "--kube-api-qps=500", "--kube-api-burst=500",
 	}
 	if !s.nodes {
-		return append([]string{"kube-controllers"}, args...)
+		return append(args, "--controllers=serviceaccount,serviceaccount-token,root-ca-cert-publisher,namespace,clusterrole-aggregation,garbagecollector")
 	}
-	return append([]string{"kube-controller-manager",
-		"--secure-port=0", "--leader-elect=false", "--kube-api-qps=500", "--kube-api-burst=500",
-		// A dead node is to be known as such in seconds; see also the kubelet's configuration.
-		"--node-monitor-period=1s", "--node-monitor-grace-period=10s",
-	}, args...)
-}
-
-// reservePort chooses a free port of 127.0.0.1 and keeps it from everybody else
-// until release, but for the API server: a socket that is bound and does not
-// listen gets no connections, and SO_REUSEPORT (--permit-port-sharing) lets a
-// process of the same user listen beside it. So several control planes may
-// start at once.
-func reservePort() (port int, release func() error, err error) {
-	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
-	if err != nil {
-		return 0, nil, err
-	}
-	release = func() error { return unix.Close(fd) }
-	if err = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1); err == nil {
-		if err = unix.Bind(fd, &unix.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}); err == nil {
-			var name unix.Sockaddr
-			if name, err = unix.Getsockname(fd); err == nil {
-				return name.(*unix.SockaddrInet4).Port, release, nil
-			}
-		}
-	}
-	return 0, nil, errors.Join(err, release())
+	// Detect a dead node in seconds. The kubelet's configuration matches this.
+	return append(args, "--node-monitor-period=1s", "--node-monitor-grace-period=10s")
 }

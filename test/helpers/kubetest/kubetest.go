@@ -1,10 +1,8 @@
-// Package kubetest runs a real Kubernetes for tests and demonstrations, built
-// from source (test/helpers/kube): a control plane alone, or a cluster with nodes.
-// A control plane can also run conda-forge's binaries: see [StartPrebuilt].
+// Package kubetest runs a real Kubernetes for tests and the demo: a control plane alone, or a cluster with nodes.
 //
 // A [ControlPlane] is etcd, kube-apiserver and the controllers as
 // ordinary processes on loopback. It needs no root, no container and no image,
-// is ready in two to three seconds once built, and several run side by side, at
+// is ready in a few seconds, and several run side by side, at
 // about 600 MB of memory each. There are no nodes: pods are accepted and stay
 // Pending. What the API server and the controllers do is the real thing: RBAC,
 // TokenRequest and TokenReview, CRDs, admission, default service accounts and
@@ -34,14 +32,10 @@ import (
 	"strconv"
 	"syscall"
 	"time"
-)
 
-const (
-	// startLimit catches a start that hangs. A start takes about 3 s on an idle machine, but can take over a minute
-	// in make test, where other jobs have a higher priority.
-	startLimit = clusterStartLimit
-	// pollEvery is the pause between looks at something that is about to happen.
-	pollEvery = 20 * time.Millisecond
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/gobuild"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // ControlPlane is a running Kubernetes without nodes. [ControlPlane.Stop] ends it;
@@ -55,36 +49,32 @@ type ControlPlane struct {
 	Logs       string // folder of the components' logs
 
 	dir      string
+	freePort func()
 	site     site
 	pki      *pki
 	admin    *http.Client // the administrator's
 	running  []*process   // in order of their start
-	lifeline *os.File     // what the components hold on to, and
-	keep     *os.File     // what keeps it alive: the other end of the pipe
+	lifeline *os.File     // read end of a pipe; kubenode exits when it is closed
+	keep     *os.File     // write end, which only this process holds
 }
 
-// Start starts a control plane that keeps all its files in dir, which it
-// creates; dir must not hold one already. ctx bounds the start only, which takes
-// minutes when Kubernetes has still to be built ([Build], reported on standard
-// error) and a few seconds otherwise.
-//
-// It returns once the API server is ready and the controllers are at work. When
-// a component ends meanwhile, the error has the end of its log.
+// Start starts a control plane that keeps its files in dir, and returns when it is ready. ctx bounds only the start.
+// On first use it calls [Install], which reports on standard error. If a component exits, the error has the end of its log.
 func Start(ctx context.Context, dir string) (*ControlPlane, error) {
-	binDir, err := Build(ctx, os.Stderr)
+	binDir, err := Install(ctx, os.Stderr)
 	if err != nil {
 		return nil, err
 	}
 	return StartFrom(ctx, binDir, dir)
 }
 
-// StartFrom is [Start] with the programs in binDir, from [Build] or [BuildControlPlane].
+// StartFrom is [Start] with the directory that [Install] returned.
 func StartFrom(ctx context.Context, binDir, dir string) (*ControlPlane, error) {
-	return startControlPlane(ctx, &ControlPlane{BinDir: binDir}, dir)
-}
-
-func startControlPlane(ctx context.Context, cp *ControlPlane, dir string) (*ControlPlane, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, startLimit, fmt.Errorf("not ready within %v", startLimit))
+	if err := gobuild.TrackSources(); err != nil {
+		return nil, err
+	}
+	cp := &ControlPlane{BinDir: binDir}
+	ctx, cancel := context.WithTimeoutCause(ctx, clusterStartLimit, fmt.Errorf("not ready within %v", clusterStartLimit))
 	defer cancel()
 	if err := cp.startOnLoopback(ctx, dir); err != nil {
 		cp.Stop()
@@ -97,11 +87,11 @@ func (cp *ControlPlane) startOnLoopback(ctx context.Context, dir string) error {
 	if err := cp.prepare(dir); err != nil {
 		return err
 	}
-	port, release, err := reservePort()
+	port, release, err := freeport.Reserve()
 	if err != nil {
-		return fmt.Errorf("find a free port on loopback: %w", err)
+		return err
 	}
-	defer release()
+	cp.freePort = release
 	cp.site.ip, cp.site.port, cp.site.services = "127.0.0.1", port, "10.43.0.0/16"
 	return cp.start(ctx)
 }
@@ -126,7 +116,7 @@ func (cp *ControlPlane) prepare(dir string) (err error) {
 
 // start starts the components, at cp.site, one when that before it is ready.
 func (cp *ControlPlane) start(ctx context.Context) error {
-	if err := errors.Join(cp.runKubectld(), cp.run(etcdArgs())); err != nil {
+	if err := cp.run(etcdArgs()); err != nil {
 		return err
 	}
 	if err := cp.makeCredentials(); err != nil {
@@ -208,22 +198,8 @@ func (cp *ControlPlane) run(component []string) error {
 	name, program := component[0], filepath.Join(cp.BinDir, component[0])
 	line := append(slices.Clone(cp.site.enter), append([]string{program}, component[1:]...)...)
 	cmd := exec.Command(line[0], line[1:]...)
-	cmd.Dir = cp.dir
+	cmd.Dir, cmd.SysProcAttr = cp.dir, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	p, err := cp.startProcess(name, cmd)
-	if err == nil {
-		cp.running = append(cp.running, p)
-	}
-	return err
-}
-
-// runKubectld starts the daemon that runs kubectl's commands, in this process's network. A prebuilt kubectl needs none.
-func (cp *ControlPlane) runKubectld() error {
-	if cp.site.prebuilt {
-		return nil
-	}
-	cmd := exec.Command(filepath.Join(cp.BinDir, "kubectld"))
-	cmd.Dir = cp.dir
-	p, err := cp.startProcess("kubectld", cmd)
 	if err == nil {
 		cp.running = append(cp.running, p)
 	}
@@ -232,9 +208,6 @@ func (cp *ControlPlane) runKubectld() error {
 
 // startProcess starts a process that ends with this one, logging to Logs.
 func (cp *ControlPlane) startProcess(name string, cmd *exec.Cmd) (*process, error) {
-	if cp.site.prebuilt { // only our own builds watch the lifeline
-		cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	}
 	return startProcess(name, cmd, filepath.Join(cp.Logs, name+".log"), cp.lifeline)
 }
 
@@ -246,6 +219,9 @@ func (cp *ControlPlane) Stop() {
 	}
 	if cp.admin != nil {
 		cp.admin.CloseIdleConnections()
+	}
+	if cp.freePort != nil {
+		cp.freePort()
 	}
 	cp.lifeline.Close() // a nil or closed *os.File answers with an error, which is fine
 	cp.keep.Close()
@@ -293,7 +269,7 @@ func (cp *ControlPlane) Kubectl(ctx context.Context, args ...string) *exec.Cmd {
 
 // KubectlEnv is what kubectl needs in its environment to work with this control plane.
 func (cp *ControlPlane) KubectlEnv() []string {
-	return []string{"KUBECONFIG=" + cp.Kubeconfig, "KUBECACHEDIR=" + filepath.Join(cp.dir, "kubectl-cache"), "KUBECTLD=" + cp.dir}
+	return []string{"KUBECONFIG=" + cp.Kubeconfig, "KUBECACHEDIR=" + filepath.Join(cp.dir, "kubectl-cache")}
 }
 
 // WaitServiceAccount waits until a service account exists: a new namespace's
@@ -336,21 +312,10 @@ func (cp *ControlPlane) await(ctx context.Context, processes []*process, ready f
 			}
 		}()
 	}
-	var last error
-	for {
-		err := ready(ctx)
-		if err == nil {
-			return nil
-		}
-		if ctx.Err() == nil {
-			last = err
-		}
-		select {
-		case <-time.After(pollEvery):
-		case <-ctx.Done():
-			return fmt.Errorf("%w\nlast try: %v; all logs are in %s", context.Cause(ctx), last, cp.Logs)
-		}
+	if err := poll.Wait(ctx, ready); err != nil {
+		return fmt.Errorf("%w\nall logs are in %s", err, cp.Logs)
 	}
+	return nil
 }
 
 // getJSON decodes what the API answers to a GET of path.

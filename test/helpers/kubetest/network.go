@@ -23,7 +23,7 @@ type network struct {
 
 // startSwitch makes the cluster's network.
 func (c *Cluster) startSwitch() error {
-	cmd := exec.Command(filepath.Join(c.AddonsDir, "kubenode"), "switch")
+	cmd := exec.Command(filepath.Join(c.addonsDir, "kubenode"), "switch")
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
 	p, err := c.startProcess("switch", cmd)
 	if errors.Is(err, syscall.EPERM) {

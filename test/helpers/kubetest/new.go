@@ -10,11 +10,10 @@ import (
 // stops it when the test is over. When the test failed, the ends of the
 // components' logs go to its log.
 //
-// On a cold machine the first call builds Kubernetes, which may outlast go
-// test's default limit of ten minutes on few cores, and go test keeps its
-// progress back; so run `go run ./test/helpers/kubetest/cmd/kubeup build` first.
+// With -short it skips the test, so that make check never waits for Kubernetes.
 func New(t testing.TB) *ControlPlane {
 	t.Helper()
+	SkipIfShort(t)
 	cp, err := Start(t.Context(), t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -29,6 +28,14 @@ func New(t testing.TB) *ControlPlane {
 		}
 	})
 	return cp
+}
+
+// SkipIfShort is for tests that share a control plane, and so cannot call [New].
+func SkipIfShort(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("-short leaves out the tests that need Kubernetes")
+	}
 }
 
 // NewCluster starts a cluster with nodes for one test, as [New] does a control

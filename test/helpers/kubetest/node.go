@@ -124,7 +124,7 @@ func (c *Cluster) boot(n *node) error {
 	); err != nil {
 		return err
 	}
-	cmd := exec.Command(filepath.Join(c.AddonsDir, "kubenode"), "node", n.file("spec.json"))
+	cmd := exec.Command(filepath.Join(c.addonsDir, "kubenode"), "node", n.file("spec.json"))
 	cmd.Dir = "/"
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNS | syscall.CLONE_NEWPID | syscall.CLONE_NEWIPC | syscall.CLONE_NEWUTS | syscall.CLONE_NEWNET}
 	plugged, err := cmd.StdinPipe() // it goes on when this ends

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"syscall"
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/child"
@@ -22,8 +21,7 @@ type process struct {
 	exited  <-chan struct{} // closed once the process has exited and cmd.ProcessState is set
 }
 
-// startProcess starts cmd with its output in a log. The process ends when
-// lifeline does: see holdLifeline in test/helpers/kube.
+// startProcess starts cmd with its output in a log. kubenode watches lifeline, which is its file descriptor 3.
 func startProcess(name string, cmd *exec.Cmd, logPath string, lifeline *os.File) (*process, error) {
 	p := &process{name: name, cmd: cmd, logPath: logPath}
 	log, err := os.OpenFile(p.logPath, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
@@ -33,12 +31,9 @@ func startProcess(name string, cmd *exec.Cmd, logPath string, lifeline *os.File)
 	defer log.Close()
 	cmd.Stdout, cmd.Stderr = log, log
 	cmd.ExtraFiles = []*os.File{lifeline}
-	cmd.Env = environment("KUBEALL_LIFELINE=3") // the first of ExtraFiles
+	cmd.Env = environment()
 	// A group of its own, so that a terminal's Ctrl-C reaches only the parent,
 	// which may still need the API while it cleans up.
-	if cmd.SysProcAttr == nil {
-		cmd.SysProcAttr = &syscall.SysProcAttr{}
-	}
 	cmd.SysProcAttr.Setpgid = true
 	if p.exited, err = child.Start(cmd); err != nil {
 		return nil, fmt.Errorf("start %s: %w", name, err)

@@ -8,7 +8,6 @@ import (
 	"io"
 	"os/exec"
 	"path/filepath"
-	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
@@ -16,24 +15,17 @@ import (
 // storeDriverModule is the Secrets Store CSI driver.
 const storeDriverModule = "sigs.k8s.io/secrets-store-csi-driver"
 
-// The driver compiles this much from empty caches. It needs older packages than Kubernetes, so it shares none.
-const (
-	coldStoreCPU      = 200 * time.Second
-	coldStorePackages = 660
-)
-
 // module is the output of go mod download -json.
 type module struct{ Dir, Error string }
 
-// BuildStoreDriver is like [Build] for the binary secrets-store-csi-driver.
+// BuildStoreDriver returns a directory with the binary secrets-store-csi-driver. conda-forge does not have it.
 func BuildStoreDriver(ctx context.Context, progress io.Writer) (dir string, err error) {
-	return build(ctx, progress, "secrets-store-", []string{"storedriver/go.mod", "storedriver/go.sum"}, source.compileStoreDriver)
+	return storeDriverSet.build(ctx, progress)
 }
 
 func (s source) compileStoreDriver(ctx context.Context, progress io.Writer, out string) error {
-	what := announce(progress, "building the Secrets Store CSI driver from source", coldStoreCPU, coldStorePackages)
 	s.dir, s.unshared = s.storeDriverDir(), gobuild.ThirdParty()
-	return s.goBuild(ctx, progress, what, "-s -w", out+"/", storeDriverModule+"/cmd/secrets-store-csi-driver")
+	return s.goBuild(ctx, progress, "-s -w", out, storeDriverModule+"/cmd/secrets-store-csi-driver")
 }
 
 // storeDriverDir is the module that selects the versions of the driver and of its dependencies.

@@ -4,7 +4,6 @@ package mototest
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"io"
 	"net/http"
 	"os"
@@ -26,14 +25,10 @@ const Region = "eu-west-1"
 // Server is a running moto. It accepts any credentials.
 type Server struct{ URL string }
 
-// Start runs moto until the test ends, and installs it on first use. Without micromamba it skips the test.
+// Start runs moto until the test ends, and installs it on first use.
 func Start(t testing.TB) *Server {
 	t.Helper()
-	bin, err := conda.Install(t.Context(), os.Stderr, "moto=5.1", "flask", "flask-cors")
-	if errors.Is(err, conda.ErrNoMicromamba) {
-		t.Skipf("moto comes from conda-forge: %v", err)
-	}
-	must(t, err)
+	bin := conda.Require(t, "moto=5.1", "flask", "flask-cors")
 	dir := t.TempDir()
 	log, err := os.Create(filepath.Join(dir, "log"))
 	must(t, err)

@@ -2,9 +2,7 @@
 package redistest
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -75,14 +73,7 @@ func install(t testing.TB, valkey bool) string {
 		if path, err := exec.LookPath("valkey-server"); err == nil {
 			return path
 		}
-		bin, err := conda.Install(t.Context(), io.Discard, "valkey-server")
-		if errors.Is(err, conda.ErrNoMicromamba) {
-			t.Skipf("Valkey comes from conda-forge: %v", err)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		return filepath.Join(bin, "valkey-server")
+		return filepath.Join(conda.Require(t, "valkey-server"), "valkey-server")
 	}
 	var path string
 	err := apt.Install("redis-tools", "", func() bool {

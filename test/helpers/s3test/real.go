@@ -24,14 +24,7 @@ import (
 func Binary(t testing.TB, name string) string {
 	t.Helper()
 	packages := map[string]string{"weed": "seaweedfs=4.18", "garage": "garage=2.2", "minio": "minio-server=2025.01.20", "rclone": "rclone=1.73"}
-	bin, err := conda.Install(t.Context(), os.Stderr, packages[name])
-	if errors.Is(err, conda.ErrNoMicromamba) {
-		t.Skipf("%s comes from conda-forge: %v", name, err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return filepath.Join(bin, name)
+	return filepath.Join(conda.Require(t, packages[name]), name)
 }
 
 // SeaweedFS starts SeaweedFS on loopback, until the test ends. It takes 15 seconds.

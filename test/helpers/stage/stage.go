@@ -26,6 +26,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/gobuild"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
 
@@ -112,7 +113,7 @@ func (s *Stage) start(ctx context.Context, servers cluster.Options) (err error) 
 
 // install does what the chart does: definitions, rights, a service account.
 func (s *Stage) install(ctx context.Context) error {
-	root, err := cluster.Root()
+	root, err := gobuild.Root()
 	if err != nil {
 		return err
 	}

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package chaos breaks a cluster in every way it can while clients are at work, and checks that no client was told a lie: whatever was
 // acknowledged is there, on every node, in an order that all clients could have seen; a revoked token works nowhere. The servers are real
 // processes, each in a network namespace and on a disk of its own.

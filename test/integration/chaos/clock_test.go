@@ -1,3 +1,5 @@
+//go:build integration
+
 package chaos
 
 import (
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
 
 // clocksVariable says that the servers' clocks of the day can be moved. The kernel has one such clock for all processes, so these servers are
@@ -52,7 +55,7 @@ func init() {
 
 // buildMovable writes the server's programs to dir, with clocks that can be moved.
 func buildMovable(ctx context.Context, dir string) error {
-	root, err := cluster.Root()
+	root, err := gobuild.Root()
 	if err != nil {
 		return err
 	}

@@ -1,8 +1,8 @@
+//go:build integration
+
 package charts
 
 import (
-	"errors"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"reflect"
@@ -15,23 +15,10 @@ import (
 // helmBinary is the path of a helm.
 type helmBinary string
 
-// helm4 installs Helm 4 from conda-forge, and skips the test without micromamba.
-func helm4(t *testing.T) helmBinary {
-	t.Helper()
-	path, err := conda.Helm4(t.Context(), os.Stderr)
-	if errors.Is(err, conda.ErrNoMicromamba) {
-		t.Skip("Helm 4 comes from conda-forge:", err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	return helmBinary(path)
-}
-
 // withEachHelm runs a subtest with Helm 3, and then with Helm 4, which applies on the server side.
 func withEachHelm(t *testing.T, test func(*testing.T, helmBinary)) {
 	t.Run("helm3", func(t *testing.T) { test(t, helmBinary(helm)) })
-	t.Run("helm4", func(t *testing.T) { test(t, helm4(t)) })
+	t.Run("helm4", func(t *testing.T) { test(t, helmBinary(conda.Helm4(t))) })
 }
 
 // major is the major version, such as "4".
@@ -53,7 +40,7 @@ func (c chart) released(t *testing.T, commit string) string {
 	t.Helper()
 	git := []string{"-c", "safe.directory=*", "-C", "../../.."}
 	if exec.CommandContext(t.Context(), "git", append(git, "cat-file", "-e", commit+"^{commit}")...).Run() != nil {
-		t.Skip("this clone lacks the history with the released charts: git fetch --unshallow")
+		t.Fatal("this test needs the history with the released charts: git fetch --unshallow")
 	}
 	dir := t.TempDir()
 	archive := filepath.Join(dir, "chart.tar")
@@ -71,7 +58,7 @@ func (c chart) released(t *testing.T, commit string) string {
 // TestHelm4RendersTheSame matters for Argo CD too, which renders with either version. The versions treat null values differently.
 func TestHelm4RendersTheSame(t *testing.T) {
 	t.Parallel()
-	h := helm4(t)
+	h := helmBinary(conda.Helm4(t))
 	compare := func(c chart, args ...string) {
 		want, err := c.template(t, args...)
 		if err != nil {

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package charts tests the Helm charts of charts/ the way their users meet them, with the helm program: what values render to, what is refused and
 // why, and whether a real API server, with Pod Security at its strictest, takes every object.
 //
@@ -30,12 +32,12 @@ var (
 	quick  *renderer // nil with HELM=FILE
 )
 
-// TestMain finds helm among the programs of the test Kubernetes, and builds it first where it is not there yet. HELM=FILE tests with another one.
+// TestMain installs Helm 3. HELM=FILE selects another binary.
 func TestMain(m *testing.M) {
 	flag.Parse()
 	helm = os.Getenv("HELM")
 	if helm == "" {
-		bin, err := kubetest.BuildAddons(context.Background(), os.Stderr)
+		bin, err := kubetest.InstallHelm(context.Background(), os.Stderr)
 		if err == nil {
 			helm = filepath.Join(bin, "helm")
 			quick, err = startRenderer(context.Background())

@@ -1,3 +1,5 @@
+//go:build integration
+
 package charts
 
 import (
@@ -6,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/strongroom/strongroom/test/helpers/conda"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
 
@@ -105,7 +108,7 @@ func TestUpgradeFromHashiCorpChart(t *testing.T) {
 	}
 	t.Run("helm4", func(t *testing.T) {
 		r := installPrevious(t, cp, "vault-by-helm3", raftValues)
-		r.binary = helm4(t)
+		r.binary = helmBinary(conda.Helm4(t))
 		testUpgradeAndRollback(t, r)
 		r.name = "vault-by-helm4"
 		r.mustHelm(t, "install", previousChart, "--create-namespace", "--set", raftValues)

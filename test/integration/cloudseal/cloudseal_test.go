@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package cloudseal_test runs real servers under the gcpckms and azurekeyvault seals, against the stand-ins of test/helpers/cloudtest.
 //
 // The snapshots in testdata are from Vault 2.0.1, which ran under each seal against the same stand-ins.

@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -61,20 +63,9 @@ func prebuilt(t *testing.T, condaPackage, source string) string {
 	return filepath.Join(binDir, name)
 }
 
-// skipIfRegistryRefuses skips the test if the module registry responds to a module's download with 403.
-// Any other error is left for the build to report.
-func skipIfRegistryRefuses(t *testing.T, module string) {
-	t.Helper()
-	cmd := exec.CommandContext(t.Context(), "go", "mod", "download", module)
-	cmd.Dir = t.TempDir()
-	if out, err := cmd.CombinedOutput(); err != nil && strings.Contains(string(out), "403 Forbidden") {
-		t.Skipf("the module registry does not serve %s", module)
-	}
-}
-
 // compile builds a third-party binary.
 func compile(t *testing.T, in, env string, args ...string) error {
-	cmd := exec.CommandContext(t.Context(), "nice", append([]string{"go"}, args...)...) // other tests run meanwhile, and some watch the clock
+	cmd := exec.CommandContext(t.Context(), "go", args...)
 	cmd.Dir = in
 	cmd.Env = slices.Concat(os.Environ(), gobuild.Env(gobuild.NoInlining(gobuild.ThirdParty()...)...), []string{env})
 	out, err := cmd.CombinedOutput()

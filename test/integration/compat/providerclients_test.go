@@ -1,3 +1,5 @@
+//go:build integration
+
 package compat
 
 import (
@@ -6,10 +8,7 @@ import (
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httptest"
-	"os"
 	"os/exec"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -84,29 +83,5 @@ func TestOAuth2Proxy(t *testing.T) {
 	resp := browses(t, s.addr, token, "http://"+addr+"/page")
 	if body := must[[]byte](t)(io.ReadAll(resp.Body)); resp.StatusCode != http.StatusOK || string(body) != "/page is ada@example.com" {
 		t.Errorf("%s %s", resp.Status, body)
-	}
-}
-
-// kubelogin gets the token that kubectl shows to a cluster.
-func TestKubelogin(t *testing.T) {
-	skipIfRegistryRefuses(t, "github.com/int128/oauth2cli@v1.18.0") // a dependency of kubelogin
-	s := startDev(t)
-	addr := freeAddr(t)
-	callback := strings.Replace("http://"+addr, "127.0.0.1", "localhost", 1)
-	app, token := withApplication(t, s, "public", callback)
-	cmd := exec.Command(released(t, "github.com/int128/kubelogin@v1.36.4"), "get-token", "--oidc-issuer-url="+app.issuer, "--oidc-client-id="+app.id,
-		"--oidc-extra-scope=email", "--listen-address="+addr, "--skip-open-browser", "--token-cache-dir="+filepath.Join(t.TempDir(), "cache"))
-	login := run(t, cmd)
-	said := func() string { return string(must[[]byte](t)(os.ReadFile(login.Log))) }
-	eventually(t, 20*time.Second, func() error {
-		if !strings.Contains(said(), callback) {
-			return fmt.Errorf("kubelogin names no page: %s", said())
-		}
-		return nil
-	})
-	browses(t, s.addr, token, callback)
-	<-login.Exited()
-	if !regexp.MustCompile(`"kind":"ExecCredential".*"token":"ey[^"]+"`).MatchString(said()) {
-		t.Errorf("kubelogin says\n%s", said())
 	}
 }

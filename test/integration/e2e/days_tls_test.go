@@ -1,12 +1,13 @@
+//go:build integration
+
 package e2e_test
 
 import (
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"maps"
-	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -70,14 +71,15 @@ func installWithWait(t *testing.T, d *days) (helm string) {
 	install := []string{"install", "open", "./charts/vault", "-n", tlsSpace, "--wait", "--timeout", "180s",
 		"--set", "server.ha.enabled=true,server.ha.raft.enabled=true,server.tls.enabled=true,server.peerUnseal.enabled=true"}
 	d.helm(t, install...)
-	helm, err := conda.Helm4(t.Context(), os.Stderr)
-	if errors.Is(err, conda.ErrNoMicromamba) {
+	helmDir, err := conda.Install(t.Context(), t.Output(), "kubernetes-helm=4")
+	if conda.MaySkip(err) {
 		t.Log("Helm 4 is left out:", err)
 		return "helm"
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
+	helm = filepath.Join(helmDir, "helm")
 	d.helm(t, "uninstall", "open", "-n", tlsSpace, "--cascade=foreground", "--wait")
 	if out, err := d.tool(t.Context(), helm, install...).CombinedOutput(); err != nil {
 		t.Fatalf("Helm 4: %v\n%s", err, out)

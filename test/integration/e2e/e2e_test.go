@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package e2e_test holds the product to its guide and to its word: on real pods,
 // from the charts and images on (TestPods), and, where that is enough, with the
 // built programs as processes beside a Kubernetes control plane (TestErrors).

@@ -1,3 +1,5 @@
+//go:build integration
+
 package e2e_test
 
 import (
@@ -12,7 +14,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
 
@@ -132,13 +133,8 @@ func buildImages(t *testing.T, version string) (dir string) {
 	began := time.Now()
 	dir = t.TempDir()
 	args := []string{"run", "./build/image", "-version", version, "-arch", runtime.GOARCH, "-out", dir}
-	if programs := os.Getenv(cluster.BinDirVariable); programs != "" { // one run at a time has them
-		args = append(args, "-programs", filepath.Join(programs, "images", version))
-	}
 	cmd := exec.CommandContext(t.Context(), "go", args...)
 	cmd.Dir = "../../.."
-	// A commit that changes no program leaves them as they are.
-	cmd.Env = append(os.Environ(), "REVISION=0123456789ab", "BUILD_DATE=2026-01-02T03:04:05Z")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("build the images: %v\n%s", err, out)
 		return ""

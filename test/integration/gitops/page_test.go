@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package gitops tests docs/guides/argo-cd-and-flux.md against a real API server. Argo CD and Flux are not installed:
 // the tests do what their documentation says, helm template and then server-side apply.
 package gitops
@@ -45,11 +47,11 @@ func readPage(t *testing.T) page {
 }
 
 func TestPage(t *testing.T) {
-	addons, err := kubetest.BuildAddons(t.Context(), t.Output())
+	helmDir, err := kubetest.InstallHelm(t.Context(), t.Output())
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, k := readPage(t), kube{kubetest.New(t), filepath.Join(addons, "helm")}
+	p, k := readPage(t), kube{kubetest.New(t), filepath.Join(helmDir, "helm")}
 	k.defineForeignKinds(t)
 	for _, namespace := range []string{"argocd", "flux-system", "longhorn-system", "vault"} {
 		k.createNamespace(t, namespace)

@@ -1,10 +1,11 @@
+//go:build integration
+
 package gitops
 
 import (
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -26,13 +27,7 @@ const publicName = "vault.example.com"
 // testTraefik runs Traefik on the page's Ingress, first to a server without TLS and then to one with the chart's certificate.
 // The last of the page's values turn that on.
 func testTraefik(t *testing.T, k kube, servers release, values []string) {
-	binDir, err := conda.Install(t.Context(), t.Output(), "traefik=3.7")
-	if errors.Is(err, conda.ErrNoMicromamba) {
-		t.Skip("Traefik comes from conda-forge: ", err)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
+	binDir := conda.Require(t, "traefik=3.7")
 	plain := cluster.NewReady(t, 1)
 	strongroom := filepath.Join(plain.BinDir, "strongroom")
 	ensureCertificate := func(args ...string) {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package guides_test
 
 import (
@@ -20,11 +22,11 @@ import (
 // kubeAccountDir is where a pod finds its service account. /var/run is private to the sandbox.
 const kubeAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 
-// kubeInstall builds the control plane, kubectl and helm.
+// kubeInstall installs the control plane, kubectl and helm.
 func kubeInstall(t *testing.T) {
-	_, err := kubetest.Build(t.Context(), t.Output())
+	_, err := kubetest.Install(t.Context(), t.Output())
 	check(t, err)
-	_, err = kubetest.BuildAddons(t.Context(), t.Output())
+	_, err = kubetest.InstallHelm(t.Context(), t.Output())
 	check(t, err)
 }
 
@@ -32,7 +34,7 @@ func kubeInstall(t *testing.T) {
 // It restarts the server with the environment of a pod that has the service account vault/vault.
 func kubeStart(t *testing.T, s *session) {
 	cp := kubetest.New(t)
-	addons, err := kubetest.BuildAddons(t.Context(), t.Output())
+	helmDir, err := kubetest.InstallHelm(t.Context(), t.Output())
 	check(t, err)
 	checkout, err := filepath.Abs("../../..")
 	check(t, err)
@@ -42,7 +44,7 @@ kubectl create namespace vault
 kubectl create serviceaccount vault -n vault
 install -D %[7]s %[6]s/ca.crt
 kubectl create token vault -n vault >%[6]s/token`,
-		cp.BinDir, addons, cp.URL, strings.Join(cp.KubectlEnv(), " "), checkout, kubeAccountDir, cp.CAFile))
+		cp.BinDir, helmDir, cp.URL, strings.Join(cp.KubectlEnv(), " "), checkout, kubeAccountDir, cp.CAFile))
 	address, err := url.Parse(cp.URL)
 	check(t, err)
 	t.Setenv("KUBERNETES_SERVICE_HOST", address.Hostname())

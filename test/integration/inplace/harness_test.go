@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package inplace_test starts real servers on the data directories of a real Vault, and takes them over with the command line.
 package inplace_test
 

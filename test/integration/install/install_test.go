@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package install_test installs the programs as Go users do, from a git URL, and imports the operator's resource types.
 package install_test
 
@@ -79,7 +81,7 @@ func main() {
 }
 
 func TestFromGit(t *testing.T) {
-	root, err := cluster.Root()
+	root, err := gobuild.Root()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +120,7 @@ func TestFromGit(t *testing.T) {
 
 // Before the module had the path of a public host, programs imported strongroom/api with a replace.
 func TestFormerPath(t *testing.T) {
-	root, err := cluster.Root()
+	root, err := gobuild.Root()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package memory_test holds a server to its limit of memory while clients send it all that they can.
 package memory_test
 

@@ -1,4 +1,4 @@
-//go:build plugins
+//go:build manual
 
 package plugins
 

@@ -1,11 +1,9 @@
-//go:build plugins
+//go:build manual
 
 package plugins
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -81,11 +79,7 @@ func TestProofRedisImportFromVault(t *testing.T) {
 	if onVault {
 		t.Skip("the target of the import must be Strongroom")
 	}
-	binDir, err := conda.Install(t.Context(), os.Stderr, "vault=2.0.1")
-	if errors.Is(err, conda.ErrNoMicromamba) {
-		t.Skip("needs micromamba, to install Vault")
-	}
-	must(t, err)
+	binDir := conda.Require(t, "vault=2.0.1")
 	old, db := newServer(t, serverOptions{vault: filepath.Join(binDir, "vault")}), redistest.New(t, redistest.Options{})
 	configureRedis(t, old, db)
 	old.root.write(t, "database/rotate-root/my-redis", nil)

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package plugins tests plugins from outside: real servers run real plugin binaries, which are built on Vault's SDK.
 // With VAULT=FILE the tests run against that Vault binary, except for what only Strongroom promises.
 package plugins
@@ -131,7 +133,7 @@ func startServer(ctx context.Context, dir string, options serverOptions) (s *ser
 	if options.vault != "" {
 		o.BinDir, o.Patience = filepath.Dir(options.vault), 1
 		o.Wrap = func(_ int, command []string) []string { return append([]string{options.vault}, command[1:]...) }
-	} else if o.BinDir, err = cluster.BuildServer(ctx, os.Stderr); err != nil {
+	} else if o.BinDir, err = cluster.Build(ctx, os.Stderr); err != nil {
 		return nil, err
 	}
 	s.Cluster, err = cluster.Start(ctx, dir, o)

@@ -1,4 +1,4 @@
-//go:build plugins
+//go:build manual
 
 package plugins
 
@@ -8,9 +8,7 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"encoding/pem"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -95,25 +93,11 @@ func sign(t *testing.T, key *ecdsa.PrivateKey, subject string) string {
 	return token
 }
 
-// startKubernetes prefers conda-forge's control plane to a build from source.
-func startKubernetes(t *testing.T) *kubetest.ControlPlane {
-	t.Helper()
-	binDir, err := kubetest.InstallPrebuilt(t.Context(), os.Stderr)
-	if errors.Is(err, conda.ErrNoMicromamba) {
-		return kubetest.New(t)
-	}
-	must(t, err)
-	cp, err := kubetest.StartPrebuilt(t.Context(), binDir, t.TempDir())
-	must(t, err)
-	t.Cleanup(cp.Stop)
-	return cp
-}
-
 func TestProofKubernetes(t *testing.T) {
 	const name = "vault-plugin-secrets-kubernetes"
 	s := newServer(t, serverOptions{})
 	registerPublished(t, s, "secret", name, "v0.12.0")
-	cp := startKubernetes(t)
+	cp := kubetest.New(t)
 	kubectl := func(command string) string {
 		t.Helper()
 		out, err := cp.Kubectl(t.Context(), strings.Fields(command)...).CombinedOutput()
@@ -166,11 +150,7 @@ func TestProofImportFromVault(t *testing.T) {
 	if onVault {
 		t.Skip("the target of the import must be Strongroom")
 	}
-	binDir, err := conda.Install(t.Context(), os.Stderr, "vault=2.0.1")
-	if errors.Is(err, conda.ErrNoMicromamba) {
-		t.Skip("needs micromamba, to install Vault")
-	}
-	must(t, err)
+	binDir := conda.Require(t, "vault=2.0.1")
 	old := newServer(t, serverOptions{vault: filepath.Join(binDir, "vault")})
 	p, m := mountSample(t, old, "secret")
 	auth := newSample(t, "auth")

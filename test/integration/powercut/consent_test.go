@@ -1,3 +1,5 @@
+//go:build integration
+
 package powercut_test
 
 import (
@@ -8,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/strongroom/strongroom/test/quick/released/former"
+	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
 // reload gives the machines other seals with SIGHUP, and waits until each reports the change as pending.

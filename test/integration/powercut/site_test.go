@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package powercut_test cuts the power of real servers that unseal with a TPM, and operates them through the CLI.
 // Each machine has its own swtpm. A power cut is SIGKILL for the server and its TPM.
 package powercut_test

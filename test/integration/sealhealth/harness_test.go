@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package sealhealth_test breaks the seals of real servers, and checks what the API, the CLI and the metrics report.
 package sealhealth_test
 

@@ -1,3 +1,5 @@
+//go:build integration
+
 package sealhealth_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package snapshots_test runs the commands of 'operator raft snapshot' against real servers and buckets.
 package snapshots_test
 

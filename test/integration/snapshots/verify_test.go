@@ -1,10 +1,11 @@
+//go:build integration
+
 package snapshots_test
 
 import (
 	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"

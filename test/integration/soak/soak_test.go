@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package soak_test has the operator work for a while on a stage where everything fails that can: the server is killed,
 // sealed, slow and cut off, the API server is killed, the operator itself is killed, and values change all along. Every
 // revision of every Secret is looked at.

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package takeover moves a real Vault cluster to Strongroom while its clients keep working. The tests run the commands
 // from the migration guides.
 //
@@ -5,7 +7,6 @@
 package takeover
 
 import (
-	"flag"
 	"os"
 	"os/exec"
 	"testing"
@@ -13,14 +14,6 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/conda"
 )
-
-func TestMain(m *testing.M) {
-	flag.Parse()
-	if os.Getenv("TAKEOVER") == "" {
-		_ = flag.Set("test.run", "^TestGuides") // cannot fail, because the testing package defines this flag
-	}
-	os.Exit(m.Run())
-}
 
 // vaultBinary returns the path in TAKEOVER_VAULT. If that variable is not set, it installs Vault from conda-forge.
 func vaultBinary(t *testing.T) string {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package ui_test
 
 import (
@@ -5,7 +7,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"strings"
 	"sync"
 	"testing"
@@ -67,11 +68,8 @@ type onDemandKubernetes struct {
 func (k *onDemandKubernetes) start(r *http.Request) (map[string]string, error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	binDir, err := kubetest.BuildControlPlane(r.Context(), os.Stderr)
-	if err != nil {
-		return nil, err
-	}
-	if k.cp, err = kubetest.StartFrom(r.Context(), binDir, k.dir); err != nil {
+	var err error
+	if k.cp, err = kubetest.Start(r.Context(), k.dir); err != nil {
 		return nil, err
 	}
 	var out []byte

@@ -1,3 +1,5 @@
+//go:build integration
+
 package ui_test
 
 import (
@@ -8,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
 
 // machine is a folder of programs that is all of a PATH, as of a machine that has these and no others.
@@ -70,7 +72,7 @@ func (m machine) file(t *testing.T, name, text string) {
 // run runs .ci/tools there; did is what it had installed.
 func (m machine) run(t *testing.T, env ...string) (stdout, stderr, did string, err error) {
 	t.Helper()
-	root, err := cluster.Root()
+	root, err := gobuild.Root()
 	if err != nil {
 		t.Fatal(err)
 	}

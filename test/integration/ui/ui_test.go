@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package ui_test uses the web UI as its readers do: in Chromium, against real servers, from setting them up on. The steps are in
 // browser/, where main.mjs lists them; each is a subtest here.
 //
@@ -31,6 +33,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/bench/tokenreview"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/gobuild"
 	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 	"github.com/strongroom/strongroom/test/helpers/oidctest"
 	"github.com/strongroom/strongroom/test/helpers/pgtest"
@@ -46,7 +49,7 @@ type step struct {
 
 // TestUI runs the steps in four parts, each on servers of its own: a page waits more than it works.
 func TestUI(t *testing.T) {
-	root, err := cluster.Root()
+	root, err := gobuild.Root()
 	if err != nil {
 		t.Fatal(err)
 	}

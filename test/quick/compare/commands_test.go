@@ -11,6 +11,10 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/conda"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
 
 var assignment = regexp.MustCompile(`^(\w+) := (.*)$`)
@@ -23,10 +27,13 @@ func playCommands(t *testing.T, s *scenario, client, binary string) []result {
 	if err := os.Mkdir(bin, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(client, filepath.Join(bin, "vault")); err != nil {
-		t.Fatal(err)
+	jq := must(gobuild.Tool(t.Context(), "gojq"))(t)
+	for name, path := range map[string]string{"vault": client, "jq": jq, "openssl": conda.OpenSSL(t)} {
+		if err := os.Symlink(path, filepath.Join(bin, name)); err != nil {
+			t.Fatal(err)
+		}
 	}
-	env := append(environment(server.home), "VAULT_ADDR="+server.address, "VAULT_TOKEN=root", "MOCK="+server.mock, "GITHUB="+server.github, "FREE="+freeAddress(t))
+	env := append(environment(server.home), "VAULT_ADDR="+server.address, "VAULT_TOKEN=root", "MOCK="+server.mock, "GITHUB="+server.github, "FREE="+freeport.Addr(t))
 	vars, start := server.variables(), time.Now()
 	var results []result
 	for _, step := range s.compared() {

@@ -1,7 +1,8 @@
 package compare
 
 import (
-	"fmt"
+	"context"
+	"errors"
 	"net"
 	"net/http"
 	"os"
@@ -9,10 +10,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/githubtest"
+	"github.com/strongroom/strongroom/test/helpers/nometadata"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A server is a development server on loopback, whose root token is "root".
@@ -26,59 +29,38 @@ type server struct {
 
 // environment keeps a process away from the user's files and from metadata addresses.
 func environment(home string) []string {
-	return []string{"HOME=" + home, "PATH=" + home + "/bin:" + os.Getenv("PATH"), "TZ=UTC", "AWS_EC2_METADATA_DISABLED=true"}
+	return append(nometadata.Env(), "HOME="+home, "PATH="+home+"/bin:"+os.Getenv("PATH"), "TZ=UTC")
 }
 
 func startServer(t *testing.T, binary string, useTLS bool) *server {
 	supervisor, dir := cluster.NewSupervisor(), t.TempDir()
 	t.Cleanup(supervisor.Close)
-	var process *cluster.Process
-	for range 5 { // another process may take the port first
-		host := freeAddress(t)
-		s := &server{address: "http://" + host, home: t.TempDir()}
-		cmd := exec.Command(binary, "server", "-dev", "-dev-root-token-id=root", "-dev-no-store-token", "-dev-listen-address="+host)
-		if useTLS {
-			s.address, cmd.Args = "https://"+host, append(cmd.Args, "-dev-tls", "-dev-tls-cert-dir="+dir)
-		}
-		cmd.Dir, cmd.Env = dir, environment(dir)
-		process = must(supervisor.Start(cmd, filepath.Join(dir, "log")))(t)
-		if s.waitUntilReady(t, process) {
-			s.mock, s.github, s.stop = startMock(t), githubtest.New(t).URL, process.Kill
-			return s
-		}
-		process.Kill()
+	host := freeport.Addr(t)
+	s := &server{address: "http://" + host, home: t.TempDir()}
+	cmd := exec.Command(binary, "server", "-dev", "-dev-root-token-id=root", "-dev-no-store-token", "-dev-listen-address="+host)
+	if useTLS {
+		s.address, cmd.Args = "https://"+host, append(cmd.Args, "-dev-tls", "-dev-tls-cert-dir="+dir)
 	}
-	t.Fatalf("%s did not start:\n%s", binary, process.Tail())
-	return nil
+	cmd.Dir, cmd.Env = dir, environment(dir)
+	process := must(supervisor.Start(cmd, filepath.Join(dir, "log")))(t)
+	if err := poll.Wait(t.Context(), s.checkReady); err != nil {
+		t.Fatalf("%s did not start: %v\n%s", binary, err, process.Tail())
+	}
+	s.mock, s.github, s.stop = startMock(t), githubtest.New(t).URL, process.Kill
+	return s
 }
 
-// freeAddress returns an address whose next port is free too, since a development server takes both.
-func freeAddress(t *testing.T) string {
-	for {
-		first := must(net.Listen("tcp", "127.0.0.1:0"))(t)
-		second, err := net.Listen("tcp", fmt.Sprint("127.0.0.1:", first.Addr().(*net.TCPAddr).Port+1))
-		first.Close()
-		if err == nil {
-			second.Close()
-			return first.Addr().String()
-		}
+func (s *server) checkReady(ctx context.Context) error {
+	req, err := http.NewRequestWithContext(ctx, "GET", s.address+"/v1/secret/config", nil)
+	if err != nil {
+		return err
 	}
-}
-
-func (s *server) waitUntilReady(t *testing.T, process *cluster.Process) bool {
-	for deadline := time.Now().Add(3 * time.Minute); time.Now().Before(deadline); {
-		req := must(http.NewRequestWithContext(t.Context(), "GET", s.address+"/v1/secret/config", nil))(t)
-		req.Header.Set("X-Vault-Token", "root")
-		if resp, _, err := roundTrip(req, nil); err == nil && resp.StatusCode == http.StatusOK {
-			return true
-		}
-		select {
-		case <-process.Exited():
-			return false
-		case <-time.After(100 * time.Millisecond):
-		}
+	req.Header.Set("X-Vault-Token", "root")
+	resp, _, err := roundTrip(req, nil)
+	if err == nil && resp.StatusCode != http.StatusOK {
+		return errors.New(resp.Status)
 	}
-	return false
+	return err
 }
 
 func startMock(t *testing.T) string {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
 
 // demo is what has been made so far.
@@ -41,7 +42,7 @@ func (d *demo) here(text string) step {
 // build compiles the server, and leaves the rest to be compiled behind the first steps.
 func (d *demo) build(ctx context.Context) (err error) {
 	d.printf("%s\n", d.paint(bold, "Strongroom: the production guide, step by step, on real parts"))
-	if d.root, err = cluster.Root(); err != nil {
+	if d.root, err = gobuild.Root(); err != nil {
 		return err
 	}
 	if _, err := givenConfig(); err != nil {

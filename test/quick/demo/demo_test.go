@@ -1,19 +1,19 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // TestDemo runs the demo in a cluster that is given, to its end, and sees that
@@ -59,48 +59,25 @@ func TestDemo(t *testing.T) {
 	}
 }
 
-// With micromamba, the demo runs the operator on conda-forge's Kubernetes, which is older than that of the other tests.
-func TestDemoOnPrebuiltKubernetes(t *testing.T) {
-	if _, err := exec.LookPath("micromamba"); err != nil {
-		t.Skip("needs micromamba on the PATH")
-	}
+// Without KUBECONFIG, the demo starts a control plane of its own.
+func TestDemoOnItsOwnKubernetes(t *testing.T) {
+	kubetest.SkipIfShort(t)
 	t.Setenv("KUBECONFIG", "")
 	t.Setenv("DEMO_EXIT", "1")
 	t.Setenv("TMPDIR", t.TempDir())
-	if shown := play(t); !strings.Contains(shown, ", 1.34 from conda-forge") || !strings.Contains(shown, "All 13 steps worked.") {
+	if shown := play(t); !strings.Contains(shown, "All 13 steps worked.") {
 		t.Errorf("the demo shows\n%s", shown)
 	}
 }
 
-// Without a working micromamba, the demo uses the build from source. It warns only if micromamba failed.
-func TestFallbackToSourceBuild(t *testing.T) {
-	built, err := kubetest.Build(t.Context(), t.Output())
-	if err != nil {
-		t.Fatal(err)
-	}
-	cache, bin := t.TempDir(), t.TempDir() // the cache has the build, and nothing from conda-forge
-	kube := filepath.Join(cache, "strongroom", "kube")
-	if err := errors.Join(os.Mkdir(filepath.Dir(kube), 0o700), os.Symlink(filepath.Dir(built), kube)); err != nil {
-		t.Fatal(err)
-	}
-	t.Setenv("XDG_CACHE_HOME", cache)
-	t.Setenv("PATH", bin)
-	for _, want := range []string{"", "warning: micromamba could not install kubernetes-server=1.34, kubernetes-client=1.34, etcd: exit status 1\n" +
-		"no network\nBuilding Kubernetes from source instead.\n"} {
-		var screen strings.Builder
-		p := &preparation{screen: &screen, done: make(chan struct{})}
-		k, err := newOwnKubernetes(t.Context(), p, "")
-		if err != nil || k.prebuilt || filepath.Base(k.binDir) != filepath.Base(built) {
-			t.Fatalf("%+v, %v", k, err)
-		}
-		fmt.Fprintln(p, "a later report")
-		close(p.done)
-		if err := p.show(); err != nil || screen.String() != want {
-			t.Errorf("the demo shows %q (%v), want %q", &screen, err, want)
-		}
-		if err := os.WriteFile(filepath.Join(bin, "micromamba"), []byte("#!/bin/sh\necho no network; exit 1\n"), 0o700); err != nil {
-			t.Fatal(err)
-		}
+func TestWarningsOutliveLaterReports(t *testing.T) {
+	var screen strings.Builder
+	p := &preparation{screen: &screen, done: make(chan struct{})}
+	fmt.Fprintln(p, "warning: no network")
+	fmt.Fprintln(p, "a later report")
+	close(p.done)
+	if err := p.show(); err != nil || screen.String() != "warning: no network\n" {
+		t.Errorf("the demo shows %q (%v)", &screen, err)
 	}
 }
 
@@ -145,14 +122,12 @@ func TestServersComeFirst(t *testing.T) {
 	broken := errors.New("does not compile")
 	d.choose = func(ctx context.Context, progress io.Writer, _ string) (kubernetes, error) {
 		fmt.Fprintln(progress, "compiling: 1 package")
-		for !strings.Contains(shown(t, file), "/ui/\n") {
-			select {
-			case <-time.After(20 * time.Millisecond):
-			case <-ctx.Done():
-				return nil, ctx.Err()
+		return nil, cmp.Or(poll.Wait(ctx, func(context.Context) error {
+			if !strings.Contains(shown(t, file), "/ui/\n") {
+				return errors.New("the demo has not shown the web UI")
 			}
-		}
-		return nil, broken
+			return nil
+		}), broken)
 	}
 	if err := d.play(t.Context()); !errors.Is(err, broken) {
 		t.Errorf("the demo ends with %v, want %v", err, broken)

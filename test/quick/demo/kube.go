@@ -16,7 +16,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/test/helpers/conda"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
 
@@ -58,43 +57,24 @@ func chooseKubernetes(ctx context.Context, progress io.Writer, dir string) (kube
 	if config != "" {
 		return newGivenKubernetes(ctx, progress, config)
 	}
-	k, err := newOwnKubernetes(ctx, progress, filepath.Join(dir, "kubernetes"))
+	binDir, err := kubetest.Install(ctx, progress)
 	if err != nil {
 		return nil, err
 	}
-	return k, nil
+	return &ownKubernetes{dir: filepath.Join(dir, "kubernetes"), binDir: binDir}, nil
 }
 
 // ownKubernetes is a control plane that the demo starts.
 type ownKubernetes struct {
 	dir, binDir string
-	prebuilt    bool
 	cp          *kubetest.ControlPlane
 }
 
-// newOwnKubernetes gets the binaries from conda-forge if it can, and otherwise builds them from source.
-func newOwnKubernetes(ctx context.Context, progress io.Writer, dir string) (k *ownKubernetes, err error) {
-	k = &ownKubernetes{dir: dir}
-	k.binDir, err = kubetest.InstallPrebuilt(ctx, progress)
-	if k.prebuilt = err == nil; k.prebuilt || ctx.Err() != nil {
-		return k, err
-	}
-	if !errors.Is(err, conda.ErrNoMicromamba) {
-		fmt.Fprintf(progress, "%s%v\nBuilding Kubernetes from source instead.\n", warningPrefix, err)
-	}
-	k.binDir, err = kubetest.BuildControlPlane(ctx, progress)
-	return k, err
-}
-
 func (k *ownKubernetes) start(ctx context.Context) (description string, err error) {
-	start, origin := kubetest.StartFrom, "built from source"
-	if k.prebuilt {
-		start, origin = kubetest.StartPrebuilt, kubetest.PrebuiltVersion+" from conda-forge"
-	}
-	if k.cp, err = start(ctx, k.binDir, k.dir); err != nil {
+	if k.cp, err = kubetest.StartFrom(ctx, k.binDir, k.dir); err != nil {
 		return "", err
 	}
-	return k.cp.URL + ", " + origin, nil
+	return k.cp.URL, nil
 }
 
 func (k *ownKubernetes) env() []string {
@@ -125,11 +105,11 @@ type givenKubernetes struct {
 func newGivenKubernetes(ctx context.Context, progress io.Writer, config string) (kubernetes, error) {
 	k := &givenKubernetes{progress: progress, config: config, suffix: fmt.Sprintf("-demo-%05d", rand.IntN(100000)), path: os.Getenv("PATH")}
 	if _, err := exec.LookPath("kubectl"); err != nil {
-		own, err := newOwnKubernetes(ctx, progress, "") // only for its kubectl
+		binDir, err := kubetest.Install(ctx, progress) // only for kubectl
 		if err != nil {
 			return nil, err
 		}
-		k.path = own.binDir + ":" + k.path
+		k.path = binDir + ":" + k.path
 	}
 	return k, nil
 }

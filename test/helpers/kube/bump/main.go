@@ -131,7 +131,7 @@ func (m modFile) versions() map[string]string {
 // chose says whether a module that is required was chosen, rather than asked
 // for by others: that of a tool counts as indirect.
 func (m modFile) chose(module string, indirect bool) bool {
-	return !indirect || slices.ContainsFunc(m.Tool, func(tool struct{ Path string }) bool { return strings.HasPrefix(tool.Path, module+"/") })
+	return !indirect || slices.ContainsFunc(m.Tool, func(tool struct{ Path string }) bool { return strings.HasPrefix(tool.Path+"/", module+"/") })
 }
 
 // goJSON runs the go command outside any module and decodes what it prints.

@@ -24,7 +24,6 @@ import (
 const lifeline = 3
 
 func main() {
-	os.Unsetenv("KUBEALL_LIFELINE") // the lifeline is this process's, not its children's
 	var err error
 	switch {
 	case filepath.Base(os.Args[0]) == "pause":

@@ -1,8 +1,7 @@
-// Command kubeup builds and starts the test Kubernetes by hand.
+// Command kubeup runs the test Kubernetes until Ctrl-C.
 //
-//	go run ./test/helpers/kubetest/cmd/kubeup build         build all its programs, unless they are built
-//	go run ./test/helpers/kubetest/cmd/kubeup up            start a control plane, until Ctrl-C
-//	go run ./test/helpers/kubetest/cmd/kubeup up -nodes 3   start a cluster with nodes, until Ctrl-C; as root
+//	go run ./test/helpers/kubetest/cmd/kubeup up            a control plane
+//	go run ./test/helpers/kubetest/cmd/kubeup up -nodes 3   a cluster with nodes; needs root
 package main
 
 import (
@@ -10,7 +9,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"strings"
@@ -25,40 +23,18 @@ func main() {
 	defer stop()
 	flags := flag.NewFlagSet("kubeup up", flag.ExitOnError)
 	nodes := flags.Int("nodes", 0, "how many nodes it has")
-	commands := map[string]func() error{
-		"build": func() error { return build(ctx) },
-		"up":    func() error { return up(ctx, *nodes) },
-	}
-	if len(os.Args) < 2 || commands[os.Args[1]] == nil || os.Args[1] == "build" && len(os.Args) > 2 {
-		fmt.Fprintln(os.Stderr, "usage: kubeup build | kubeup up [-nodes N]")
+	if len(os.Args) < 2 || os.Args[1] != "up" {
+		fmt.Fprintln(os.Stderr, "usage: kubeup up [-nodes N]")
 		os.Exit(2)
 	}
 	_ = flags.Parse(os.Args[2:]) // it exits
-	if err := commands[os.Args[1]](); err != nil {
+	if err := up(ctx, *nodes); err != nil {
 		fmt.Fprintln(os.Stderr, "kubeup:", err)
 		os.Exit(1)
 	}
 }
 
-// build prints the directories of the programs, which is all that goes to
-// standard output.
-func build(ctx context.Context) error {
-	for _, build := range []func(context.Context, io.Writer) (string, error){
-		kubetest.Build, kubetest.BuildAddons, kubetest.BuildRenderer, kubetest.BuildStoreDriver,
-	} {
-		dir, err := build(ctx, os.Stderr)
-		if err != nil {
-			return err
-		}
-		fmt.Println(dir)
-	}
-	return nil
-}
-
 func up(ctx context.Context, nodes int) (err error) {
-	if _, err := kubetest.Build(ctx, os.Stderr); err != nil {
-		return err
-	}
 	dir, err := os.MkdirTemp("", "kubeup-")
 	if err != nil {
 		return err
@@ -78,16 +54,13 @@ func up(ctx context.Context, nodes int) (err error) {
 }
 
 func upWithNodes(ctx context.Context, dir string, nodes int) (err error) {
-	if _, err := kubetest.BuildAddons(ctx, os.Stderr); err != nil {
-		return err
-	}
 	began := time.Now()
 	cluster, err := kubetest.StartCluster(ctx, dir, nodes)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Stop()) }()
-	announce(ctx, cluster.ControlPlane, time.Since(began), "with "+strings.Join(cluster.Nodes, ", "), cluster.BinDir+":"+cluster.AddonsDir)
+	announce(ctx, cluster.ControlPlane, time.Since(began), "with "+strings.Join(cluster.Nodes, ", "), cluster.BinDir+":"+cluster.HelmDir)
 	return nil
 }
 

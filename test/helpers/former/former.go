@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/gobuild"
 )
 
 // release is its commit.
@@ -19,14 +19,14 @@ const release = "e0fdd71"
 func Program(t testing.TB) string {
 	t.Helper()
 	return Keep(t, "strongroom", func() string {
-		root, err := cluster.Root()
+		root, err := gobuild.Root()
 		if err != nil {
 			t.Fatal(err)
 		}
 		look := exec.CommandContext(t.Context(), "git", "-c", "safe.directory=*", "cat-file", "-e", release+"^{commit}")
 		look.Dir = root
 		if look.Run() != nil {
-			t.Skip("this clone has no history to build the former release from: git fetch --unshallow")
+			t.Fatal("this test builds the former release from the history: git fetch --unshallow")
 		}
 		sources := t.TempDir()
 		command(t, root, "sh", "-c", `git -c "safe.directory=*" archive "$1" | tar -x -C "$2"`, "archive", release, sources)

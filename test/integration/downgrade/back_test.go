@@ -1,4 +1,7 @@
-package released_test
+//go:build integration
+
+// Package downgrade_test runs the release e0fdd71 beside and after the current server. It builds that release from the history.
+package downgrade_test
 
 import (
 	"bytes"
@@ -11,7 +14,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
-	"github.com/strongroom/strongroom/test/quick/released/former"
+	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
 // Who has upgraded can go back: the former release opens what this one stored, and this one what

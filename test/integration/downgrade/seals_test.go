@@ -1,4 +1,6 @@
-package released_test
+//go:build integration
+
+package downgrade_test
 
 import (
 	"fmt"
@@ -9,7 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
-	"github.com/strongroom/strongroom/test/quick/released/former"
+	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
 // A member of the previous release could not read several seals, so the change waits for its upgrade.

@@ -1,4 +1,6 @@
-package released_test
+//go:build integration
+
+package downgrade_test
 
 import (
 	"encoding/json"
@@ -8,7 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
-	"github.com/strongroom/strongroom/test/quick/released/former"
+	"github.com/strongroom/strongroom/test/helpers/former"
 )
 
 // A member of the previous release keeps no history. The report says so, and still has its replication lag.
