@@ -1,7 +1,8 @@
 # Strongroom's everyday commands. `make` alone lists them.
 
 .DEFAULT_GOAL := help
-.PHONY: help build pkcs11 ui licences ui-types demo check test e2e lint lint-go lint-ui fmt generate bench chaos soak image package terraform takeover compare plugins clean
+.PHONY: help build pkcs11 ui licences ui-types demo check test test-all test-rest test-race test-integration need-root fuzz e2e \
+	vet lint lint-go lint-ui generated fmt generate bench chaos soak image package terraform takeover compare plugins clean
 
 VERSION ?= 0.1.0-dev
 ARCH    ?= amd64,arm64
@@ -10,7 +11,7 @@ LDFLAGS  = $(shell build/ldflags $(VERSION))
 
 # Binaries, tests and linters share compiled packages. test/helpers/gobuild explains the flags.
 export CGO_ENABLED ?= 0
-export GOFLAGS     ?= -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
+export GOFLAGS     += -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400'
 
 # No test may dial a cloud's metadata address. test/helpers/nometadata has the same values.
 export AWS_EC2_METADATA_DISABLED := true
@@ -18,12 +19,27 @@ export GCE_METADATA_HOST := 127.0.0.1:0
 export IDENTITY_ENDPOINT := http://127.0.0.1:0
 export IDENTITY_HEADER := none
 
+# People who use Vault have its variables set, and they would redirect the tests.
+unexport $(filter VAULT_%,$(.VARIABLES))
+
 # A module of its own version, run from source: golangci-lint would bring several hundred modules for the same findings.
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
-PACKAGES := ./...
-# Build tags of tests that make test lints, but does not run.
-TAGS := plugins
+# Prints each package's result as it finishes. The vet target has run go vet.
+GOTEST := go tool -modfile=tools/go.mod gotestsum --format pkgname-and-test-fails --format-hide-empty-pkg --format-icons text -- -vet=off -timeout 30m
+# Tests tagged manual run only in a target of their own.
+MANUAL := -tags integration,manual
+
+# $(call packages,PATTERN,PATHS) lists the packages with a file that matches.
+packages = $(sort $(addprefix ./,$(dir $(shell git grep --untracked -lE '$(1)' -- $(2)))))
+# The race detector slows tests five times, so it runs only on product packages whose code or tests start goroutines.
+CONCURRENT  = $(call packages,^\s*go [a-z]|\.Go\W,'*.go' :!test :!build)
+INTEGRATION = $(filter-out $(CONCURRENT),$(call packages,^//go:build integration,'*_test.go'))
+# The arithmetic of bcrypt, RSA, elliptic curves and ML-KEM shares no memory. Instrumented, a login takes a second instead of 50 ms.
+UNRACED := golang.org/x/crypto/blowfish $(addprefix crypto/internal/fips140/,bigmod nistec nistec/fiat edwards25519 edwards25519/field mlkem)
+# Kubernetes' clients compile faster without inlining. The tag pebblegozstd selects the zstd of releases, not the C library.
+RACE := -race -tags integration,pebblegozstd '-gcflags=k8s.io/...=-l -dwarf=false' $(UNRACED:%=-gcflags=%=-race=false)
+
 # The one package with cgo. Without cgo, the linters see only its stub.
 PKCS11 := ./cmd/strongroom-kms-pkcs11
 # Includes untracked files, and leaves out deleted ones.
@@ -45,7 +61,7 @@ ui: licences ## the web UI, which build puts into the server; needs Node.js 20.1
 
 ui/node_modules/.package-lock.json: ui/package-lock.json
 	@command -v npm >/dev/null || { echo 'The web UI needs Node.js (20.19, or 22.12 and later) with npm: install it; on Debian .ci/tools does, as root.' >&2; exit 1; }
-	ui/scripts/modules
+	cd ui && npm ci --no-audit --no-fund
 	touch $@
 
 .PHONY: ui/dist/app
@@ -68,30 +84,54 @@ demo: ## the walkthrough on three servers and a Kubernetes; KUBECONFIG=FILE uses
 	@[ -e bin/demo ] || echo "compiling the demo itself: half a minute when nothing is cached"
 	@go build -ldflags '-s -w' -o bin/demo ./test/quick/demo && exec bin/demo
 
-check: ## while you work: the linters and tests of the packages that you changed, and of their importers; BASE=COMMIT compares with that
-	@./.ci/test -check -base "$${BASE:-}"
+check: vet ## while you work: gofmt, vet, and the tests of the product that need no Kubernetes
+	@$(GOTEST) -short $$(go list ./... | grep -v /test/)
 
-test: ## before you submit: the linters and every test; a failed package runs once more, alone
-	./.ci/test
+test: vet ## before you submit: gofmt, vet, and all tests that need neither root nor a system package
+	$(GOTEST) ./...
+
+test-all: need-root test test-rest ## make test, all linters, the race detector and the integration tests; needs root on Debian
+
+need-root:
+	@[ "$$(id -u)" = 0 ] || { echo 'The integration tests install Debian packages and start pods: run them as root, or run make test.' >&2; exit 1; }
+
+test-rest: need-root
+	@node=$$(.ci/tools) && PATH=$${node:+$$node:}$$PATH $(MAKE) --no-print-directory --keep-going lint generated test-race test-integration
+
+# Go's test cache does not see services, system packages or what a browser reads, so these two never use it.
+# make test has run the tests that repeat one step thousands of times, and all of httpapi.
+test-race:
+	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=50 $(GOTEST) -count=1 $(RACE) -skip '^Test(ScaleOf|Exhaustive)' $(filter-out %/httpapi/,$(CONCURRENT))
+	@CGO_ENABLED=1 $(GOTEST) -count=1 $(RACE) -run '^Test(ThreeNodes|Event|Subscri|Forward|Wrap|Rekey)' ./internal/server/httpapi
+
+test-integration: ui/node_modules/.package-lock.json
+	@$(GOTEST) -count=1 -tags integration $(INTEGRATION)
+
+fuzz: ## run each fuzz target for FUZZTIME (10s); RUN=PATTERN selects targets by file or name
+	@.ci/fuzz '$(or $(FUZZTIME),10s)' '$(RUN)'
 
 # KUBECONFIG=FILE make e2e: on that cluster, with three nodes or more that have the images (make image), in namespaces that it makes and removes again.
 # What needs the power switches of nodes is left out there, and named.
 e2e: ## the production guide on real pods, typed into a terminal, and the days on which things break; needs root
-	STRONGROOM_E2E_KUBECONFIG=$(abspath $(KUBECONFIG)) go test -count=1 -timeout 40m -v -run 'TestPods|TestGitOps' ./test/integration/e2e
+	STRONGROOM_E2E_KUBECONFIG=$(abspath $(KUBECONFIG)) go test -tags integration -count=1 -timeout 40m -v -run 'TestPods|TestGitOps' ./test/integration/e2e
 
-lint: lint-go lint-ui ## gofmt, go vet and staticcheck; types, Biome and unit tests of the web UI
-
-lint-go:
+vet:
 	@unformatted=$$(gofmt -l $(GO_FILES)) || exit; [ -z "$$unformatted" ] || { echo "not formatted (make fmt):"; echo "$$unformatted"; exit 1; }
-	go vet -tags $(TAGS) $(PACKAGES)
-	GOGC=400 go run $(STATICCHECK) -tags $(TAGS) $(PACKAGES)
-ifneq ($(filter ./... $(PKCS11),$(PACKAGES)),)
-	CGO_ENABLED=1 go vet $(PKCS11)
-	go run -exec 'env CGO_ENABLED=1' $(STATICCHECK) $(PKCS11)
-endif
+	go vet ./...
+
+lint: lint-go lint-ui ## gofmt, go vet and staticcheck on all tiers; types, Biome and unit tests of the web UI
+
+lint-go: vet
+	go vet $(MANUAL) ./...
+	GOGC=400 go run $(STATICCHECK) $(MANUAL) ./...
+	CGO_ENABLED=1 go vet $(MANUAL) $(PKCS11)
+	go run -exec 'env CGO_ENABLED=1' $(STATICCHECK) $(MANUAL) $(PKCS11)
 
 lint-ui: ui/node_modules/.package-lock.json
 	cd ui && npm run --silent check && npm run --silent lint && npm test --silent -- --reporter=dot
+
+generated: ## fail if ui/dist or the output of make generate is out of date, and update it
+	@.ci/unchanged $(MAKE) --no-print-directory generate licences ui/dist/app
 
 fmt: ## format the Go code
 	@gofmt -l -w $(GO_FILES)
@@ -104,30 +144,30 @@ bench: build ## measure beside a bare net/http server, or with VAULT=FILE beside
 
 # CHAOS_SEED=N repeats a run's choices; test/integration/chaos/chaos_test.go says what else can be set.
 chaos: ## break a cluster for CHAOS_MINUTES (10) while clients work, and check what they saw; needs root
-	CHAOS_MINUTES=$${CHAOS_MINUTES:-10} go test -count=1 -timeout 0 -v -run TestChaos ./test/integration/chaos
+	CHAOS_MINUTES=$${CHAOS_MINUTES:-10} go test -tags integration -count=1 -timeout 0 -v -run TestChaos ./test/integration/chaos
 
 soak: ## work the operator for SOAK_MINUTES (10) while everything around it fails, and look at every revision of every Secret
-	SOAK_MINUTES=$${SOAK_MINUTES:-10} go test -count=1 -timeout 0 -v ./test/integration/soak
+	SOAK_MINUTES=$${SOAK_MINUTES:-10} go test -tags integration -count=1 -timeout 0 -v ./test/integration/soak
 
 # Without PROVIDER=FILE, micromamba installs the provider, and Terraform too if it is not on the PATH.
-terraform: ## apply, change, import and destroy one of everything with a real Terraform, and record the requests for make test
-	TERRAFORM_RECORD=1 TERRAFORM_PROVIDER="$(abspath $(PROVIDER))" go test -count=1 -timeout 30m -v -run TestTerraform ./test/integration/terraform
+terraform: ## apply, change, import and destroy one of everything with a real Terraform, and record the requests for make test-all
+	TERRAFORM_PROVIDER="$(abspath $(PROVIDER))" go test $(MANUAL) -count=1 -timeout 30m -v -run TestTerraform ./test/integration/terraform
 
 # Without VAULT=FILE, micromamba installs Vault. RUN=TestInPlace runs one test; TestPods needs root.
 takeover: ## move a real Vault cluster to Strongroom as the guides say, while clients work; VAULT=FILE names the binary
-	TAKEOVER=1 TAKEOVER_VAULT="$(abspath $(VAULT))" go test -count=1 -timeout 45m -v -run '$(RUN)' ./test/integration/takeover
+	TAKEOVER_VAULT="$(abspath $(VAULT))" go test $(MANUAL) -count=1 -timeout 45m -v -run '$(RUN)' ./test/integration/takeover
 
 # Without VAULT=FILE, micromamba installs Vault. test/quick/compare/README.md explains RUN, RECORD and ACCEPTED.
 compare: ## send the same requests and commands to Strongroom and to Vault, and print what differs; VAULT=FILE names the binary
 	@vault="$(abspath $(VAULT))"; [ -n "$$vault" ] || vault=$$(go run ./test/quick/compare/install) || exit; \
 	export COMPARE_VAULT="$$vault" COMPARE_RECORD="$(RECORD)" COMPARE_ACCEPTED="$(ACCEPTED)"; failed=0; \
-	[ "$(RUN)" = agent ] || (cd test/quick/compare && go test -timeout 60m -run '^TestCompare$$/$(if $(RUN),^($(RUN))$$)') || failed=1; \
+	[ "$(RUN)" = agent ] || (cd test/quick/compare && go test $(MANUAL) -timeout 60m -run '^TestCompare$$/$(if $(RUN),^($(RUN))$$)') || failed=1; \
 	[ -n "$(filter-out agent,$(RUN))" ] || (cd test/quick/compare/agent && go test -timeout 30m) || failed=1; \
 	exit $$failed
 
 # The first run builds the plugins from the module proxy. VAULT=FILE runs the same steps on that Vault.
 plugins: ## run the documented first steps of unmodified plugins: Redis, Kubernetes and JWT
-	VAULT="$(abspath $(VAULT))" go test -count=1 -timeout 60m -v -tags plugins -run Proof ./test/integration/plugins
+	VAULT="$(abspath $(VAULT))" go test $(MANUAL) -count=1 -timeout 60m -v -run Proof ./test/integration/plugins
 
 # ARCH=amd64 builds for one. busybox and the CA certificates are Debian's packages, so it wants apt-get; the Dockerfile brings its own.
 image: ui ## dist/: container images of both programs as OCI archives, and what is in them; no Docker needed

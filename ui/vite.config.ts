@@ -25,7 +25,7 @@ export default defineConfig({
       },
     },
   },
-  // The timeout only catches a hang. `make test` runs these tests at the lowest priority, where they wait for the CPU.
+  // The timeout only catches a hang, so it allows for a busy machine.
   test: { testTimeout: 300_000 },
   server: { proxy: { '/v1': process.env.VAULT_ADDR ?? 'http://127.0.0.1:8200' } },
 })
