@@ -13,7 +13,6 @@ import (
 	"io"
 	"io/fs"
 	"maps"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -30,6 +29,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 
 	"github.com/strongroom/strongroom/build/program"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
 const mebibyte = 1 << 20
@@ -443,12 +443,8 @@ func testEntrypoint(t *testing.T, o opened) {
 func testProcessName(t *testing.T, o opened) {
 	bin := filepath.Join(o.write(t), "bin")
 	script := filepath.Join(bin, "../usr/local/bin/docker-entrypoint.sh")
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	free.Close()
-	server := shell(t.Context(), bin, []string{"HOME=" + t.TempDir(), "VAULT_DEV_LISTEN_ADDRESS=" + free.Addr().String()}, script, "vault", "server", "-dev", "-dev-no-store-token")
+	address := freeport.Addr(t)
+	server := shell(t.Context(), bin, []string{"HOME=" + t.TempDir(), "VAULT_DEV_LISTEN_ADDRESS=" + address}, script, "vault", "server", "-dev", "-dev-no-store-token")
 	stdout, err := server.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -466,7 +462,7 @@ func testProcessName(t *testing.T, o opened) {
 	if pid := fmt.Sprintln(server.Process.Pid); err != nil || string(out) != pid {
 		t.Errorf("pgrep vault: %q, %v; the server is process %s", out, err, pid)
 	}
-	testServesUI(t, "http://"+free.Addr().String())
+	testServesUI(t, "http://"+address)
 	if err := server.Process.Signal(os.Interrupt); err != nil {
 		t.Error(err)
 	}

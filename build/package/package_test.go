@@ -74,7 +74,7 @@ func only(t *testing.T, dir, pattern string) string {
 // testInstallation installs a package with the former release's program, and then upgrades to the one at path.
 func testInstallation(t *testing.T, path string) {
 	if os.Getuid() != 0 {
-		t.Skip("installing packages needs root")
+		t.Fatal("installing packages needs root")
 	}
 	before := formerPackage(t, strings.TrimPrefix(filepath.Ext(path), "."))
 	frozen, err := apt.Freeze() // the script's overlay would show another test's unfinished installation

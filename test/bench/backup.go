@@ -90,8 +90,10 @@ func (m backupBench) setSchedule(ctx context.Context, on bool) error {
 	return m.awaitBackup(ctx)
 }
 
-// awaitBackup waits until a snapshot with a receipt has every change.
+// awaitBackup waits until a snapshot with a receipt has every change. The wait is measured, so its interval is fixed.
 func (m backupBench) awaitBackup(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Minute)
+	defer cancel()
 	for {
 		status, err := m.client.Logical().ReadWithContext(ctx, "sys/storage/raft/snapshot-auto/status/bench")
 		switch {

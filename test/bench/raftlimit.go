@@ -2,13 +2,13 @@ package main
 
 import (
 	"bufio"
+	"context"
 	"crypto/rand"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"path/filepath"
 	"sync"
@@ -20,6 +20,9 @@ import (
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/metadb"
+
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // The limit of writes: hashicorp/raft with raft-wal and Pebble as they come, plain TCP between the processes, no encryption, no HTTP, no policy, no
@@ -122,10 +125,13 @@ func (n rawNode) start() (*raft.Raft, func(), error) {
 
 // run writes with that many goroutines, each after the answer to its last.
 func (l rawLoad) run(r *raft.Raft) (rawResult, error) {
-	for end := time.Now().Add(20 * time.Second); r.State() != raft.Leader; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			return rawResult{}, errors.New("the first node does not lead")
+	if err := poll.Wait(context.Background(), func(context.Context) error {
+		if r.State() != raft.Leader {
+			return errors.New("the first node does not lead")
 		}
+		return nil
+	}); err != nil {
+		return rawResult{}, err
 	}
 	var phase atomic.Int32
 	var wrote, all atomic.Int64
@@ -208,13 +214,12 @@ func (quiet) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args
 func rawRaft(dir string, nodes int, l rawLoad) (rawResult, error) {
 	var addrs []string
 	for range nodes {
-		ln, err := net.Listen("tcp", "127.0.0.1:0")
+		port, release, err := freeport.Reserve()
 		if err != nil {
 			return rawResult{}, err
 		}
-		defer ln.Close() // all are held until all are known
-		addrs = append(addrs, ln.Addr().String())
-		ln.Close()
+		defer release()
+		addrs = append(addrs, fmt.Sprint("127.0.0.1:", port))
 	}
 	var leader *child
 	var pids []int

@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const appRoleLogin = `{"role_id":"bench","secret_id":"bench-secret"}`
@@ -57,7 +58,7 @@ func (c *versusCluster) initialize(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := retry(ctx, func() error { return c.AwaitVoters(ctx, len(c.Nodes)) }); err != nil {
+	if err := poll.Wait(ctx, func(ctx context.Context) error { return c.AwaitVoters(ctx, len(c.Nodes)) }); err != nil {
 		return err
 	}
 	client, err := c.Nodes[0].Client(c.Keys.Root)
@@ -83,7 +84,10 @@ func (c *versusCluster) initialize(ctx context.Context) error {
 		writes = append(writes, write{fmt.Sprintf("secret/data/r/%d", i), map[string]any{"data": secretData}})
 	}
 	for _, w := range writes {
-		if err := retry(ctx, func() error { _, err := client.Logical().WriteWithContext(ctx, w.path, w.data); return err }); err != nil {
+		if err := poll.Wait(ctx, func(ctx context.Context) error {
+			_, err := client.Logical().WriteWithContext(ctx, w.path, w.data)
+			return err
+		}); err != nil {
 			return err
 		}
 	}
@@ -101,7 +105,7 @@ func (c *versusCluster) rejoin(ctx context.Context, n *cluster.Node) error {
 	if err != nil {
 		return err
 	}
-	return retry(ctx, func() error {
+	return poll.Wait(ctx, func(ctx context.Context) error {
 		if err := c.Unseal(ctx, n); err != nil {
 			return err
 		}
@@ -133,7 +137,7 @@ func (c *versusCluster) failover(ctx context.Context) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	return recovered.Sub(start), retry(ctx, func() error {
+	return recovered.Sub(start), poll.Wait(ctx, func(ctx context.Context) error {
 		state, err := client.Sys().RaftAutopilotStateWithContext(ctx)
 		if err == nil && (state == nil || !state.Healthy || state.FailureTolerance < 1) {
 			return errors.New("autopilot does not report a healthy cluster")
@@ -188,17 +192,4 @@ func (c *versusCluster) checkAudited(requests int) error {
 		return fmt.Errorf("the audit log has only %d bytes for %d requests", info.Size(), requests)
 	}
 	return os.Truncate(c.auditLog, 0)
-}
-
-// retry calls try until it succeeds, for up to a minute.
-func retry(ctx context.Context, try func() error) error {
-	for deadline := time.Now().Add(patience); ; {
-		err := try()
-		if err == nil || time.Now().After(deadline) {
-			return err
-		}
-		if err := sleep(ctx, time.Second); err != nil {
-			return err
-		}
-	}
 }

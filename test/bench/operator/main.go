@@ -28,6 +28,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/stage"
 )
 
@@ -198,9 +199,9 @@ func (b *bench) valid(ctx context.Context, within time.Duration) (at time.Time, 
 	defer cancel()
 	ctx, ended := context.WithCancelCause(ctx)
 	defer ended(nil)
-	err = stage.Until(ctx, func(ctx context.Context) error {
+	err = poll.Wait(ctx, func(ctx context.Context) error {
 		// Looking is work for the operator, and for the API server, beside what is measured.
-		if err := sleep(ctx, time.Second/2); err != nil {
+		if err := sleep(ctx, time.Second/4); err != nil {
 			return err
 		}
 		select {
@@ -231,13 +232,16 @@ func (b *bench) atRest(ctx context.Context) error {
 	fmt.Fprintln(b.log, "bench: waiting until it is at rest")
 	const requests = "strongroom_operator_server_requests_total"
 	before := -1000.0
-	for { // polls that were planned before events flowed come within half a minute
+	for deadline := time.Now().Add(30 * time.Minute); ; { // polls that were planned before events flowed come within half a minute
 		n, err := b.stage.Metric(ctx, requests, "")
 		if err != nil {
 			return err
 		}
 		if n-before < 150 {
 			break
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("the operator is not at rest: %.0f requests in 40 seconds", n-before)
 		}
 		before = n
 		if err := sleep(ctx, 40*time.Second); err != nil {

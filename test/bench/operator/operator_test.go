@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/stage"
 )
 
@@ -39,7 +40,7 @@ func TestCounts(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeoutCause(t.Context(), time.Minute, fmt.Errorf("not all are told of changes"))
 	defer cancel()
-	if err := stage.Until(ctx, func(ctx context.Context) error {
+	if err := poll.Wait(ctx, func(ctx context.Context) error {
 		list := &v1beta1.VaultSecretList{}
 		if err := s.Kube.List(ctx, list); err != nil {
 			return err

@@ -23,6 +23,8 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/apt"
 	"github.com/strongroom/strongroom/test/helpers/child"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // What every directory has: people by their uid, whose password is Password(uid), and
@@ -48,7 +50,7 @@ type Directory struct {
 	done <-chan struct{}
 }
 
-// patience is how long a server may take to start or stop.
+// patience is how long a server may take to stop.
 const patience = time.Minute
 
 // settings are slapd's own. The attributes of Active Directory are defined as far as the
@@ -91,21 +93,9 @@ func New(t testing.TB) *Directory {
 		t.Fatal(err)
 	}
 	d := &Directory{dir: t.TempDir()}
-	ports, held := [2]string{}, []net.Listener{} // held, so that each has its own
-	for i := range ports {
-		ln, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		held = append(held, ln)
-		ports[i] = ln.Addr().String()
-	}
-	d.URL, d.Secure = "ldap://"+ports[0], "ldaps://"+ports[1]
+	d.URL, d.Secure = "ldap://"+freeport.Addr(t), "ldaps://"+freeport.Addr(t)
 	d.certify(t)
 	d.write(t, "conf", fmt.Sprintf(settings, d.dir, Password("admin")))
-	for _, ln := range held {
-		ln.Close()
-	}
 	d.Start(t)
 	d.found(t)
 	return d
@@ -185,21 +175,15 @@ func (d *Directory) Start(t testing.TB) {
 	proc := d.proc
 	d.done = done
 	t.Cleanup(func() { end(t, proc, done) })
-	for deadline := time.Now().Add(patience); ; {
-		err := d.Login(admin, Password("admin"))
-		if err == nil {
-			return
-		}
+	poll.Within(t, poll.Timeout, func() error {
 		select {
 		case <-done:
 			text, _ := os.ReadFile(log.Name())
-			t.Fatalf("slapd ended:\n%s", text)
-		case <-time.After(20 * time.Millisecond):
+			t.Fatalf("slapd exited:\n%s", text)
+		default:
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("slapd takes no connections: %v", err)
-		}
-	}
+		return d.Login(admin, Password("admin"))
+	})
 }
 
 // Stop stops the server: connections break.

@@ -4,6 +4,7 @@ package mototest
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"os"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/child"
 	"github.com/strongroom/strongroom/test/helpers/conda"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // Region is where tests keep their keys.
@@ -42,20 +44,21 @@ func Start(t testing.TB) *Server {
 		cmd.Process.Kill()
 		<-exited
 	})
-	listening, deadline := regexp.MustCompile(`Running on (http://127\.0\.0\.1:\d+)\s`), time.After(3*time.Minute)
-	for {
+	listening := regexp.MustCompile(`Running on (http://127\.0\.0\.1:\d+)\s`)
+	var match [][]byte
+	poll.Within(t, 3*time.Minute, func() error {
 		text, _ := os.ReadFile(log.Name())
-		if m := listening.FindSubmatch(text); m != nil {
-			return &Server{string(m[1])}
+		if match = listening.FindSubmatch(text); match != nil {
+			return nil
 		}
 		select {
-		case <-time.After(50 * time.Millisecond):
-			continue
 		case <-exited:
-		case <-deadline:
+			t.Fatalf("moto exited:\n%s", text)
+		default:
 		}
-		t.Fatalf("moto did not start:\n%s", text)
-	}
+		return fmt.Errorf("moto did not start:\n%s", text)
+	})
+	return &Server{string(match[1])}
 }
 
 // KMS calls an operation of KMS in a region, and returns the response.

@@ -5,6 +5,7 @@ package mysqltest
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -19,12 +20,14 @@ import (
 	"github.com/go-sql-driver/mysql"
 
 	"github.com/strongroom/strongroom/test/helpers/child"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // Admin is the user 'admin'@'%', who has all privileges with the grant option.
 const Admin = "admin"
 
-// timeout bounds a start, a stop or a query.
+// timeout bounds a stop or a query.
 const timeout = time.Minute
 
 // Server is a running MariaDB or MySQL with an empty database called app.
@@ -53,30 +56,27 @@ func New(t testing.TB, args ...string) *Server {
 
 // Shared starts a server for several tests. Call stop after the last one.
 func Shared(args ...string) (s *Server, stop func(), err error) {
-	s = &Server{Host: "127.0.0.1", Password: "super-Secret-1", args: args}
+	port, release, err := freeport.Reserve()
+	if err != nil {
+		return nil, nil, err
+	}
+	s = &Server{Host: "127.0.0.1", Port: port, Password: "super-Secret-1", args: args}
 	if s.dir, err = os.MkdirTemp("", "strongroom-mysql-"); err != nil {
+		release()
 		return nil, nil, err
 	}
 	stop = func() {
 		s.signal(syscall.SIGKILL)
 		os.RemoveAll(s.dir)
+		release()
 	}
-	for _, step := range []func() error{s.install, s.choosePort, s.start} {
+	for _, step := range []func() error{s.install, s.start} {
 		if err := step(); err != nil {
 			stop()
 			return nil, nil, err
 		}
 	}
 	return s, stop, nil
-}
-
-func (s *Server) choosePort() error {
-	ln, err := net.Listen("tcp", s.Host+":0")
-	if err != nil {
-		return err
-	}
-	s.Port = ln.Addr().(*net.TCPAddr).Port
-	return ln.Close()
 }
 
 // command runs the server's binary on its directory, without the machine's option files.
@@ -123,18 +123,21 @@ func (s *Server) start() error {
 		return err
 	}
 	s.proc, s.done = cmd, done
-	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); {
-		if err = s.Login(Admin, s.Password); err == nil {
-			return nil
-		}
+	ctx, cancel := context.WithCancelCause(context.Background())
+	defer cancel(nil)
+	err = poll.Wait(ctx, func(context.Context) error {
 		select {
 		case <-done:
-			text, _ := os.ReadFile(log.Name())
-			return fmt.Errorf("%s exited:\n%s", s.binary, text)
-		case <-time.After(50 * time.Millisecond):
+			cancel(errors.New("it exited"))
+		default:
 		}
+		return s.Login(Admin, s.Password)
+	})
+	if err != nil {
+		text, _ := os.ReadFile(log.Name())
+		return fmt.Errorf("%s accepts no connections: %w\n%s", s.binary, err, text)
 	}
-	return fmt.Errorf("%s accepts no connections: %w", s.binary, err)
+	return nil
 }
 
 // Stop shuts the server down. Its connections break, and its data stays.

@@ -24,6 +24,8 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/apt"
 	"github.com/strongroom/strongroom/test/helpers/child"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // Cluster is a running PostgreSQL, whose superuser is postgres with Password.
@@ -40,7 +42,7 @@ type Cluster struct {
 	done <-chan struct{}
 }
 
-// patience is how long a cluster may take to start or stop.
+// patience is how long a cluster may take to stop.
 const patience = time.Minute
 
 // New makes a cluster and starts it; args are more of postgres's own.
@@ -87,8 +89,8 @@ func prepare(t testing.TB) (*Cluster, error) {
 	if err := c.fill(); err != nil {
 		return nil, err
 	}
-	c.Port, err = freePort()
-	return c, err
+	c.Port = freeport.Port(t)
+	return c, nil
 }
 
 // fill gives c the data of a new cluster. Making that costs ten times what a copy does: the first is kept where the tests keep programs.
@@ -160,15 +162,6 @@ func find() string {
 	return ""
 }
 
-func freePort() (int, error) {
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return 0, err
-	}
-	defer ln.Close()
-	return ln.Addr().(*net.TCPAddr).Port, nil
-}
-
 func (c *Cluster) command(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(filepath.Join(c.bin, program), args...)
 	cmd.Dir = filepath.Dir(c.Dir)
@@ -195,22 +188,15 @@ func (c *Cluster) Start(t testing.TB) {
 	proc := c.proc
 	c.done = done
 	t.Cleanup(func() { c.end(t, proc, done) })
-	deadline := time.Now().Add(patience)
-	for {
-		err := c.Login("postgres", c.Password)
-		if err == nil {
-			return
-		}
+	poll.Within(t, poll.Timeout, func() error {
 		select {
 		case <-done:
 			text, _ := os.ReadFile(log.Name())
-			t.Fatalf("postgres ended:\n%s", text)
-		case <-time.After(50 * time.Millisecond):
+			t.Fatalf("postgres exited:\n%s", text)
+		default:
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("postgres takes no connections: %v", err)
-		}
-	}
+		return c.Login("postgres", c.Password)
+	})
 }
 
 // With has more arguments of postgres's own count from the next Start on.

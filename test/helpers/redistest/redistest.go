@@ -19,6 +19,8 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/apt"
 	"github.com/strongroom/strongroom/test/helpers/child"
 	"github.com/strongroom/strongroom/test/helpers/conda"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // Admin and Password are for the connection under test, which may rotate the password. The methods of Server log in as another user.
@@ -51,7 +53,7 @@ type Server struct {
 // New starts a server, which exits with the test.
 func New(t testing.TB, o Options) *Server {
 	t.Helper()
-	s := &Server{Host: "127.0.0.1", Port: FreePort(t), Dir: t.TempDir(), binary: install(t, o.Valkey)}
+	s := &Server{Host: "127.0.0.1", Port: freeport.Port(t), Dir: t.TempDir(), binary: install(t, o.Valkey)}
 	users := []string{"user default off", "user " + Admin + " on >" + Password + " ~* &* +@all", "user " + tester + " on >" + Password + " ~* &* +@all"}
 	config := []string{"bind " + s.Host, "port " + strconv.Itoa(s.Port), "dir " + strconv.Quote(s.Dir), `save ""`, "masteruser " + tester, "masterauth " + Password}
 	if o.NoACLFile {
@@ -96,16 +98,8 @@ func writeLines(t testing.TB, path string, lines []string) {
 	}
 }
 
-// FreePort returns a loopback port that is not in use.
-func FreePort(t testing.TB) int {
-	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ln.Close()
-	return ln.Addr().(*net.TCPAddr).Port
-}
+// FreePort is [freeport.Port].
+func FreePort(t testing.TB) int { return freeport.Port(t) }
 
 // Start starts a stopped server, and waits until it accepts logins.
 func (s *Server) Start(t testing.TB) {
@@ -122,17 +116,15 @@ func (s *Server) Start(t testing.TB) {
 	if s.done, err = child.Start(s.proc); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(timeout); s.Login(tester, Password) != nil; {
+	poll.Within(t, poll.Timeout, func() error {
 		select {
 		case <-s.done:
 			text, _ := os.ReadFile(log.Name())
 			t.Fatalf("the server exited:\n%s", text)
-		case <-time.After(10 * time.Millisecond):
+		default:
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the server accepts no logins: %v", s.Login(tester, Password))
-		}
-	}
+		return s.Login(tester, Password)
+	})
 }
 
 // Stop kills the server, so that it saves nothing.

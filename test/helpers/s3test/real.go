@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,6 +19,8 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/child"
 	"github.com/strongroom/strongroom/test/helpers/conda"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // Binary returns the path of weed, garage, minio or rclone, and installs it on first use. Without micromamba it skips the test.
@@ -39,7 +42,10 @@ func SeaweedFS(t testing.TB) Access {
 func SeaweedFSAt(t testing.TB, ip string) Access {
 	t.Helper()
 	p := newProcess(t, "weed")
-	ports := freePorts(t, ip, 8)
+	var ports []string
+	for range 8 {
+		ports = append(ports, strconv.Itoa(freeport.Port(t)))
+	}
 	identities := p.write("s3.json", fmt.Sprintf(`{"identities":[
 {"name":"admin","credentials":[{"accessKey":"admin","secretKey":%[2]q}],"actions":["Admin"]},
 {"name":"test","credentials":[{"accessKey":%[1]q,"secretKey":%[2]q}],"actions":["Read:%[3]s","Write:%[3]s","List:%[3]s"]}]}`,
@@ -69,7 +75,7 @@ func SeaweedFSAt(t testing.TB, ip string) Access {
 func MinIO(t testing.TB) Access {
 	t.Helper()
 	p := newProcess(t, "minio")
-	address := "127.0.0.1:" + freePorts(t, "127.0.0.1", 1)[0]
+	address := freeport.Addr(t)
 	p.env = append(p.env, "MINIO_ROOT_USER="+accessKeyID, "MINIO_ROOT_PASSWORD="+secretAccessKey, "MINIO_SITE_REGION=eu-west-1",
 		"MINIO_UPDATE=off", "MINIO_CALLHOME_ENABLE=off", "MINIO_BROWSER=off", "MINIO_CI_CD=on")
 	p.start("server", "--quiet", "--address", address, filepath.Join(p.dir, "data"))
@@ -80,18 +86,18 @@ func MinIO(t testing.TB) Access {
 func Garage(t testing.TB) Access {
 	t.Helper()
 	p := newProcess(t, "garage")
-	ports := freePorts(t, "127.0.0.1", 2)
+	rpcAddress, address := freeport.Addr(t), freeport.Addr(t)
 	p.env = append(p.env, "GARAGE_CONFIG_FILE="+p.write("garage.toml", fmt.Sprintf(`metadata_dir = "meta"
 data_dir = "data"
 db_engine = "sqlite"
 replication_factor = 1
-rpc_bind_addr = "127.0.0.1:%[1]s"
-rpc_public_addr = "127.0.0.1:%[1]s"
+rpc_bind_addr = "%[1]s"
+rpc_public_addr = "%[1]s"
 rpc_secret = "%[3]s"
 [s3_api]
 s3_region = "garage"
-api_bind_addr = "127.0.0.1:%[2]s"
-`, ports[0], ports[1], strings.Repeat("ab", 32))))
+api_bind_addr = "%[2]s"
+`, rpcAddress, address, strings.Repeat("ab", 32))))
 	p.start("server")
 	run := func(args ...string) (output string) {
 		p.await(func(ctx context.Context) error {
@@ -110,7 +116,7 @@ api_bind_addr = "127.0.0.1:%[2]s"
 	run("bucket", "create", bucketName)
 	run("key", "import", "--yes", accessKeyID, secretAccessKey)
 	run("bucket", "allow", "--read", "--write", "--key", accessKeyID, bucketName)
-	return p.awaitBucket("127.0.0.1:"+ports[1], "garage", accessKeyID)
+	return p.awaitBucket(address, "garage", accessKeyID)
 }
 
 // process is a server with a directory of its own, which is also its home.
@@ -165,17 +171,16 @@ func (p *process) start(args ...string) {
 func (p *process) await(step func(context.Context) error) {
 	ctx, cancel := context.WithTimeout(p.t.Context(), 3*time.Minute)
 	defer cancel()
-	for {
+	err := poll.Wait(ctx, func(ctx context.Context) error {
 		err := step(ctx)
-		if err == nil {
-			return
-		}
 		select {
-		case <-time.After(100 * time.Millisecond):
-			continue
 		case <-p.exited:
-		case <-ctx.Done():
+			cancel()
+		default:
 		}
+		return err
+	})
+	if err != nil {
 		log, _ := os.ReadFile(filepath.Join(p.dir, "log"))
 		p.t.Fatalf("%s did not start: %v\n%s", filepath.Base(p.binary), err, log[max(0, len(log)-4000):])
 	}
@@ -202,19 +207,4 @@ func (p *process) awaitBucket(address, region, adminKeyID string) Access {
 		return err
 	})
 	return Access{Endpoint: "http://" + address, Region: region, Bucket: bucketName, AccessKeyID: accessKeyID, SecretAccessKey: secretAccessKey}
-}
-
-// freePorts returns n distinct ports that were free on ip a moment ago.
-func freePorts(t testing.TB, ip string, n int) []string {
-	var ports []string
-	for range n {
-		listener, err := net.Listen("tcp", net.JoinHostPort(ip, "0"))
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer listener.Close()
-		_, port, _ := net.SplitHostPort(listener.Addr().String())
-		ports = append(ports, port)
-	}
-	return ports
 }

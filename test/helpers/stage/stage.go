@@ -9,12 +9,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"time"
 
 	vault "github.com/hashicorp/vault/api"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -26,6 +24,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/gobuild"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 )
@@ -51,6 +50,8 @@ type Stage struct {
 	metrics    string // URL
 	kubeconfig string // the operator's
 	wrap       func(command []string) []string
+
+	releasePorts []func()
 }
 
 // Options says what differs from one server, started as it is.
@@ -197,14 +198,12 @@ func (s *Stage) Kubectl(ctx context.Context, input string, args ...string) (stri
 
 // StartOperator starts the operator, with more arguments. It returns at once.
 func (s *Stage) StartOperator(args ...string) error {
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	port, release, err := freeport.Reserve()
 	if err != nil {
 		return err
 	}
-	address := listener.Addr().String()
-	if err := listener.Close(); err != nil {
-		return err
-	}
+	s.releasePorts = append(s.releasePorts, release)
+	address := fmt.Sprint("127.0.0.1:", port)
 	s.metrics = "http://" + address + "/metrics"
 	command := s.wrap(append([]string{
 		filepath.Join(s.Servers.BinDir, "strongroom-operator"), "--kubeconfig=" + s.kubeconfig, "--resolve=" + ServerName + "=" + s.Address, "--operator-namespace=" + home,
@@ -232,22 +231,8 @@ func (s *Stage) Stop() error {
 	if s.Plane != nil {
 		s.Plane.Stop()
 	}
-	return err
-}
-
-// Until looks again and again until nothing is wrong, and gives up when ctx ends.
-func Until(ctx context.Context, look func(context.Context) error) error {
-	ticker := time.NewTicker(50 * time.Millisecond)
-	defer ticker.Stop()
-	for {
-		err := look(ctx)
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return fmt.Errorf("%w: %v", context.Cause(ctx), err)
-		}
+	for _, release := range s.releasePorts {
+		release()
 	}
+	return err
 }

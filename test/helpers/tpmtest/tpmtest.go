@@ -11,10 +11,10 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/apt"
 	"github.com/strongroom/strongroom/test/helpers/child"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // TPM is one machine's TPM. Its state survives PowerOff. Its methods are not for concurrent use.
@@ -72,19 +72,18 @@ func (m *TPM) PowerOn() {
 		m.t.Fatal(err)
 	}
 	m.cmd, m.exited = cmd, exited
-	for timeout := time.After(time.Minute); ; {
-		if conn, err := net.Dial("unix", m.Socket); err == nil {
-			conn.Close()
-			return
-		}
+	poll.Within(m.t, poll.Timeout, func() error {
 		select {
 		case <-exited:
 			m.t.Fatalf("swtpm exited: %s", &output)
-		case <-timeout:
-			m.t.Fatal("swtpm does not listen")
-		case <-time.After(2 * time.Millisecond):
+		default:
 		}
-	}
+		conn, err := net.Dial("unix", m.Socket)
+		if err == nil {
+			conn.Close()
+		}
+		return err
+	})
 }
 
 // PowerOff kills the TPM without TPM2_Shutdown, as a power cut does.

@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // The goals, for a machine that has little else to do.
@@ -72,9 +73,9 @@ func TestFailover(t *testing.T) {
 func (w *world) join(n *cluster.Node) {
 	w.t.Helper()
 	const limit = time.Minute // a state of a million leases is 660 MB
-	w.eventually(limit, func() error { return w.Unseal(w.t.Context(), n) })
+	poll.Within(w.t, limit, func() error { return w.Unseal(w.t.Context(), n) })
 	target := w.applied(w.Nodes[0])
-	w.eventually(limit, func() error {
+	poll.Within(w.t, limit, func() error {
 		if got := w.applied(n); got < target {
 			return fmt.Errorf("%s has applied %d of %d", n.Name, got, target)
 		}

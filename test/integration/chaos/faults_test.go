@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // faults are all that can go wrong.
@@ -95,7 +96,7 @@ func killAll(w *world) (string, func()) {
 		if err := w.Unseal(w.t.Context(), one); err != nil {
 			w.t.Error(err)
 		}
-		w.eventually(serveLimit, func() error {
+		poll.Within(w.t, serveLimit, func() error {
 			if active := w.leader(); active != one {
 				return fmt.Errorf("%s is active, but only %s is unsealed", active.Name, one.Name)
 			}
@@ -128,7 +129,7 @@ func rollingRestart(w *world) (string, func()) {
 
 func stepDown(w *world) (string, func()) {
 	for range 3 {
-		w.eventually(serveLimit, func() error { // a leader refuses to step down while nobody takes over in time
+		poll.Within(w.t, serveLimit, func() error { // a leader refuses to step down while nobody takes over in time
 			leader := w.leader()
 			if err := w.client(w.index(leader)).Sys().StepDownWithContext(w.t.Context()); err != nil {
 				return fmt.Errorf("step-down of %s: %w", leader.Name, err)

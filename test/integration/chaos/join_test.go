@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A node that was not there at the beginning joins by its retry_join when it is unsealed, and by nothing less than the right shares.
@@ -39,7 +40,7 @@ func TestLateJoiner(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	(&world{t: t}).eventually(serveLimit, func() error {
+	poll.Within(t, serveLimit, func() error {
 		status, err := client.Sys().SealStatusWithContext(ctx)
 		if err == nil && (!status.Initialized || status.T != 3) {
 			err = fmt.Errorf("not invited yet: %+v", status)

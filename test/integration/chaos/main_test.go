@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/strongroom/strongroom/test/helpers/apt"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
@@ -79,24 +80,10 @@ func servers() (string, error) {
 
 // install sees that the tools are there, by Debian's packages if need be.
 func install() error {
-	var missing, packages []string
 	for tool, pkg := range tools {
-		if _, err := exec.LookPath(tool); err != nil {
-			missing, packages = append(missing, tool), append(packages, pkg)
+		if err := apt.Install(pkg, "", func() bool { _, err := exec.LookPath(tool); return err == nil }); err != nil {
+			return err
 		}
-	}
-	if len(missing) == 0 {
-		return nil
-	}
-	if _, err := exec.LookPath("apt-get"); err != nil {
-		return fmt.Errorf("%s not found: install %s", strings.Join(missing, ", "), strings.Join(packages, ", "))
-	}
-	fmt.Fprintln(os.Stderr, "chaos: installing", strings.Join(packages, ", "))
-	cmd := exec.Command("sh", "-c", `apt-get update -q && apt-get install -qy --no-install-recommends "$@"`, "sh")
-	cmd.Args = append(cmd.Args, packages...)
-	cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("%s not found, and could not be installed: %w\n%s", strings.Join(missing, ", "), err, out)
 	}
 	return nil
 }

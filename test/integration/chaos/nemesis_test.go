@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
-	"github.com/strongroom/strongroom/test/helpers/violation"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // fault is something that goes wrong, and is put right.
@@ -66,14 +66,14 @@ func (w *world) rejoin() {
 			w.restart(n)
 		}
 		client := w.client(i)
-		w.eventually(serveLimit, func() error {
+		poll.Within(w.t, serveLimit, func() error {
 			status, err := client.Sys().SealStatusWithContext(w.t.Context())
 			if err == nil && status.Sealed {
 				return w.Unseal(w.t.Context(), n)
 			}
 			return err
 		})
-		w.eventually(serveLimit, func() error {
+		poll.Within(w.t, serveLimit, func() error {
 			_, err := client.Auth().Token().LookupSelfWithContext(w.t.Context())
 			return err
 		})
@@ -103,14 +103,14 @@ func (w *world) comeBack(n *cluster.Node) {
 		w.t.Errorf("a restarted node must be initialized and sealed: %+v, %v", status, err)
 	}
 	target := w.applied(active)
-	w.eventually(serveLimit, func() error {
+	poll.Within(w.t, serveLimit, func() error {
 		if got := w.applied(n); got < target {
 			return fmt.Errorf("%s has applied %d of %d", n.Name, got, target)
 		}
 		return nil
 	})
 	if _, err := client.KVv2("secret").Get(ctx, "0/a"); err == nil || errors.Is(err, api.ErrSecretNotFound) {
-		violation.Errorf(w.t, "a sealed node served a read: %v", err)
+		w.t.Errorf("a sealed node served a read: %v", err)
 	} else if !isStatus(err, http.StatusServiceUnavailable) {
 		w.t.Errorf("a sealed node answered a read with %v, want 503", err)
 	}
@@ -118,7 +118,7 @@ func (w *world) comeBack(n *cluster.Node) {
 		w.t.Error(err)
 	}
 	if _, err := client.KVv2("secret").Get(ctx, "0/a"); errors.Is(err, api.ErrSecretNotFound) {
-		violation.Errorf(w.t, "%s lacks a secret just after its unseal: %v", n.Name, err)
+		w.t.Errorf("%s lacks a secret just after its unseal: %v", n.Name, err)
 	} else if err != nil {
 		w.t.Errorf("read through %s just after its unseal: %v", n.Name, err)
 	}
@@ -171,20 +171,4 @@ func (w *world) applied(n *cluster.Node) uint64 {
 		return 0
 	}
 	return status.RaftAppliedIndex
-}
-
-// eventually asks until ok says nil, and the test fails with its last word after limit.
-func (w *world) eventually(limit time.Duration, ok func() error) {
-	w.t.Helper()
-	for deadline := time.Now().Add(limit); ; {
-		err := ok()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			w.t.Errorf("after %s: %v", limit, err)
-			return
-		}
-		<-time.After(10 * time.Millisecond)
-	}
 }

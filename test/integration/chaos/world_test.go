@@ -21,7 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
-	"github.com/strongroom/strongroom/test/helpers/violation"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const (
@@ -117,7 +117,16 @@ func mountDisk(t *testing.T, path string) {
 // keepLogs checks the servers' logs for corrupt storage, prints their tails, and copies them to $CHAOS_LOGS.
 func (w *world) keepLogs() {
 	for _, n := range w.Nodes {
-		violation.CheckLog(w.t, n.Log())
+		log, err := os.ReadFile(n.Log())
+		if err != nil {
+			w.t.Error(err)
+		}
+		for line := range strings.Lines(string(log)) { // such a node does not restart, which otherwise looks like a timeout
+			if strings.Contains(line, "raftstore: corrupt data") || strings.Contains(line, "sealed segment has no index") {
+				w.t.Errorf("%s: %s", n.Log(), line)
+				break
+			}
+		}
 	}
 	w.t.Log(w.Tails())
 	if dir := os.Getenv("CHAOS_LOGS"); dir != "" {
@@ -141,14 +150,13 @@ func (w *world) client(node int) *api.Client {
 // awaitWrites waits until n more writes are acknowledged than there are now.
 func (w *world) awaitWrites(n int, limit time.Duration) {
 	w.t.Helper()
-	begin, want := time.Now(), w.history.acknowledged()+n
-	for w.history.acknowledged() < want {
-		if time.Since(begin) > limit {
-			w.t.Errorf("no %d writes were acknowledged within %s", n, limit)
-			return
+	before := w.history.acknowledged()
+	poll.Within(w.t, limit, func() error {
+		if got := w.history.acknowledged() - before; got < n {
+			return fmt.Errorf("%d of %d writes were acknowledged", got, n)
 		}
-		<-time.After(5 * time.Millisecond)
-	}
+		return nil
+	})
 }
 
 // end stops the clients and checks every response that they got.
@@ -167,24 +175,17 @@ func (w *world) end() {
 	w.checked = true
 	illegal, undecided := w.history.check(2 * time.Minute)
 	for _, wrong := range slices.Concat(illegal, undecided) { // a correct history takes the checker seconds
-		violation.Errorf(w.t, "%s", wrong)
+		w.t.Error(wrong)
 	}
 	w.report(time.Since(began))
 }
 
 // checkVersions compares all versions of the keys on one node with the responses to their writes.
 func (w *world) checkVersions(node int, client *api.Client, keys map[string]bool) {
-	const timeout = time.Minute // so long that a slow machine does not look like lost data
-	deadline := time.Now().Add(timeout)
 	versions, err := allVersions(client, keys)
-	for err != nil {
-		if errors.Is(err, api.ErrSecretNotFound) || time.Now().After(deadline) {
-			violation.Errorf(w.t, "at %s: %v", w.Nodes[node].Name, err)
-			return
-		}
+	if err != nil {
 		w.t.Errorf("at %s: %v", w.Nodes[node].Name, err)
-		<-time.After(5 * time.Second)
-		versions, err = allVersions(client, keys)
+		return
 	}
 	for key := range keys {
 		w.history.do(-node, action{kind: read, key: key, node: node}, func() outcome { return readKey(client, key) })
@@ -205,7 +206,7 @@ func allVersions(client *api.Client, keys map[string]bool) (versions map[string]
 // reportLies reports the responses to writes that the versions stored on a node contradict.
 func (w *world) reportLies(node int, versions map[string]map[int]string) {
 	for _, lie := range w.history.settle(versions) {
-		violation.Errorf(w.t, "at %s: %s", w.Nodes[node].Name, lie)
+		w.t.Errorf("at %s: %s", w.Nodes[node].Name, lie)
 	}
 }
 
@@ -218,12 +219,12 @@ func (w *world) checkAborted() {
 		if versions, err := allVersions(w.client(node), w.history.keys()); err == nil {
 			w.reportLies(node, versions)
 		} else if errors.Is(err, api.ErrSecretNotFound) { // other errors: the node may still be down
-			violation.Errorf(w.t, "at %s: %v", w.Nodes[node].Name, err)
+			w.t.Errorf("at %s: %v", w.Nodes[node].Name, err)
 		}
 	}
 	illegal, _ := w.history.check(20 * time.Second) // writes with unknown outcomes may leave it undecided
 	for _, wrong := range illegal {
-		violation.Errorf(w.t, "%s", wrong)
+		w.t.Error(wrong)
 	}
 }
 

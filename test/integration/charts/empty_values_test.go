@@ -133,7 +133,7 @@ func TestTemplatesRestoreDefaults(t *testing.T) {
 			}
 		}
 		if !reflect.DeepEqual(parseValues(t, read(t, copied)), values) {
-			t.Errorf("%s differs from values.yaml: go test ./test/integration/charts -update", copied)
+			t.Errorf("%s differs from values.yaml: go test -tags integration ./test/integration/charts -update", copied)
 		}
 		first := `{{- include "` + prefix + `.defaults" . -}}`
 		err := filepath.WalkDir(filepath.Join(c.dir(), "templates"), func(file string, entry fs.DirEntry, err error) error {

@@ -39,10 +39,10 @@ func testGolden(t *testing.T, c chart) {
 			}
 			want, err := os.ReadFile(golden)
 			if err != nil {
-				t.Fatalf("%v; go test ./test/integration/charts -update writes it", err)
+				t.Fatalf("%v; go test -tags integration ./test/integration/charts -update writes it", err)
 			}
 			if line, gotLine, wantLine := firstDifference(got, string(want)); line > 0 {
-				t.Errorf("%s line %d is\n%s\nand should be\n%s\nIf the change is meant: go test ./test/integration/charts -update", golden, line, gotLine, wantLine)
+				t.Errorf("%s line %d is\n%s\nand should be\n%s\nIf the change is meant: go test -tags integration ./test/integration/charts -update", golden, line, gotLine, wantLine)
 			}
 		})
 	}

@@ -120,6 +120,6 @@ func TestSharedTemplates(t *testing.T) {
 		}
 	}
 	if read(t, copied) != shared {
-		t.Errorf("%s differs from that of the chart vault: go test ./test/integration/charts -update", copied)
+		t.Errorf("%s differs from that of the chart vault: go test -tags integration ./test/integration/charts -update", copied)
 	}
 }

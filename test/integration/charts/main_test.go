@@ -4,7 +4,7 @@
 // why, and whether a real API server, with Pod Security at its strictest, takes every object.
 //
 // A chart's value sets are folders of testdata, as testdata/vault/dev: values.yaml is what a user would write, and golden.yaml what comes of it.
-// A new folder there is a new set, and is rendered, linted and applied (dry) without a line of Go. `go test ./test/integration/charts -update` writes the golden files.
+// A new folder there is a new set, and is rendered, linted and applied (dry) without a line of Go. `go test -tags integration ./test/integration/charts -update` writes the golden files.
 package charts
 
 import (

@@ -9,18 +9,19 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // secretServer is a real server that the service account default/default logs in to.
@@ -150,20 +151,24 @@ func (b *sandbox) start() *sandbox {
 // await returns a file's content once it contains want.
 func (b *sandbox) await(path, want string) string {
 	b.Helper()
-	for deadline, exited := time.Now().Add(2*time.Minute), false; ; {
-		content, err := os.ReadFile(filepath.Join(b.root, path))
-		if err == nil && bytes.Contains(content, []byte(want)) {
-			return string(content)
-		}
-		if exited || time.Now().After(deadline) {
-			b.Fatalf("%s has %q, want %q: %v\n%s", path, content, want, err, &b.output)
-		}
+	var content []byte
+	poll.Within(b.T, poll.Timeout, func() (err error) {
+		exited := false // checked first, so that the last read follows the exit
 		select {
 		case <-b.exited:
 			exited = true
-		case <-time.After(20 * time.Millisecond):
+		default:
 		}
-	}
+		if content, err = os.ReadFile(filepath.Join(b.root, path)); err == nil && bytes.Contains(content, []byte(want)) {
+			return nil
+		}
+		err = fmt.Errorf("%s has %q, want %q: %v\n%s", path, content, want, err, &b.output)
+		if exited {
+			b.Fatal(err)
+		}
+		return err
+	})
+	return string(content)
 }
 
 const agentToken = "/home/vault/.vault-token"
@@ -174,7 +179,7 @@ func testAgents(c control, s secretServer) {
 	run := func(name string, a annotations, test func(b *sandbox)) {
 		c.Run(name, func(t *testing.T) { test(newSandbox(t, c, s, a)) })
 	}
-	port := freePort(c.T)
+	port := strconv.Itoa(freeport.Port(c.T))
 	run("the cache uses the agent's token", annotations{"agent-cache-enable": "true", "agent-cache-listener-port": port}, func(b *sandbox) {
 		b.start().await(agentToken, "")
 		client, err := s.root.Clone()
@@ -191,7 +196,7 @@ func testAgents(c control, s secretServer) {
 		b.start().await("/vault/secrets/DB.env", "password:first")
 	})
 	for exit, says := range map[string]string{"true": "set exit_on_err = false", "false": "starting without it"} {
-		run("a damaged cache, exit "+exit, annotations{"agent-cache-enable": "true", "agent-cache-listener-port": freePort(c.T), "agent-cache-exit-on-err": exit}, func(b *sandbox) {
+		run("a damaged cache, exit "+exit, annotations{"agent-cache-enable": "true", "agent-cache-listener-port": strconv.Itoa(freeport.Port(c.T)), "agent-cache-exit-on-err": exit}, func(b *sandbox) {
 			b.check(os.Mkdir(filepath.Join(b.root, "/home/vault/cache"), 0o700))
 			b.save("/home/vault/cache/agent-cache", "damaged")
 			if b.start(); exit == "false" {
@@ -231,14 +236,4 @@ func testRevocation(b *sandbox, s secretServer) {
 	if _, err := s.root.Auth().Token().LookupWithContext(b.Context(), token); b.exitStatus != nil || err == nil || !strings.Contains(err.Error(), "Code: 403") {
 		b.Errorf("the agent exited with %v, and a lookup of its token gives %v\n%s", b.exitStatus, err, &b.output)
 	}
-}
-
-func freePort(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return fmt.Sprint(l.Addr().(*net.TCPAddr).Port)
 }

@@ -5,19 +5,21 @@ package charts
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
 	"github.com/strongroom/strongroom/internal/injector"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 func TestVaultInjector(t *testing.T) {
@@ -84,7 +86,7 @@ func (b *lockedBuffer) String() string {
 
 func startInjector(t *testing.T, kubeconfig, server string, deployment object) replica {
 	t.Helper()
-	r := replica{"127.0.0.1:" + freePort(t), &lockedBuffer{}}
+	r := replica{freeport.Addr(t), &lockedBuffer{}}
 	lookup := func(name string) (string, bool) {
 		text := field(t, deployment, ".spec.template.spec.containers[0].env[?(@.name=='"+name+"')].value")
 		return text, text != ""
@@ -188,31 +190,31 @@ func testInjector(t *testing.T, cp *kubetest.ControlPlane) {
 	for i, at := range []replica{startInjector(t, account, server.root.Address(), deployment), startInjector(t, account, server.root.Address(), deployment)} {
 		c.point(hook, at)
 		name := fmt.Sprint("app-", i)
-		for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(100 * time.Millisecond) {
+		poll.Within(t, poll.Timeout, func() error {
 			out, err := c.try(fmt.Sprintf(annotatedPod, name, goodNotes), "create", "-f", "-")
 			if err == nil {
-				break
+				return nil
 			}
-			if !strings.Contains(out, "failed calling webhook") || time.Now().After(deadline) {
-				t.Fatalf("%s", out)
+			if !strings.Contains(out, "failed calling webhook") {
+				t.Fatal(out)
 			}
-		}
+			return errors.New(out)
+		})
 		got := c.must("", "get", "pod", name, "-o", "jsonpath={.spec.initContainers[0].name} {.spec.initContainers[0].restartPolicy} {.spec.containers[0].volumeMounts[*].mountPath}")
 		if !strings.HasPrefix(got, "vault-agent Always ") || !strings.Contains(got, "/vault/secrets") {
 			t.Errorf("%s has %s", name, got)
 		}
 	}
-	const says = `there is no secret "bd"`
-	if out, err := c.try(fmt.Sprintf(annotatedPod, "wrong", goodNotes+`, "vault.hashicorp.com/agent-inject-perms-bd": "0400"`), "create", "-f", "-"); err == nil || !strings.Contains(out, says) {
+	namesSecret := func(message string) bool { return strings.Contains(message, `"bd"`) }
+	if out, err := c.try(fmt.Sprintf(annotatedPod, "wrong", goodNotes+`, "vault.hashicorp.com/agent-inject-perms-bd": "0400"`), "create", "-f", "-"); err == nil || !strings.Contains(out, "denied the request") || !namesSecret(out) {
 		t.Errorf("a wrong annotation: %s", out)
 	}
-	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(50 * time.Millisecond) {
-		if said := c.must("", "get", "events", "--field-selector=reason=FailedInjection,involvedObject.name=wrong", "-o", "jsonpath={.items[*].message}"); strings.Contains(said, says) {
-			break
-		} else if time.Now().After(deadline) {
-			t.Fatalf("the event says %q", said)
+	poll.Within(t, poll.Timeout, func() error {
+		if said := c.must("", "get", "events", "--field-selector=reason=FailedInjection,involvedObject.name=wrong", "-o", "jsonpath={.items[*].message}"); !namesSecret(said) {
+			return fmt.Errorf("the event says %q", said)
 		}
-	}
+		return nil
+	})
 	c.must(fmt.Sprintf(annotatedPod, "plain", ""), "create", "-f", "-")
 	testAgents(c, server)
 	t.Run("the CSI provider's event", func(t *testing.T) { testProviderEvent(control{t, cp}, server) })

@@ -14,10 +14,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cloudtest"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // site is one server and its cloud.
@@ -81,13 +81,12 @@ func (s *site) vault(args ...string) string {
 
 func (s *site) awaitText(want string, read func() string) {
 	s.Helper()
-	deadline := time.Now().Add(2 * time.Minute)
-	for got := read(); !strings.Contains(got, want); got = read() {
-		if time.Now().After(deadline) {
-			s.Fatalf("no %q in:\n%s", want, got)
+	poll.Within(s.T, poll.Timeout, func() error {
+		if got := read(); !strings.Contains(got, want) {
+			return fmt.Errorf("no %q in:\n%s", want, got)
 		}
-		time.Sleep(100 * time.Millisecond)
-	}
+		return nil
+	})
 }
 
 func (s *site) await(want string, args ...string) {

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 
 	"github.com/strongroom/strongroom/test/helpers/apt"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // ownIP is an address of loopback that no other test run has, so that its ports 80 and 443 are free.
@@ -156,7 +157,7 @@ caddy.example.com {
 	run(t, cmd)
 	roots := x509.NewCertPool()
 	roots.AddCert(root)
-	eventually(t, time.Minute, func() error {
+	poll.Within(t, poll.Timeout, func() error {
 		c, err := tls.Dial("tcp", ip+":443", &tls.Config{ServerName: "caddy.example.com", RootCAs: roots})
 		if err != nil {
 			return err

@@ -7,9 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // agentLogin has the agent log in once with a method, and gives the token that it wrote. rest is for the vault block.
@@ -54,8 +55,8 @@ func agentRenews(t *testing.T, s *server, root *api.Client, path string) {
 		ended <- code
 	}()
 	var first []byte
-	eventually(t, 30*time.Second, func() (err error) { first, err = os.ReadFile(out); return err })
-	eventually(t, 30*time.Second, func() error {
+	poll.Within(t, poll.Timeout, func() (err error) { first, err = os.ReadFile(out); return err })
+	poll.Within(t, poll.Timeout, func() error {
 		lease, err := root.Sys().Lookup(string(first))
 		if err == nil && lease.Data["last_renewal"] == nil {
 			err = fmt.Errorf("the lease was not renewed: %v", lease.Data)

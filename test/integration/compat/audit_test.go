@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // auditLines are the records in a file, as far as these tests look at them.
@@ -68,7 +69,7 @@ func TestAuditDevices(t *testing.T) {
 	if err := syscall.Kill(s.proc.PID(), syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, 10*time.Second, func() error { _, err := os.Stat(path); return err })
+	poll.Within(t, poll.Timeout, func() error { _, err := os.Stat(path); return err })
 	must[*api.Secret](t)(root.Auth().Token().LookupSelf())
 	if got := auditLines(t, path); len(got) != 2 || got[0].Type != "request" || got[1].Type != "response" || got[0].Request.Path != "auth/token/lookup-self" {
 		t.Errorf("the new log holds %+v", got)
@@ -121,7 +122,7 @@ func TestDeclaredAuditDevices(t *testing.T) {
 		}
 		client := must[*api.Client](t)(n.Client(c.Keys.Root))
 		log := filepath.Join(folder(i), "audit.log")
-		eventually(t, 10*time.Second, func() error { // until it serves reads itself
+		poll.Within(t, poll.Timeout, func() error { // until it serves reads itself
 			if _, err := client.Logical().Read("sys/policy/default"); err != nil {
 				return err
 			}
@@ -160,7 +161,7 @@ func TestDeclaredAuditDevices(t *testing.T) {
 		if err := os.Rename(folder(i), folder(i)+"-away"); err != nil {
 			t.Fatal(err)
 		}
-		eventually(t, 10*time.Second, func() error { // it looks once a second
+		poll.Within(t, 10*time.Second, func() error { // it looks once a second
 			if _, err := root.Logical().Read("sys/policy/p"); err == nil || !strings.Contains(err.Error(), "no audit device could record") {
 				return fmt.Errorf("it still answers: %v", err)
 			}

@@ -3,7 +3,6 @@
 package compat
 
 import (
-	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -15,6 +14,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // ask sends a request as a browser or curl does.
@@ -78,7 +78,7 @@ func TestBrowserSettings(t *testing.T) {
 		t.Error("a header of the server's own was taken")
 	}
 	for _, n := range c.Nodes { // each sees what is set once it has applied that far
-		until(t, func(ctx context.Context) error {
+		poll.Within(t, poll.Timeout, func() error {
 			if got := preflight(n, "https://app.example.com"); got.StatusCode != http.StatusNoContent {
 				return fmt.Errorf("%s answers a preflight with %d", n.Name, got.StatusCode)
 			}
@@ -96,13 +96,13 @@ func TestBrowserSettings(t *testing.T) {
 		if resp.StatusCode != 200 || resp.Header.Get("Access-Control-Allow-Origin") != "https://app.example.com" || !slices.Contains(resp.Header.Values("Vary"), "Origin") {
 			t.Errorf("%s: %d %v", n.Name, resp.StatusCode, resp.Header)
 		}
-		until(t, func(context.Context) error {
+		poll.Within(t, poll.Timeout, func() error {
 			if resp, _ := ask(t, "GET", n.Addr+"/ui/"); !slices.Equal(resp.Header.Values("X-Frame-Options"), []string{"SAMEORIGIN"}) {
 				return fmt.Errorf("%s serves its UI with %v", n.Name, resp.Header)
 			}
 			return nil
 		})
-		until(t, func(context.Context) error { // a standby that has just joined lets the active node answer
+		poll.Within(t, poll.Timeout, func() error { // a standby that has just joined lets the active node answer
 			_, body := ask(t, "GET", n.Addr+"/v1/sys/config/state/sanitized", "X-Vault-Token", c.Keys.Root)
 			var state struct {
 				Data struct {

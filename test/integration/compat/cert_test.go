@@ -22,6 +22,9 @@ import (
 
 	"github.com/go-jose/go-jose/v4"
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // writeClient writes a client's certificate, signed by itself, and its key to dir.
@@ -46,7 +49,7 @@ func writeClient(t *testing.T, dir, name string) (certificate string) {
 // startTLS runs an unsealed server with TLS, whose CA is dir/cert.pem.
 func startTLS(t *testing.T, dir string) (*server, *api.Client) {
 	t.Helper()
-	addr := freeAddr(t)
+	addr := freeport.Addr(t)
 	writePair(t, dir, 1)
 	config := filepath.Join(dir, "strongroom.hcl")
 	text := fmt.Sprintf("disable_mlock = true\nstorage \"inmem\" {}\nlistener \"tcp\" {\n  address = %q\n  tls_cert_file = %q\n  tls_key_file = %q\n}\n",
@@ -55,7 +58,7 @@ func startTLS(t *testing.T, dir string) (*server, *api.Client) {
 		t.Fatal(err)
 	}
 	s := start(t, "https://"+addr, "-config="+config)
-	eventually(t, 20*time.Second, func() error {
+	poll.Within(t, poll.Timeout, func() error {
 		_, err := served(addr)
 		return err
 	})

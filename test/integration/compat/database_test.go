@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A day of a database by the Go client, against a real PostgreSQL.
@@ -151,7 +152,7 @@ func TestShowsPort(t *testing.T) {
 // gone waits until no user is left that was lent.
 func gone(t *testing.T, pg *pgtest.Cluster) {
 	t.Helper()
-	eventually(t, 20*time.Second, func() error {
+	poll.Within(t, 20*time.Second, func() error {
 		if left := pg.Query(t, `SELECT rolname FROM pg_roles WHERE rolname LIKE 'v-%'`); len(left) > 0 {
 			return fmt.Errorf("left are %v", left)
 		}
@@ -197,7 +198,7 @@ func TestDatabaseFailover(t *testing.T) {
 			}
 		})
 	}
-	eventually(t, 20*time.Second, func() error {
+	poll.Within(t, 20*time.Second, func() error {
 		if n := rotated.Load(); n < 10*users {
 			return fmt.Errorf("%d passwords were changed", n)
 		}
@@ -216,10 +217,10 @@ func TestDatabaseFailover(t *testing.T) {
 	}
 	first := make([]map[string]any, users)
 	for i := range users {
-		eventually(t, 10*time.Second, func() (err error) { first[i], err = shown(i); return err })
+		poll.Within(t, poll.Timeout, func() (err error) { first[i], err = shown(i); return err })
 	}
 	for i := range users {
-		eventually(t, 20*time.Second, func() error {
+		poll.Within(t, 20*time.Second, func() error {
 			now, err := shown(i)
 			if err == nil && now["last_vault_rotation"] == first[i]["last_vault_rotation"] {
 				err = fmt.Errorf("the password of app%d is not changed any more", i)

@@ -3,7 +3,6 @@
 package compat
 
 import (
-	"context"
 	"encoding/base64"
 	"fmt"
 	"os"
@@ -11,11 +10,11 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // declared is a small cluster in text: some of every kind of thing.
@@ -90,8 +89,8 @@ func as(t *testing.T, n *cluster.Node) *api.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	until(t, func(ctx context.Context) error {
-		login, err := client.Logical().WriteWithContext(ctx, "auth/userpass/login/admin", map[string]any{"password": password})
+	poll.Within(t, poll.Timeout, func() error {
+		login, err := client.Logical().WriteWithContext(t.Context(), "auth/userpass/login/admin", map[string]any{"password": password})
 		if err == nil {
 			client.SetToken(login.Auth.ClientToken)
 		}
@@ -100,32 +99,12 @@ func as(t *testing.T, n *cluster.Node) *api.Client {
 	return client
 }
 
-// until tries until there is no error.
-func until(t *testing.T, try func(context.Context) error) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
-	defer cancel()
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		err := try(ctx)
-		if err == nil {
-			return
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			t.Fatal(err)
-		}
-	}
-}
-
 // applied waits for declared's last secret and wants its types kept.
 func applied(t *testing.T, client *api.Client, text string) {
 	t.Helper()
 	var s *api.KVSecret
-	until(t, func(ctx context.Context) (err error) {
-		s, err = client.KVv2("secret").Get(ctx, "a")
+	poll.Within(t, poll.Timeout, func() (err error) {
+		s, err = client.KVv2("secret").Get(t.Context(), "a")
 		return err
 	})
 	if got := fmt.Sprintf("%v %v %v %v", s.Data["text"], s.Data["number"], s.Data["yes"], s.Data["list"]); got != text+" 7 true [1 b]" {
@@ -189,7 +168,7 @@ initialize "more" {
 		t.Fatal(err)
 	}
 	restart()
-	until(t, func(context.Context) error {
+	poll.Within(t, poll.Timeout, func() error {
 		if log := n.Tail(); !strings.Contains(log, "the initialize stanzas have changed") {
 			return fmt.Errorf("the log does not say that a changed declaration is not applied:\n%s", log)
 		}
@@ -232,8 +211,8 @@ func TestDeclaredFailsOver(t *testing.T) {
 		t.Helper()
 		inner := client.WithNamespace("team/inner")
 		for key, version := range want {
-			until(t, func(ctx context.Context) error {
-				s, err := inner.KVv2("secret").Get(ctx, key)
+			poll.Within(t, poll.Timeout, func() error {
+				s, err := inner.KVv2("secret").Get(t.Context(), key)
 				if err == nil && s.VersionMetadata.Version != version {
 					t.Fatalf("%s has version %d, want %d", key, s.VersionMetadata.Version, version)
 				}
@@ -317,7 +296,7 @@ audit "file" "file" {
 }
 `, key, log) + declared(gate)})
 	n := c.Nodes[0]
-	until(t, func(context.Context) error {
+	poll.Within(t, poll.Timeout, func() error {
 		tail := n.Tail()
 		for _, want := range []string{"config.hcl:", `initialize \"people\", request \"secret\"`, "no such file"} {
 			if !strings.Contains(tail, want) && !strings.Contains(tail, strings.ReplaceAll(want, `\"`, `"`)) {

@@ -16,6 +16,8 @@ import (
 
 	"github.com/coder/websocket"
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // follower is the policy that the documentation of the Vault Secrets Operator asks for, for its own paths.
@@ -123,7 +125,7 @@ func TestCommandLineEvents(t *testing.T) {
 		}
 	}()
 	var line string
-	eventually(t, 20*time.Second, func() error { // the program takes a moment to subscribe
+	poll.Within(t, poll.Timeout, func() error { // the program takes a moment to subscribe
 		for _, path := range []string{"other", "app"} {
 			if _, err := root.KVv2("secret").Put(t.Context(), path, map[string]any{"a": "b"}); err != nil {
 				return err

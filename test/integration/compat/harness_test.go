@@ -9,7 +9,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -17,12 +16,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/nometadata"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // binDir is a folder with the program in it, as vault.
@@ -68,7 +68,7 @@ func (s *server) output() string {
 // await waits until the process has written text.
 func (s *server) await(t *testing.T, text string) {
 	t.Helper()
-	eventually(t, 20*time.Second, func() error {
+	poll.Within(t, poll.Timeout, func() error {
 		if out := s.output(); !strings.Contains(out, text) {
 			return fmt.Errorf("the server has not written %q but:\n%s", text, out)
 		}
@@ -84,42 +84,6 @@ func (s *server) alive() error {
 	default:
 		return nil
 	}
-}
-
-// eventually asks until ok says nil, and fails with its last word after limit.
-func eventually(t *testing.T, limit time.Duration, ok func() error) {
-	t.Helper()
-	deadline := time.Now().Add(limit)
-	for {
-		err := ok()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("after %s: %v", limit, err)
-		}
-		<-time.After(20 * time.Millisecond)
-	}
-}
-
-// freeAddr is a loopback address whose port, and the one above it, nobody has.
-func freeAddr(t *testing.T) string {
-	t.Helper()
-	for range 100 {
-		ln, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		port := ln.Addr().(*net.TCPAddr).Port
-		above, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port+1))
-		ln.Close()
-		if err == nil {
-			above.Close()
-			return fmt.Sprintf("127.0.0.1:%d", port)
-		}
-	}
-	t.Fatal("no two free ports in a row")
-	return ""
 }
 
 // start runs `vault server` with args, in a home of its own; it ends with the test.
@@ -148,7 +112,7 @@ func start(t *testing.T, addr string, args ...string) *server {
 // startDev runs a development server whose root token is "root".
 func startDev(t *testing.T, more ...string) *server {
 	t.Helper()
-	addr := freeAddr(t)
+	addr := freeport.Addr(t)
 	s := start(t, "http://"+addr, append([]string{"-dev", "-dev-root-token-id=root", "-dev-listen-address=" + addr}, more...)...)
 	s.await(t, "Root Token: root\n")
 	return s
@@ -157,7 +121,7 @@ func startDev(t *testing.T, more ...string) *server {
 // startFile runs a server of one node on disk, with further configuration; it is not initialized.
 func startFile(t *testing.T, more string) *server {
 	t.Helper()
-	addr, dir := freeAddr(t), t.TempDir()
+	addr, dir := freeport.Addr(t), t.TempDir()
 	config := filepath.Join(dir, "strongroom.hcl")
 	text := fmt.Sprintf("disable_mlock = true\nlistener \"tcp\" {\n  address = %q\n  tls_disable = true\n}\nstorage \"file\" {\n  path = %q\n}\n%s",
 		addr, filepath.Join(dir, "data"), more)
@@ -172,7 +136,7 @@ func startFile(t *testing.T, more string) *server {
 // awaitAPI waits until the server answers.
 func (s *server) awaitAPI(t *testing.T) {
 	t.Helper()
-	eventually(t, 20*time.Second, func() error {
+	poll.Within(t, poll.Timeout, func() error {
 		resp, err := http.Get(s.addr + "/v1/sys/seal-status")
 		if err != nil {
 			return err

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
 // fetch gets path below /v1/ with token, and returns the status and the body.
@@ -64,7 +66,7 @@ func TestMetrics(t *testing.T) {
 
 // TestMetricsSealed: a listener that is told to shows the metrics to anybody, and of a sealed node.
 func TestMetricsSealed(t *testing.T) {
-	addr := freeAddr(t)
+	addr := freeport.Addr(t)
 	s := startFile(t, fmt.Sprintf(`listener "tcp" {
   address = %q
   tls_disable = true

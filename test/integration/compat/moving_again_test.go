@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/cli/mirror"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // mirrored are two servers, of which the second may have data of its own.
@@ -134,7 +135,7 @@ func TestMirrorReportsLeftovers(t *testing.T) {
 			want = append(want, at)
 		}
 	}
-	eventually(t, 20*time.Second, func() error {
+	poll.Within(t, poll.Timeout, func() error {
 		if left, err := m.from.Logical().List("sys/namespaces"); err != nil || left != nil {
 			return fmt.Errorf("the namespace is not deleted yet: %v", err)
 		}

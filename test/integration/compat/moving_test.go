@@ -10,9 +10,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A running server is copied through its API, and then followed: its secrets with their versions, policies, roles, people and keys.
@@ -51,7 +52,7 @@ func TestImportFromRunningServer(t *testing.T) {
 	holds := func(path, want string) {
 		t.Helper()
 		at, version, _ := strings.Cut(path, "?")
-		eventually(t, 20*time.Second, func() error {
+		poll.Within(t, poll.Timeout, func() error {
 			secret, err := to.Logical().ReadWithData(at, map[string][]string{"version": {version}})
 			if err == nil && (secret == nil || !strings.Contains(fmt.Sprint(secret.Data), want)) {
 				err = fmt.Errorf("%s has %v and not %q", path, secret, want)

@@ -13,6 +13,8 @@ import (
 
 	"github.com/coder/websocket"
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // The stock client makes namespaces, hands one over, and everybody in it logs in and reads, by header and by path.
@@ -109,7 +111,7 @@ func TestGoClientNamespaces(t *testing.T) {
 	_, err = root.Logical().Delete("sys/namespaces/team-a")
 	refused(t, err, 400, "child namespaces")
 	must[*api.Secret](t)(a.Logical().Delete("sys/namespaces/sub"))
-	eventually(t, 20*time.Second, func() error {
+	poll.Within(t, poll.Timeout, func() error {
 		if _, err := a.Logical().Delete("sys/namespaces/sub"); err != nil {
 			return err
 		}

@@ -11,11 +11,12 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"golang.org/x/crypto/ocsp"
 
 	"github.com/strongroom/strongroom/test/helpers/apt"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // nginx asks the responder that a certificate names, verifies its answer, and hands it to clients with the certificate.
@@ -27,7 +28,7 @@ func TestStapling(t *testing.T) {
 	s := startDev(t)
 	root, leaf := withResponder(t, s)
 
-	dir, addr := t.TempDir(), freeAddr(t)
+	dir, addr := t.TempDir(), freeport.Addr(t)
 	for name, text := range map[string]any{
 		"ca.pem": root["certificate"], "cert.pem": leaf["certificate"], "key.pem": leaf["private_key"],
 		"nginx.conf": fmt.Sprintf(`
@@ -57,7 +58,7 @@ http {
 	ca := parseCert(t, root["certificate"])
 	roots := x509.NewCertPool()
 	roots.AddCert(ca)
-	eventually(t, 20*time.Second, func() error { // nginx asks when the first client has come
+	poll.Within(t, poll.Timeout, func() error { // nginx asks when the first client has come
 		conn, err := tls.Dial("tcp", addr, &tls.Config{RootCAs: roots, ServerName: "a.example.com"})
 		if err != nil {
 			return err

@@ -10,16 +10,17 @@ import (
 	"encoding/pem"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/oidctest"
 )
 
@@ -62,23 +63,13 @@ func loginByBrowser(t *testing.T, p *oidctest.Provider, addr, home, option strin
 	return page, out.String(), complaints.String(), cmd.ProcessState.ExitCode()
 }
 
-// freePort is a port of this machine that nobody has.
-func freePort(t *testing.T) string {
-	t.Helper()
-	_, port, err := net.SplitHostPort(freeAddr(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return port
-}
-
 // Logins by browser, through a standby: the whole way from the command line to the provider and back, and the user's groups there decide
 // about their policies here.
 func TestOIDCLogin(t *testing.T) {
 	c := cluster.NewReady(t, 3)
 	p := oidctest.Start(t)
 	root := must[*api.Client](t)(c.Nodes[0].Client(c.Keys.Root))
-	port := freePort(t)
+	port := strconv.Itoa(freeport.Port(t))
 	if err := root.Sys().EnableAuthWithOptions("oidc", &api.EnableAuthOptions{Type: "oidc"}); err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +119,7 @@ func TestOIDCLogin(t *testing.T) {
 func TestCertificateLoginThroughStandby(t *testing.T) {
 	dir := t.TempDir()
 	writePair(t, dir, 1)
-	addrs := []string{freeAddr(t), freeAddr(t), freeAddr(t)}
+	addrs := []string{freeport.Addr(t), freeport.Addr(t), freeport.Addr(t)}
 	c := cluster.NewWith(t, cluster.Options{Nodes: 3, Patience: 3, Node: func(i int) string {
 		return fmt.Sprintf("listener \"tcp\" {\n  address = %q\n  tls_cert_file = %q\n  tls_key_file = %q\n}\n", addrs[i], filepath.Join(dir, "cert.pem"), filepath.Join(dir, "key.pem"))
 	}})

@@ -11,9 +11,11 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // application is a client of the provider, as its administrator sets it up.
@@ -64,7 +66,7 @@ func browses(t *testing.T, addr, token, page string) *http.Response {
 // oauth2-proxy lets a person pass who has signed in here, and tells the application behind it who that is.
 func TestOAuth2Proxy(t *testing.T) {
 	s := startDev(t)
-	addr := freeAddr(t)
+	addr := freeport.Addr(t)
 	app, token := withApplication(t, s, "confidential", "http://"+addr+"/oauth2/callback")
 	behind := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintf(w, "%s is %s", r.URL.Path, r.Header.Get("X-Forwarded-Email"))
@@ -73,7 +75,7 @@ func TestOAuth2Proxy(t *testing.T) {
 	run(t, exec.Command(prebuilt(t, "oauth2-proxy=7.15", "github.com/oauth2-proxy/oauth2-proxy/v7@v7.15.6"), "--provider=oidc", "--oidc-issuer-url="+app.issuer,
 		"--client-id="+app.id, "--client-secret="+app.secret, "--redirect-url=http://"+addr+"/oauth2/callback", "--http-address="+addr, "--upstream="+behind.URL,
 		"--scope=openid email", "--code-challenge-method=S256", "--email-domain=example.com", "--cookie-secret=0123456789abcdef", "--cookie-secure=false", "--skip-provider-button"))
-	eventually(t, 20*time.Second, func() error {
+	poll.Within(t, poll.Timeout, func() error {
 		resp, err := http.Get("http://" + addr + "/ping")
 		if err == nil {
 			resp.Body.Close()

@@ -7,18 +7,25 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/apt"
 )
 
-// withHVAC is a Python that has the stock client: make test installs Debian's.
-func withHVAC(t *testing.T) string {
+// withHVAC returns a Python that has the stock client. It installs Debian's if there is none.
+func withHVAC(t *testing.T) (python string) {
 	t.Helper()
-	for _, python := range []string{"python3", "/usr/bin/python3"} {
-		if exec.CommandContext(t.Context(), python, "-c", "import hvac").Run() == nil {
-			return python
+	err := apt.Install("python3-hvac", "", func() bool {
+		for _, python = range []string{"python3", "/usr/bin/python3"} {
+			if exec.CommandContext(t.Context(), python, "-c", "import hvac").Run() == nil {
+				return true
+			}
 		}
+		return false
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal("this test needs Python with hvac: make test installs it, as does apt-get install python3-hvac")
-	return ""
+	return python
 }
 
 // The stock Python client against a server nobody has initialized: python/client.py.

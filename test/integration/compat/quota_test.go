@@ -8,9 +8,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // TestRateLimit: a client over the rate is refused in Vault's words, told when to come again, and exempt paths go on.
@@ -78,7 +79,7 @@ func TestLeaseCount(t *testing.T) {
 	must[*api.Secret](t)(root.Logical().Write("sys/quotas/lease-count/tokens", map[string]any{"path": "auth/token/", "max_leases": 3}))
 	counted := func(want string) {
 		t.Helper()
-		eventually(t, 20*time.Second, func() error {
+		poll.Within(t, poll.Timeout, func() error {
 			got, err := root.Logical().Read("sys/quotas/lease-count/tokens")
 			if err == nil && fmt.Sprint(got.Data["counter"]) != want {
 				err = fmt.Errorf("%v counted, want %s", got.Data["counter"], want)

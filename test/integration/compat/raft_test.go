@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // The stock client's calls about a Raft cluster, against three processes.
@@ -44,7 +45,7 @@ func TestRaftCalls(t *testing.T) {
 	}
 
 	var state *api.AutopilotState
-	eventually(t, 20*time.Second, func() error {
+	poll.Within(t, poll.Timeout, func() error {
 		if state, err = sys.RaftAutopilotState(); err != nil {
 			return err
 		}

@@ -3,7 +3,6 @@
 package compat
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -13,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // TestReload sends SIGHUP: audit devices come and go without a request that is not recorded, and what cannot be used changes nothing.
@@ -43,7 +43,7 @@ func TestReload(t *testing.T) {
 		if err := syscall.Kill(n.PID(), syscall.SIGHUP); err != nil {
 			t.Fatal(err)
 		}
-		until(t, func(context.Context) error {
+		poll.Within(t, poll.Timeout, func() error {
 			if !strings.Contains(n.Tail(), says) {
 				return fmt.Errorf("the log does not say %q:\n%s", says, n.Tail())
 			}
@@ -106,7 +106,7 @@ func TestReloadSeals(t *testing.T) {
 			t.Fatal(err)
 		}
 		counts[step.logs]++
-		until(t, func(context.Context) error {
+		poll.Within(t, poll.Timeout, func() error {
 			if log := n.Tail(); strings.Count(log, restart) != counts[restart] || strings.Count(log, reloaded) != counts[reloaded] {
 				return fmt.Errorf("after %q the log should have %v:\n%s", step.config, counts, log)
 			}

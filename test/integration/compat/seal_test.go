@@ -9,11 +9,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // Three servers with one static key: the command line initializes them, and from then on nobody types a key, not even after SIGKILL of all.
@@ -70,7 +70,7 @@ func TestStaticSeal(t *testing.T) {
 	}
 	for _, n := range c.Nodes {
 		client := must[*api.Client](t)(n.Client(made.Root))
-		eventually(t, 20*time.Second, func() error {
+		poll.Within(t, poll.Timeout, func() error {
 			_, err := client.Sys().GetPolicyWithContext(t.Context(), "kept")
 			return err
 		})

@@ -8,15 +8,17 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/apt"
 	"github.com/strongroom/strongroom/test/helpers/child"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // sshHost is a real sshd on the loopback. Its configuration, its keys and what PAM does for it are in a folder of the test's own.
@@ -66,11 +68,7 @@ func newSSHHost(t *testing.T, addr string) *sshHost {
 			t.Fatal(err)
 		}
 	}
-	_, port, err := net.SplitHostPort(freeAddr(t))
-	if err != nil {
-		t.Fatal(err)
-	}
-	h := &sshHost{t: t, dir: t.TempDir(), port: port}
+	h := &sshHost{t: t, dir: t.TempDir(), port: strconv.Itoa(freeport.Port(t))}
 	h.log = filepath.Join(h.dir, "log")
 	own, err := os.Executable()
 	if err != nil {
@@ -138,7 +136,7 @@ LogLevel VERBOSE
 			h.t.Logf("sshd's log (%v):\n%s", err, log)
 		}
 	})
-	eventually(h.t, 20*time.Second, func() error {
+	poll.Within(h.t, poll.Timeout, func() error {
 		conn, err := net.Dial("tcp", "127.0.0.1:"+h.port)
 		if err != nil {
 			return err

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // write sends body to secret/path of a node, without any retry of the client's.
@@ -77,7 +78,7 @@ func TestSIGTERMOfTheLeaderLosesNoRequest(t *testing.T) {
 	more := func() {
 		t.Helper()
 		from := written.Load()
-		eventually(t, 10*time.Second, func() error {
+		poll.Within(t, poll.Timeout, func() error {
 			if now := written.Load(); now < from+50 {
 				return fmt.Errorf("only %d writes", now-from)
 			}
@@ -88,7 +89,7 @@ func TestSIGTERMOfTheLeaderLosesNoRequest(t *testing.T) {
 	ended := make(chan error, 1)
 	begun := time.Now()
 	go func() { ended <- leader.Terminate() }()
-	eventually(t, 5*time.Second, func() error { // another leads while the old one still has a request to answer
+	poll.Within(t, 5*time.Second, func() error { // another leads while the old one still has a request to answer
 		next, err := c.Leader(t.Context())
 		if err == nil && next == leader {
 			err = fmt.Errorf("%s still leads", leader.Name)

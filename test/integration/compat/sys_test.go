@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // What the Go client's Sys() asks of a running cluster of three, through a standby.
@@ -64,7 +64,7 @@ func TestGoClientSysOnACluster(t *testing.T) {
 	if err := sys.StepDown(); err != nil {
 		t.Errorf("step-down: %v", err)
 	}
-	eventually(t, 20*time.Second, func() error {
+	poll.Within(t, poll.Timeout, func() error {
 		next, err := c.Leader(t.Context())
 		if err == nil && next == leader {
 			err = fmt.Errorf("%s still leads", leader.Name)

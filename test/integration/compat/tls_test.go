@@ -21,6 +21,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // writePair writes a self-signed certificate for 127.0.0.1, with a serial number to know it by, and its key to dir.
@@ -53,7 +56,7 @@ func served(addr string) (int64, error) {
 
 // A listener with TLS, whose certificate is renewed under it: SIGHUP serves the new one, and a look at the files soon; a broken pair leaves the old.
 func TestTLSReload(t *testing.T) {
-	dir, addr := t.TempDir(), freeAddr(t)
+	dir, addr := t.TempDir(), freeport.Addr(t)
 	writePair(t, dir, 1)
 	config := filepath.Join(dir, "strongroom.hcl")
 	text := fmt.Sprintf("disable_mlock = true\nstorage \"inmem\" {}\nlistener \"tcp\" {\n  address = %q\n  tls_cert_file = %q\n  tls_key_file = %q\n}\n",
@@ -64,7 +67,7 @@ func TestTLSReload(t *testing.T) {
 	s := start(t, "https://"+addr, "-config="+config)
 	shows := func(serial int64) {
 		t.Helper()
-		eventually(t, 20*time.Second, func() error {
+		poll.Within(t, poll.Timeout, func() error {
 			got, err := served(addr)
 			if err == nil && got != serial {
 				err = fmt.Errorf("certificate %d is served, want %d", got, serial)

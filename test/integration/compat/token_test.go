@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // withPolicy is a client whose token has policy "test" with these rules.
@@ -118,7 +120,7 @@ func TestGoClientLifetimeWatcher(t *testing.T) {
 	if lived := time.Since(begin); renewals < 2 || lived < 2*time.Second {
 		t.Errorf("%d renewals in %s: the token was not kept alive", renewals, lived)
 	}
-	eventually(t, 10*time.Second, func() error {
+	poll.Within(t, 10*time.Second, func() error {
 		if _, err := self.Auth().Token().LookupSelf(); err == nil {
 			return errors.New("the token outlives its explicit_max_ttl")
 		}

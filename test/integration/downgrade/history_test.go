@@ -4,13 +4,14 @@ package downgrade_test
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/former"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A member of the previous release keeps no history. The report says so, and still has its replication lag.
@@ -29,7 +30,7 @@ func TestHistoryNamesAnOldMember(t *testing.T) {
 	hasData := func(values []*uint64) bool {
 		return slices.ContainsFunc(values, func(v *uint64) bool { return v != nil })
 	}
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(500 * time.Millisecond) {
+	poll.Within(t, poll.Timeout, func() error {
 		cmd := c.Vault(t.Context(), c.Nodes[0], "read", "-format=json", "sys/metrics/history")
 		cmd.Env = append(cmd.Env, "VAULT_TOKEN="+c.Keys.Root)
 		out, err := cmd.CombinedOutput()
@@ -39,10 +40,8 @@ func TestHistoryNamesAnOldMember(t *testing.T) {
 		}
 		n := resp.Data.Nodes[1]
 		if n.State == history.Unsupported && hasData(n.Lag) && !hasData(n.Requests) {
-			return
+			return nil
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("the old member is %s; has lag: %v; has requests: %v", n.State, hasData(n.Lag), hasData(n.Requests))
-		}
-	}
+		return fmt.Errorf("the old member is %s; has lag: %v; has requests: %v", n.State, hasData(n.Lag), hasData(n.Requests))
+	})
 }

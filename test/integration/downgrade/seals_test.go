@@ -8,10 +8,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/former"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A member of the previous release could not read several seals, so the change waits for its upgrade.
@@ -39,15 +39,14 @@ func TestChangeOfSealsWaitsForAnOldMember(t *testing.T) {
 	if err := syscall.Kill(n.PID(), syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) {
+	poll.Until(t, "the reload", func() bool {
 		cmd := c.Vault(t.Context(), n, "operator", "seals", "apply", "-init")
 		cmd.Env = append(cmd.Env, "VAULT_TOKEN="+c.Keys.Root)
 		out, err := cmd.CombinedOutput()
-		if err != nil && strings.Contains(string(out), `Node "vault-1" runs an older release`) {
-			return
-		}
-		if !strings.Contains(string(out), "Nothing to apply") || time.Now().After(deadline) { // until the reload
+		refused := err != nil && strings.Contains(string(out), `"vault-1"`) && strings.Contains(string(out), "older release")
+		if !refused && !strings.Contains(string(out), "Nothing to apply") {
 			t.Fatalf("%v: %s", err, out)
 		}
-	}
+		return refused
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -53,11 +54,11 @@ func (p *pods) connectBucket(t *testing.T, s3 s3test.Access) {
 func (p *pods) awaitBucket(t *testing.T) {
 	t.Helper()
 	for name := range p.servers(t, "vault") {
-		eventually(t, 2*time.Minute, func() string {
+		poll.Within(t, poll.Timeout, func() error {
 			if out, err := p.inPod(t, "vault", name, "timeout", "5", "wget", "-q", "-O", "/dev/null", bucketEndpoint); err != nil && !strings.Contains(out, " HTTP/1.1 4") {
-				return fmt.Sprintf("%s does not reach the bucket: %v\n%s", name, err, out)
+				return fmt.Errorf("%s does not reach the bucket: %v\n%s", name, err, out)
 			}
-			return ""
+			return nil
 		})
 	}
 }
@@ -66,14 +67,14 @@ func (p *pods) awaitBucket(t *testing.T) {
 func (p *pods) awaitBackup(t *testing.T, token, schedule string) {
 	t.Helper()
 	client := p.client(t, "vault-0", token)
-	eventually(t, 3*time.Minute, func() string {
+	poll.Within(t, 3*time.Minute, func() error {
 		status, err := client.Logical().ReadWithContext(t.Context(), "sys/storage/raft/snapshot-auto/status/"+schedule)
 		if err != nil || status == nil {
-			return fmt.Sprint("the schedule has no status: ", err)
+			return fmt.Errorf("the schedule has no status: %v", err)
 		}
 		if fmt.Sprint(status.Data["behind_seconds"]) != "0" || status.Data["last_snapshot_url"] == "" {
-			return fmt.Sprint("the bucket is behind: ", status.Data)
+			return fmt.Errorf("the bucket is behind: %v", status.Data)
 		}
-		return ""
+		return nil
 	})
 }

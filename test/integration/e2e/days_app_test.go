@@ -3,10 +3,13 @@
 package e2e_test
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // appPod gets the value that Secrets follow in every other way too: from an agent beside it, from a volume, and from the Secrets Store CSI driver.
@@ -100,11 +103,11 @@ for try in $(seq 50); do
   sleep 0.2
 done
 echo "$wrong"; exit 1`
-	eventually(t, 2*soonPods, func() string {
+	poll.Within(t, 2*soonPods, func() error {
 		if got, err := p.inPod(t, namespace, name, append([]string{"sh", "-c", look, "sh", want}, files...)...); err != nil {
-			return fmt.Sprintf("in pod %s%s (%v), want %q", name, strings.TrimRight(got, "\n"), err, want)
+			return fmt.Errorf("in pod %s%s (%v), want %q", name, strings.TrimRight(got, "\n"), err, want)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -116,11 +119,11 @@ func rightLost(t *testing.T, d *days) {
 	d.vault(t, leader, "write", "days/follow", "value=hidden")
 	complains := func(about string, said func() string) {
 		t.Helper()
-		eventually(t, soonPods, func() string {
+		poll.Within(t, soonPods, func() error {
 			if said := said(); !strings.Contains(said, "permission denied") {
-				return about + " tells of no right that is missing: " + said
+				return errors.New(about + " tells of no right that is missing: " + said)
 			}
-			return ""
+			return nil
 		})
 	}
 	events := func(reason string) func() string {
@@ -145,10 +148,10 @@ func (d *days) may(t *testing.T, leader, capability string) {
 // agentRestarted ends the agent beside the application. The next one goes on with its token.
 func agentRestarted(t *testing.T, d *days) {
 	d.kubectl(t, "exec", appPod, "-n", daysSpace, "-c", "vault-agent", "--", "kill", "1")
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		if said := d.log(t, daysSpace, appPod, "vault-agent"); !strings.Contains(said, "reusing the cached token") {
-			return "the next agent says " + said
+			return errors.New("the next agent says " + said)
 		}
-		return ""
+		return nil
 	})
 }

@@ -3,9 +3,12 @@
 package e2e_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // injectedSpace has pods with the injector's annotations.
@@ -68,11 +71,11 @@ spec:
 // awaitReloadingLog waits until the pod reloading has printed want.
 func awaitReloadingLog(t *testing.T, p *pods, want string) {
 	t.Helper()
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		if got := p.kubectl(t, "logs", "reloading", "-c", "app", "-n", injectedSpace); !strings.Contains(got, want) {
-			return fmt.Sprintf("the pod printed %q, want %q", got, want)
+			return fmt.Errorf("the pod printed %q, want %q", got, want)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -103,21 +106,21 @@ func podsInjected(t *testing.T, p *pods, server string) {
 	awaitReloadingLog(t, p, p.kubectl(t, "get", "pod/reloading", "-n", injectedSpace, "-o=jsonpath={.metadata.namespace} {.status.podIP} {.status.hostIP}"))
 	p.vault(t, server, "kv", "put", "kv-injected/app", "word=second")
 	awaitReloadingLog(t, p, `"word":"second"`)
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		if got, err := p.inPod(t, injectedSpace, "job/stays", "cat", "/vault/secrets/word"); err != nil || !strings.HasSuffix(got, "second") {
-			return "after a change the file has " + got
+			return errors.New("after a change the file has " + got)
 		}
-		return ""
+		return nil
 	})
 	if log := p.kubectl(t, "logs", "job/once", "-c", "vault-agent", "-n", injectedSpace); !strings.Contains(log, "Success! Revoked the token") {
 		t.Errorf("the Job's agent did not revoke its token:\n%s", log)
 	}
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		said := p.events(t, injectedSpace, "reason=Unhealthy")
 		if !strings.Contains(said, "/vault/secrets/word does not exist yet.") || !strings.Contains(said, `invalid role name "nobody"`) {
-			return "a pod that cannot log in has the events " + said
+			return errors.New("a pod that cannot log in has the events " + said)
 		}
-		return ""
+		return nil
 	})
 	p.kubectl(t, "delete", "namespace", injectedSpace, "--wait=false")
 }

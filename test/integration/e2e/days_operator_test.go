@@ -4,8 +4,11 @@ package e2e_test
 
 import (
 	"encoding/json"
+	"errors"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // helmTests runs what the charts bring for `helm test`.
@@ -24,11 +27,11 @@ func operatorRemoved(t *testing.T, d *days) {
 	// A login whose answer was lost, as when the leader's node was, lives until its time is over: begin without.
 	d.vault(t, d.leader(t).Metadata.Name, "lease", "revoke", "-prefix", "auth/kubernetes/login")
 	d.pipe(t, followers(2, more), "create", "-f", "-")
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		if d.logins(t, "days") == 0 {
-			return "the operator has no login"
+			return errors.New("the operator has no login")
 		}
-		return ""
+		return nil
 	})
 	d.helm(t, "uninstall", "vault-secrets-operator", "-n", "vault-secrets-operator")
 	d.kubectl(t, "wait", "--for=delete", "pod", "-l", "app.kubernetes.io/name=vault-secrets-operator", "-n", "vault-secrets-operator", "--timeout=60s")

@@ -3,6 +3,7 @@
 package e2e_test
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -12,6 +13,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // forward leads a port of this machine to 8200 of something in the cluster until
@@ -30,6 +33,7 @@ func (p *pods) client(t *testing.T, server, token string) *api.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
+	client.ClearNamespace()
 	client.SetToken(token)
 	return client
 }
@@ -87,14 +91,17 @@ func sealedBehindService(t *testing.T, d *days) {
 func leaderNodeLost(t *testing.T, d *days) {
 	works := strings.TrimSpace(d.kubectl(t, "get", "pod", appPod, "-n", daysSpace, "-o", "jsonpath={.spec.nodeName}"))
 	lost := d.leader(t)
-	for lost.Spec.NodeName != works {
+	for attempt := 0; lost.Spec.NodeName != works; attempt++ {
+		if attempt == 30 {
+			t.Fatalf("no server on %s became the leader after %d step-downs", works, attempt)
+		}
 		d.vault(t, lost.Metadata.Name, "operator", "step-down")
-		eventually(t, soonPods, func() string {
+		poll.Within(t, soonPods, func() error {
 			if now := d.leader(t); now.Metadata.Name != lost.Metadata.Name {
 				lost = now
-				return ""
+				return nil
 			}
-			return lost.Metadata.Name + " does not step down"
+			return errors.New(lost.Metadata.Name + " does not step down")
 		})
 	}
 	began := time.Now()
@@ -102,13 +109,13 @@ func leaderNodeLost(t *testing.T, d *days) {
 		t.Fatal(err)
 	}
 	var leader pod
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		for _, leader = range d.servers(t, "vault") {
 			if leader.active() && leader.Metadata.Name != lost.Metadata.Name {
-				return ""
+				return nil
 			}
 		}
-		return "nobody takes over"
+		return errors.New("nobody takes over")
 	})
 	d.onlyActive(t, leader)
 	t.Logf("vault-active leads to the next leader %v after the power cut began", time.Since(began).Round(100*time.Millisecond))
@@ -155,11 +162,11 @@ func (d *days) peers(t *testing.T) (voters []string) {
 
 func (d *days) votersBecome(t *testing.T, want ...string) {
 	t.Helper()
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		if got := d.peers(t); !slices.Equal(got, want) {
-			return fmt.Sprintf("the voters are %v, want %v", got, want)
+			return fmt.Errorf("the voters are %v, want %v", got, want)
 		}
-		return ""
+		return nil
 	})
 }
 

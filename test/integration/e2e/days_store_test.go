@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/driver"
 	"github.com/strongroom/strongroom/internal/csi/socket"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // storeClass is a SecretProviderClass as people have it for Vault. The driver also makes a Secret of what it mounts.
@@ -129,10 +130,10 @@ func (p *pods) stored(t *testing.T, server string) {
 	t.Helper()
 	p.kubectl(t, "wait", "--for=condition=Ready", "pod/stores", "-n", volumesSpace, "--timeout=60s")
 	p.mounted(t, server, "rotated", "stores")
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		if got := p.secret(t, volumesSpace, "stored"); len(got) != 1 || got["WORD"] != "rotated" {
-			return fmt.Sprintf("the Secret has %v", got)
+			return fmt.Errorf("the Secret has %v", got)
 		}
-		return ""
+		return nil
 	})
 }

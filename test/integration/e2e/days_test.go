@@ -4,6 +4,7 @@ package e2e_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -12,6 +13,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // day is something that happens to a cluster. After each the same must hold: see
@@ -182,7 +185,7 @@ func (d *days) begin(t *testing.T) {
 // leader is the active server's pod, by its label.
 func (d *days) leader(t *testing.T) (active pod) {
 	t.Helper()
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		var all []pod
 		servers := d.servers(t, "vault")
 		for _, one := range servers {
@@ -191,10 +194,10 @@ func (d *days) leader(t *testing.T) (active pod) {
 			}
 		}
 		if len(all) != 1 {
-			return fmt.Sprintf("%d pods are labelled active: %+v", len(all), servers)
+			return fmt.Errorf("%d pods are labelled active: %+v", len(all), servers)
 		}
 		active = all[0]
-		return ""
+		return nil
 	})
 	return active
 }
@@ -226,14 +229,14 @@ func (d *days) unseal(t *testing.T, name string) {
 // sealed waits until a server says, by itself and by its label, that it is sealed.
 func (d *days) sealed(t *testing.T, name string) {
 	t.Helper()
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		if status, err := d.status(t, name); err != nil || !status.Sealed {
-			return fmt.Sprintf("%s is not sealed: %+v, %v", name, status, err)
+			return fmt.Errorf("%s is not sealed: %+v, %v", name, status, err)
 		}
 		if one := d.servers(t, "vault")[name]; !one.sealed() {
-			return fmt.Sprintf("the labels of %s are %v", name, one.Metadata.Labels)
+			return fmt.Errorf("the labels of %s are %v", name, one.Metadata.Labels)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -263,15 +266,15 @@ func (d *days) caughtUp(t *testing.T, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		has, err := d.status(t, name)
 		if err != nil || has.Sealed || has.Applied < leads.Committed {
-			return fmt.Sprintf("%s is at %+v (%v), the leader was at %+v", name, has, err, leads)
+			return fmt.Errorf("%s is at %+v (%v), the leader was at %+v", name, has, err, leads)
 		}
 		if one := d.servers(t, "vault")[name]; one.sealed() || !one.ready() {
-			return fmt.Sprintf("%s is not ready: %v, %+v", name, one.Metadata.Labels, one.Status)
+			return fmt.Errorf("%s is not ready: %v, %+v", name, one.Metadata.Labels, one.Status)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -309,7 +312,7 @@ func (d *days) whole(t *testing.T) {
 // onlyActive waits until the Service vault-active leads to this pod and no other.
 func (d *days) onlyActive(t *testing.T, leader pod) {
 	t.Helper()
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		var list struct {
 			Items []struct {
 				Endpoints []struct {
@@ -328,9 +331,9 @@ func (d *days) onlyActive(t *testing.T, leader pod) {
 			}
 		}
 		if !slices.Equal(ready, []string{leader.Metadata.Name}) {
-			return fmt.Sprintf("vault-active leads to %q, the leader is %s", ready, leader.Metadata.Name)
+			return fmt.Errorf("vault-active leads to %q, the leader is %s", ready, leader.Metadata.Name)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -344,13 +347,13 @@ func (d *days) follows(t *testing.T, secrets int) {
 	}
 	for i := range secrets {
 		name := fmt.Sprintf("follow-%d", i+1)
-		eventually(t, soonPods, func() string {
+		poll.Within(t, soonPods, func() error {
 			var secret struct{ Data map[string][]byte }
 			answer, _ := d.ask(t, "/api/v1/namespaces/"+daysSpace+"/secrets/"+name)
 			if err := json.Unmarshal(answer, &secret); err != nil || string(secret.Data["value"]) != want {
-				return fmt.Sprintf("Secret %s holds %q (%v), want %s", name, secret.Data["value"], err, want)
+				return fmt.Errorf("Secret %s holds %q (%v), want %s", name, secret.Data["value"], err, want)
 			}
-			return ""
+			return nil
 		})
 	}
 }
@@ -380,7 +383,7 @@ func (d *days) tail(t *testing.T) string {
 func (d *days) progresses(t *testing.T) (failed []string) {
 	t.Helper()
 	news := 0
-	eventually(t, 90*time.Second, func() string {
+	poll.Within(t, 90*time.Second, func() error {
 		for _, line := range d.lines(t) {
 			if line[1] == "failed" {
 				failed = append(failed, line[0])
@@ -391,9 +394,9 @@ func (d *days) progresses(t *testing.T) (failed []string) {
 			news++
 		}
 		if news < 3 {
-			return "the writer does not get on"
+			return errors.New("the writer does not get on")
 		}
-		return ""
+		return nil
 	})
 	return failed
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/conda"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // tlsSpace has a second release, of servers that speak TLS and unseal each other.
@@ -30,12 +31,12 @@ func peersUnseal(t *testing.T, d *days) {
 		d.replaced(t, tlsSpace, name, "")
 	}
 	var out string
-	eventually(t, soonPods, func() (problem string) {
+	poll.Within(t, soonPods, func() error {
 		var err error
 		if out, err = d.inPod(t, tlsSpace, names[0], "vault", "operator", "init"); err != nil {
-			return fmt.Sprintf("initialize: %v\n%s", err, out)
+			return fmt.Errorf("initialize: %v\n%s", err, out)
 		}
-		return ""
+		return nil
 	})
 	for _, name := range names {
 		for _, m := range regexp.MustCompile(`(?m)^Unseal Key [123]: (\S+)$`).FindAllStringSubmatch(out, -1) {
@@ -119,20 +120,20 @@ func rollWithQuorum(t *testing.T, d *days, helm string) {
 // allReady waits until all servers of the second release are unsealed and ready, and one of them active.
 func (d *days) allReady(t *testing.T, names []string) {
 	t.Helper()
-	eventually(t, 2*soonPods, func() string {
+	poll.Within(t, 2*soonPods, func() error {
 		active := 0
 		servers := d.servers(t, tlsSpace)
 		for _, name := range names {
 			if one := servers[name]; one.sealed() || !one.ready() {
-				return fmt.Sprintf("%s is not ready: %v", name, one.Metadata.Labels)
+				return fmt.Errorf("%s is not ready: %v", name, one.Metadata.Labels)
 			} else if one.active() {
 				active++
 			}
 		}
 		if active != 1 {
-			return fmt.Sprintf("%d servers are active", active)
+			return fmt.Errorf("%d servers are active", active)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -160,15 +161,15 @@ func certificateRenewed(t *testing.T, d *days) {
 	d.kubectl(t, "wait", "--for=condition=Complete", "job/renew", "-n", tlsSpace, "--timeout=60s")
 	began := time.Now()
 	var renewed []string
-	eventually(t, 3*time.Minute, func() string {
+	poll.Within(t, 3*time.Minute, func() error {
 		renewed = nil
 		for _, address := range addresses {
 			renewed = append(renewed, shown(address))
 		}
 		if slices.Contains(renewed, old) || len(slices.Compact(slices.Sorted(slices.Values(renewed)))) != 1 {
-			return fmt.Sprintf("the servers show %v, the old one was %s", renewed, old)
+			return fmt.Errorf("the servers show %v, the old one was %s", renewed, old)
 		}
-		return ""
+		return nil
 	})
 	t.Logf("all servers show the new certificate after %v", time.Since(began).Round(time.Second))
 	for name, one := range d.servers(t, tlsSpace) {

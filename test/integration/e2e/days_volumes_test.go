@@ -3,10 +3,13 @@
 package e2e_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const (
@@ -65,12 +68,12 @@ func podsMount(t *testing.T, p *pods, server string) {
 	if p.cluster != nil {
 		p.stored(t, server)
 	}
-	eventually(t, soonPods, func() string {
+	poll.Within(t, soonPods, func() error {
 		said := p.events(t, volumesSpace, "reason=FailedMount,involvedObject.name=waits")
 		if !strings.Contains(said, `role nobody: login failed: invalid role name "nobody"`) {
-			return "a pod that cannot log in has the events " + said
+			return errors.New("a pod that cannot log in has the events " + said)
 		}
-		return ""
+		return nil
 	})
 	p.kubectl(t, "delete", "pod", "-n", driverSpace, "--all")
 	p.kubectl(t, "rollout", "status", "daemonset/csi-vault-csi-driver", "-n", driverSpace, "--timeout=60s")

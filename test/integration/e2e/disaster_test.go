@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/markdown"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -126,11 +127,11 @@ func (g *guide) follow(t *testing.T, section string, expected []expectation) {
 
 // awaitRestored waits until all pods run, and the first has the snapshot.
 func awaitRestored(t *testing.T, g *guide) {
-	eventually(t, 3*time.Minute, func() string {
+	poll.Within(t, 3*time.Minute, func() error {
 		if out, err := g.pods.inPod(t, "vault", "vault-0", "vault", "status", "-format=json"); !strings.Contains(out, `"initialized": true`) {
-			return fmt.Sprintf("vault-0 has restored nothing: %v\n%s", err, out)
+			return fmt.Errorf("vault-0 has restored nothing: %v\n%s", err, out)
 		}
-		return ""
+		return nil
 	})
 }
 

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // expectation is what a block of the guide must print. The guide's own `text`
@@ -167,11 +169,11 @@ func sealFirst(t *testing.T, g *guide) {
 	uid := g.pods.servers(t, "vault")["vault-0"].Metadata.UID
 	g.pods.kubectl(t, "delete", "pod", "vault-0", "-n", "vault", "--wait=false")
 	g.pods.replaced(t, "vault", "vault-0", uid)
-	eventually(t, time.Minute, func() string {
+	poll.Within(t, time.Minute, func() error {
 		if out, err := g.pods.inPod(t, "vault", "vault-0", "vault", "status"); !strings.Contains(out, "Sealed                  true") {
-			return fmt.Sprintf("vault-0 is not sealed: %v\n%s", err, out)
+			return fmt.Errorf("vault-0 is not sealed: %v\n%s", err, out)
 		}
-		return ""
+		return nil
 	})
 }
 

@@ -4,6 +4,7 @@ package e2e_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/markdown"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -52,7 +54,7 @@ func TestGitOps(t *testing.T) {
 	}
 	p.callServer(t, "", http.MethodPost, "auth/userpass/login/admin", `{"password": "`+password+`"}`, &login)
 	p.callServer(t, login.Auth.Token, http.MethodPost, "auth/kubernetes/role/argocd", `{"policies": "platform"}`, nil)
-	eventually(t, 3*time.Minute, func() string { // the operator checks once a minute, unless it is asked to
+	poll.Within(t, 3*time.Minute, func() error { // the operator checks once a minute, unless it is asked to
 		p.kubectl(t, "annotate", "--overwrite", "vaultauthrole/argocd", "-n", "vault", "secrets.hashicorp.com/sync-now=1")
 		var role struct {
 			Data struct {
@@ -61,9 +63,9 @@ func TestGitOps(t *testing.T) {
 		}
 		p.callServer(t, login.Auth.Token, http.MethodGet, "auth/kubernetes/role/argocd", "", &role)
 		if got := strings.Join(role.Data.Policies, ","); got != "argocd-secrets-reader" {
-			return "the role argocd has the policies " + got
+			return errors.New("the role argocd has the policies " + got)
 		}
-		return ""
+		return nil
 	})
 
 	p.kubectl(t, "patch", "secret", "longhorn-r2", "-n", "vault", "-p", `{"stringData": {"AWS_ACCESS_KEY_ID": "rotated"}}`)
@@ -116,13 +118,13 @@ func testSelfRestore(t *testing.T, p *pods, token string) {
 
 func (p *pods) awaitBucketKey(t *testing.T, want string) {
 	t.Helper()
-	eventually(t, 2*time.Minute, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		var secret struct{ Data map[string][]byte }
 		p.object(t, "/api/v1/namespaces/longhorn-system/secrets/r2-longhorn-secret", &secret)
 		if got := string(secret.Data["AWS_ACCESS_KEY_ID"]); got != want || len(secret.Data) != 3 {
-			return "the Secret does not have three keys with the ID " + want + ", but the ID " + got
+			return errors.New("the Secret does not have three keys with the ID " + want + ", but the ID " + got)
 		}
-		return ""
+		return nil
 	})
 }
 

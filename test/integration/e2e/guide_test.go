@@ -3,6 +3,8 @@
 package e2e_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/markdown"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/terminal"
 )
 
@@ -112,18 +115,20 @@ func (g *guide) run(t *testing.T, b *markdown.Block, e expectation) {
 	}
 	text := g.substitute(t, b)
 	var output, wrong string
-	for deadline := time.Now().Add(30 * time.Second); ; time.Sleep(500 * time.Millisecond) {
-		out, err := g.types(t, text, e.meanwhile)
-		output, wrong = out, ""
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	_ = poll.Wait(ctx, func(context.Context) (err error) { // wrong has the last failure
+		output, err = g.types(t, text, e.meanwhile)
 		if err != nil && !(e.sealed && strings.Contains(err.Error(), "[exit 2: ")) {
 			wrong = err.Error()
 		} else {
 			wrong = differs(output, b, e)
 		}
-		if wrong == "" || !onlyLooks(b) || time.Now().After(deadline) {
-			break
+		if wrong == "" || !onlyLooks(b) {
+			return nil
 		}
-	}
+		return errors.New(wrong)
+	})
 	if wrong != "" {
 		t.Errorf("%s: %s\n--- typed\n%s--- printed\n%s", where, wrong, text, output)
 		return

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -15,6 +16,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // kube asks a Kubernetes as its administrator.
@@ -104,8 +107,7 @@ func (k kube) pipe(t *testing.T, input string, args ...string) string {
 // condition waits until a VaultSecret has a status, and returns its message.
 func (k kube) condition(t *testing.T, namespace, name, status string, within time.Duration) (message string) {
 	t.Helper()
-	deadline := time.Now().Add(within)
-	for {
+	poll.Within(t, within, func() error {
 		var vs struct {
 			Status struct {
 				Status     string `json:"status"`
@@ -118,14 +120,12 @@ func (k kube) condition(t *testing.T, namespace, name, status string, within tim
 		if len(vs.Status.Conditions) > 0 {
 			message = vs.Status.Conditions[0].Message
 		}
-		if vs.Status.Status == status {
-			return message
+		if vs.Status.Status != status {
+			return fmt.Errorf("VaultSecret %s/%s is %q (%s), want %s", namespace, name, vs.Status.Status, message, status)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("after %s VaultSecret %s/%s is %q (%s), want %s", within, namespace, name, vs.Status.Status, message, status)
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
+		return nil
+	})
+	return message
 }
 
 // secret is what a Secret holds.
@@ -165,13 +165,10 @@ func (k kube) log(t *testing.T, namespace, pod, container string) string {
 // comes a moment after the status.
 func (k kube) described(t *testing.T, namespace, name, event string) {
 	t.Helper()
-	for deadline := time.Now().Add(soon); ; time.Sleep(100 * time.Millisecond) {
-		text := k.kubectl(t, "describe", "vaultsecret", name, "-n", namespace)
-		if strings.Contains(text, event) {
-			return
+	poll.Within(t, soon, func() error {
+		if text := k.kubectl(t, "describe", "vaultsecret", name, "-n", namespace); !strings.Contains(text, event) {
+			return fmt.Errorf("kubectl describe shows no event %q:\n%s", event, text)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("kubectl describe shows no event %q:\n%s", event, text)
-		}
-	}
+		return nil
+	})
 }

@@ -3,6 +3,8 @@
 package e2e_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -17,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/markdown"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/terminal"
 )
 
@@ -213,8 +216,9 @@ func (o *operations) run(t *testing.T, path string, b *markdown.Block, e seen) {
 		again = again && looks.MatchString(c)
 	}
 	var output, wrong string
-	for deadline := time.Now().Add(15 * time.Second); ; time.Sleep(200 * time.Millisecond) {
-		var err error
+	ctx, cancel := context.WithTimeout(t.Context(), 15*time.Second)
+	defer cancel()
+	_ = poll.Wait(ctx, func(context.Context) (err error) { // wrong has the last failure
 		output, err = o.terminal.Type(t.Context(), text)
 		for i := len(o.pairs) - 2; i >= 0; i -= 2 { // as the reader sees it
 			if strings.Contains(o.pairs[i], "example.com") || strings.HasPrefix(o.pairs[i], "/var") {
@@ -224,10 +228,11 @@ func (o *operations) run(t *testing.T, path string, b *markdown.Block, e seen) {
 		if wrong = differs(output, b, expectation{prints: e.prints}); err != nil {
 			wrong = err.Error()
 		}
-		if wrong == "" || !again || time.Now().After(deadline) {
-			break
+		if wrong == "" || !again {
+			return nil
 		}
-	}
+		return errors.New(wrong)
+	})
 	t.Logf("%s:%d\n%s", path, b.Line, output)
 	if wrong != "" {
 		t.Errorf("%s:%d: %s\n--- typed\n%s", path, b.Line, wrong, text)

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // foreignKubeconfig names the variable that has the suite use another cluster
@@ -219,20 +220,6 @@ func (p *pods) servers(t *testing.T, namespace string) map[string]pod {
 	return found
 }
 
-// eventually calls check until it has nothing to complain of.
-func eventually(t *testing.T, within time.Duration, check func() (problem string)) {
-	t.Helper()
-	for deadline := time.Now().Add(within); ; time.Sleep(250 * time.Millisecond) {
-		problem := check()
-		if problem == "" {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("after %s: %s", within, problem)
-		}
-	}
-}
-
 // inPod runs a command in the container of a pod.
 func (p *pods) inPod(t *testing.T, namespace, name string, command ...string) (output string, err error) {
 	t.Helper()
@@ -253,11 +240,11 @@ func (p *pods) vault(t *testing.T, name string, args ...string) string {
 // replaced waits until a pod of this name runs that is not the one with that UID.
 func (p *pods) replaced(t *testing.T, namespace, name, uid string) {
 	t.Helper()
-	eventually(t, 90*time.Second, func() string {
+	poll.Within(t, 90*time.Second, func() error {
 		one, ok := p.servers(t, namespace)[name]
 		if !ok || one.Metadata.UID == uid || one.Status.Phase != "Running" {
-			return fmt.Sprintf("%s has not come back: %+v", name, one.Status)
+			return fmt.Errorf("%s has not come back: %+v", name, one.Status)
 		}
-		return ""
+		return nil
 	})
 }

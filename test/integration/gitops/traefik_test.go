@@ -20,6 +20,8 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/conda"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const publicName = "vault.example.com"
@@ -91,18 +93,10 @@ func startTraefik(t *testing.T, k kube, binary, certDir string) *http.Client {
 	args := []string{"--global.checkNewVersion=false", "--global.sendAnonymousUsage=false", "--providers.providersThrottleDuration=100ms",
 		"--providers.kubernetesIngress", "--providers.kubernetesCRD"}
 	addresses := map[string]string{}
-	var listeners []net.Listener
 	for port, entryPoint := range map[string]string{"80": "web", "443": "websecure"} {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		listeners = append(listeners, listener)
-		addresses[publicName+":"+port] = listener.Addr().String()
-		args = append(args, "--entryPoints."+entryPoint+".address="+listener.Addr().String())
-	}
-	for _, listener := range listeners {
-		listener.Close()
+		address := freeport.Addr(t)
+		addresses[publicName+":"+port] = address
+		args = append(args, "--entryPoints."+entryPoint+".address="+address)
 	}
 	cmd := exec.CommandContext(t.Context(), binary, args...)
 	cmd.Env = []string{"HOME=" + t.TempDir(), "KUBECONFIG=" + k.Kubeconfig}
@@ -125,19 +119,16 @@ func startTraefik(t *testing.T, k kube, binary, certDir string) *http.Client {
 // awaitResponse polls until Traefik has loaded a change.
 func awaitResponse(t *testing.T, client *http.Client, address string, status int, text string) {
 	t.Helper()
-	var last string
-	for deadline := time.Now().Add(2 * time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) {
+	poll.Within(t, poll.Timeout, func() error {
 		response, err := client.Get(address)
 		if err != nil {
-			last = err.Error()
-			continue
+			return err
 		}
+		defer response.Body.Close()
 		body, err := io.ReadAll(response.Body)
-		response.Body.Close()
-		if err == nil && response.StatusCode == status && strings.Contains(string(body), text) {
-			return
+		if err == nil && (response.StatusCode != status || !strings.Contains(string(body), text)) {
+			return fmt.Errorf("GET %s: %s %s; want %d with %s", address, response.Status, body, status, text)
 		}
-		last = response.Status + " " + string(body)
-	}
-	t.Fatalf("GET %s: %s; want %d with %s", address, last, status, text)
+		return err
+	})
 }

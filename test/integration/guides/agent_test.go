@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const agentGuideAppRoleSection = "Create an AppRole for the agent"
@@ -17,19 +19,19 @@ func agentGuideSetup(t *testing.T, s *session) {
 	engineScript(t, s, "/usr/local/bin/systemctl", `echo "$@" >> /run/systemctl.log`)
 	engineScript(t, s, "/usr/local/bin/app", agentGuideApp)
 	s.before["Reload the configuration"] = func() {
-		engineAwait(t, "the service is reloaded once for each value", func() bool {
+		poll.Until(t, "the service is reloaded once for each value", func() bool {
 			log, _ := os.ReadFile("/run/systemctl.log")
 			return string(log) == "reload app\nreload app\n"
 		})
 		s.run(t, "test ! -e /etc/agent/secret-id")
 	}
 	s.before["Stop the agent"] = func() {
-		engineAwait(t, "the agent reloads", func() bool {
+		poll.Until(t, "the agent reloads", func() bool {
 			return strings.Contains(readFile(t, "/run/job1.log"), "reloaded the configuration")
 		})
 	}
 	s.before["Write the files once"] = func() {
-		engineAwait(t, "the agent exits", func() bool { _, err := os.Stat("/run/job1.exited"); return err == nil })
+		poll.Until(t, "the agent exits", func() bool { _, err := os.Stat("/run/job1.exited"); return err == nil })
 		check(t, os.Remove("/run/app/secrets.env"))
 	}
 	s.before["Secrets as environment variables"] = func() { s.run(t, "grep -x password=second /run/app/secrets.env") }
@@ -48,7 +50,7 @@ func runGuideSetup(t *testing.T, s *session) {
 	engineScript(t, s, "app", agentGuideApp)
 	t.Cleanup(func() {
 		agentGuideCheckApp(t, s, "s3cret")
-		engineAwait(t, "only the database guide's user remains", func() bool {
+		poll.Until(t, "only the database guide's user remains", func() bool {
 			return len(pg.Query(t, "SELECT rolname FROM pg_roles WHERE rolname LIKE 'v-%'")) == 1
 		})
 	})

@@ -4,10 +4,12 @@ package guides_test
 
 import (
 	"context"
+	"fmt"
 	"regexp"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 func basicFixtures() map[string]fixture {
@@ -62,16 +64,13 @@ vault write -f -wrap-ttl=5m -field=wrapping_token auth/approle/role/shop/secret-
 func basicEvents(t *testing.T, s *session) {
 	// A subscriber prints nothing when it is ready, so write the secret until both subscribers have printed an event.
 	s.before["With a policy for events"] = func() {
-		const poll = "vault kv put secret/app password=example && grep kv-v2/data-write /run/job1.log && grep kv-v2/data-write /run/job2.log"
-		for deadline := time.Now().Add(retryTimeout); ; time.Sleep(200 * time.Millisecond) {
-			output, err := s.terminal.Type(t.Context(), poll)
-			if err == nil {
-				return
+		const command = "vault kv put secret/app password=example && grep kv-v2/data-write /run/job1.log && grep kv-v2/data-write /run/job2.log"
+		poll.Within(t, poll.Timeout, func() error {
+			if output, err := s.terminal.Type(t.Context(), command); err != nil {
+				return fmt.Errorf("a subscriber printed no event: %w\n%s", err, output)
 			}
-			if time.Now().After(deadline) {
-				t.Fatalf("a subscriber printed no event: %v\n%s", err, output)
-			}
-		}
+			return nil
+		})
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/mysqltest"
 	"github.com/strongroom/strongroom/test/helpers/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/redistest"
 )
 
@@ -35,7 +36,7 @@ func postgresGuideSetup(t *testing.T, s *session) {
 	pg := postgresGuideStart(t, s)
 	s.before["Revoke dynamic users"] = func() { check(t, pg.Login(engineCredentials(t, s, "v-"))) }
 	s.before["Rotate the password of an existing user"] = func() {
-		engineAwait(t, "the dynamic user is dropped", func() bool {
+		poll.Until(t, "the dynamic user is dropped", func() bool {
 			return len(pg.Query(t, "SELECT rolname FROM pg_roles WHERE rolname LIKE 'v-%'")) == 0
 		})
 		check(t, pg.Login("billing", "old-password"))

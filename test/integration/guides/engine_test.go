@@ -5,7 +5,6 @@ package guides_test
 import (
 	"regexp"
 	"testing"
-	"time"
 )
 
 func engineFixtures() map[string]fixture {
@@ -33,16 +32,6 @@ func engineCredentials(t *testing.T, s *session, prefix string) (username, passw
 	}
 	last := matches[len(matches)-1]
 	return last[2], last[1]
-}
-
-// engineAwait polls until done returns true.
-func engineAwait(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(retryTimeout); !done(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting until %s", what)
-		}
-	}
 }
 
 // engineScript installs a shell script. The shell writes it, because a file that this process wrote could still be open in a forked child.

@@ -4,6 +4,7 @@ package guides_test
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -17,6 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/markdown"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/terminal"
 )
 
@@ -153,7 +155,7 @@ func (s *session) runBlock(t *testing.T, b *markdown.Block) (output string, err 
 	case b.Has(markBackground):
 		text, retry = s.startJob(t, text, b.Marks[markBackground]), true
 	}
-	for deadline := time.Now().Add(retryTimeout); ; time.Sleep(200 * time.Millisecond) {
+	run := func(context.Context) (err error) {
 		output, err = s.terminal.Type(t.Context(), text)
 		if b.Has(markFails) {
 			err = expectFailure(b, err)
@@ -164,25 +166,31 @@ func (s *session) runBlock(t *testing.T, b *markdown.Block) (output string, err 
 		if err == nil && b.Output != nil && b.Has(markExact) {
 			err = matchExactOutput(output, b.Output.Text)
 		}
-		if err == nil || !retry || time.Now().After(deadline) {
-			return output, err
-		}
+		return err
 	}
+	ctx, cancel := context.WithTimeout(t.Context(), retryTimeout)
+	defer cancel()
+	if retry {
+		err = poll.Wait(ctx, run)
+	} else {
+		err = run(ctx)
+	}
+	return output, err
 }
 
 // startJob runs commands as if in a second terminal. It returns a command that prints their output,
 // and that succeeds if they are still running and have printed readyText.
-func (s *session) startJob(t *testing.T, commands, readyText string) (poll string) {
+func (s *session) startJob(t *testing.T, commands, readyText string) (check string) {
 	s.jobs++
 	job := fmt.Sprintf("/run/job%d", s.jobs)
 	writeFile(t, job+".sh", commands)
 	writeFile(t, job+".ready", readyText+"\n")
 	s.run(t, fmt.Sprintf("(bash -e %[1]s.sh </dev/null >%[1]s.log 2>&1; touch %[1]s.exited) & disown", job))
-	poll = fmt.Sprintf("cat %[1]s.log && test ! -e %[1]s.exited", job)
+	check = fmt.Sprintf("cat %[1]s.log && test ! -e %[1]s.exited", job)
 	if readyText == "" {
-		return "sleep 2; " + poll // The commands print no sign of life, so give them time to fail.
+		return "sleep 2; " + check // The commands print no sign of life, so give them time to fail.
 	}
-	return poll + fmt.Sprintf(" && grep -qFf %[1]s.ready %[1]s.log", job)
+	return check + fmt.Sprintf(" && grep -qFf %[1]s.ready %[1]s.log", job)
 }
 
 // expectFailure returns nil if the block's last line failed, and no line before it.

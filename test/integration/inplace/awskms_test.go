@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/mototest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata/volumes"
 )
 
@@ -60,9 +61,9 @@ func TestVaultUnderAWSKMS(t *testing.T) {
 		// The node starts while its key is disabled, says so, and opens once the key is back.
 		kms.Inject("", mototest.Error(400, "DisabledException", "disabled"))
 		s.start(n)
-		s.await("the log to name the fault", func() bool { return strings.Contains(n.Tail(), "Enable the key") })
+		poll.Until(s.t, "the log to name the fault", func() bool { return strings.Contains(n.Tail(), "Enable the key") })
 		kms.Inject("", nil)
-		s.await("the node to unseal", func() bool { return !s.status(n).Sealed })
+		poll.Until(s.t, "the node to unseal", func() bool { return !s.status(n).Sealed })
 		_, err := s.Leader(t.Context())
 		s.must(err)
 		s.hasSecrets(n, "early")
@@ -72,14 +73,14 @@ func TestVaultUnderAWSKMS(t *testing.T) {
 		moto.KMS(t, mototest.Region, "DeleteAlias", map[string]any{"AliasName": "alias/unseal"})
 		moto.KMS(t, mototest.Region, "CreateAlias", map[string]any{"AliasName": "alias/unseal", "TargetKeyId": mototest.KeyID(next)})
 		s.start(n)
-		s.await("the rewrap", func() bool {
+		poll.Until(s.t, "the rewrap", func() bool {
 			log, _ := os.ReadFile(n.Log())
 			return strings.Contains(string(log), "rewrapped the unseal key with the seal's newest key")
 		})
 		s.stop(n)
 		kms.Requests()
 		s.start(n)
-		s.await("the node to unseal", func() bool { return !s.status(n).Sealed })
+		poll.Until(s.t, "the node to unseal", func() bool { return !s.status(n).Sealed })
 		if first := kms.Requests()[0]; !first.Decrypts(next) {
 			t.Errorf("the node did not open with %s: %+v", next, first)
 		}

@@ -15,7 +15,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata/volumes"
@@ -154,16 +153,6 @@ func (s *site) status(n *cluster.Node) (status sealStatus) {
 	out, _ := s.command(n, "status -format=json").Output() // exits with 2 when sealed
 	s.must(json.Unmarshal(out, &status))
 	return status
-}
-
-// await polls until done.
-func (s *site) await(what string, done func() bool) {
-	s.t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			s.t.Fatalf("timed out waiting for %s", what)
-		}
-	}
 }
 
 // hasSecrets checks, with Vault's root token, that kv/ has exactly these secrets. Each has its name as its value.

@@ -16,6 +16,7 @@ import (
 
 	"filippo.io/age"
 
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata/volumes"
 )
 
@@ -111,7 +112,7 @@ func TestHangupRemovesTheUnpackedArchive(t *testing.T) {
 	keys, err := cmd.StdinPipe()
 	s.must(err)
 	s.must(cmd.Start())
-	s.await("the unpacked archive", func() bool { return !isEmpty() })
+	poll.Until(s.t, "the unpacked archive", func() bool { return !isEmpty() })
 	s.must(errors.Join(cmd.Process.Signal(syscall.SIGHUP), keys.Close()))
 	if cmd.Wait(); !isEmpty() {
 		t.Error("the unpacked archive is still there")

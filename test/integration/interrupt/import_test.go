@@ -7,6 +7,7 @@ import (
 	"context"
 	"encoding/base64"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"mime/multipart"
@@ -23,6 +24,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
@@ -139,6 +141,7 @@ func (f fixture) interrupt(step string, kill func(leader *cluster.Node, client c
 }
 
 // watch returns a function that waits until n's log has a new occurrence of text.
+// A kill must follow within the same step, so it does not back off as poll does.
 func (f fixture) watch(n *cluster.Node, text string) (wait func()) {
 	count := func() int {
 		log, err := os.ReadFile(n.Log())
@@ -162,16 +165,14 @@ func (f fixture) settle() {
 			f.must(n.Restart(f.t.Context()))
 			f.must(f.Unseal(f.t.Context(), n))
 		}
-		for deadline := time.Now().Add(time.Minute); ; time.Sleep(10 * time.Millisecond) {
+		poll.Within(f.t, poll.Timeout, func() error {
 			left, err := filepath.Glob(filepath.Join(n.Data, ".import-*"))
 			f.must(err)
-			if len(left) == 0 {
-				break
+			if len(left) > 0 {
+				return fmt.Errorf("%s keeps %v", n.Name, left)
 			}
-			if time.Now().After(deadline) {
-				f.t.Fatalf("%s keeps %v", n.Name, left)
-			}
-		}
+			return nil
+		})
 	}
 }
 

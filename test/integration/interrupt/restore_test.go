@@ -4,6 +4,7 @@ package interrupt
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
 	"encoding/base64"
 	"errors"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -72,16 +74,27 @@ func TestKilledDuringRestore(t *testing.T) {
 	}
 }
 
+// awaitFile waits until path exists. A kill must follow within the same step, so it does not back off as poll does.
 func (f fixture) awaitFile(path string) {
 	f.t.Helper()
-	f.await(path, func() bool { _, err := os.Stat(path); return err == nil })
+	for deadline := time.Now().Add(poll.Timeout); ; time.Sleep(time.Millisecond) {
+		if _, err := os.Stat(path); err == nil {
+			return
+		} else if time.Now().After(deadline) {
+			f.t.Fatalf("%v\n%s", err, f.Tails())
+		}
+	}
 }
 
+// await polls until done, and prints the logs if it times out.
 func (f fixture) await(what string, done func() bool) {
 	f.t.Helper()
-	for end := time.Now().Add(time.Minute); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			f.t.Fatalf("timed out waiting for %s\n%s", what, f.Tails())
+	if err := poll.Wait(f.t.Context(), func(context.Context) error {
+		if !done() {
+			return errors.New("still waiting for " + what)
 		}
+		return nil
+	}); err != nil {
+		f.t.Fatalf("%v\n%s", err, f.Tails())
 	}
 }

@@ -123,7 +123,6 @@ func (f *sealFixture) open() {
 					sys.UnsealWithOptions(&api.UnsealOpts{Key: share, Migrate: st.Migration})
 				}
 			}
-			time.Sleep(10 * time.Millisecond)
 			return !st.Sealed && !st.Migration
 		})
 	}

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"filippo.io/age"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 type fixture struct {
@@ -59,22 +59,21 @@ func (f fixture) vault(n *cluster.Node, args string, env ...string) string {
 
 func (f fixture) awaitLastRead(name string) {
 	f.t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !strings.Contains(f.vault(f.leader(), "kv metadata get secret/"+name), "last_read"); time.Sleep(200 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			f.t.Fatalf("the read of secret/%s was lost", name)
-		}
-	}
+	poll.Until(f.t, "the last_read of secret/"+name, func() bool {
+		return strings.Contains(f.vault(f.leader(), "kv metadata get secret/"+name), "last_read")
+	})
 }
 
 // awaitLocalReads waits until n serves reads itself. A standby that has just joined forwards them.
 func (f fixture) awaitLocalReads(n *cluster.Node) {
 	f.t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !strings.Contains(f.vault(n, "read -format=raw sys/metrics"), "route.read.secret"); {
-		if time.Now().After(deadline) {
-			f.t.Fatalf("%s serves no reads", n.Name)
+	poll.Until(f.t, n.Name+" to serve reads", func() bool {
+		if strings.Contains(f.vault(n, "read -format=raw sys/metrics"), "route.read.secret") {
+			return true
 		}
 		f.vault(n, "kv metadata get secret/stopped")
-	}
+		return false
+	})
 }
 
 func TestReadsSurviveFailover(t *testing.T) {
@@ -90,10 +89,8 @@ func TestReadsSurviveFailover(t *testing.T) {
 
 	f.vault(first, "kv get secret/stepped-down")
 	f.vault(first, "operator step-down")
-	second := f.leader()
-	for second == first {
-		second = f.leader()
-	}
+	var second *cluster.Node
+	poll.Until(t, "another leader", func() bool { second = f.leader(); return second != first })
 	for _, n := range f.Nodes {
 		f.awaitLocalReads(n)
 		f.vault(n, "kv get secret/"+n.Name)

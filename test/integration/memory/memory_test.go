@@ -4,6 +4,7 @@
 package memory_test
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -15,6 +16,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const (
@@ -144,11 +146,11 @@ func capped(t *testing.T) string {
 			continue
 		}
 		t.Cleanup(func() {
-			for range 50 { // until the kernel has seen the server's end
-				if os.Remove(group) == nil {
-					return
-				}
-				time.Sleep(20 * time.Millisecond)
+			ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
+			defer cancel()
+			// The group is busy until the kernel has seen the server's exit.
+			if err := poll.Wait(ctx, func(context.Context) error { return os.Remove(group) }); err != nil {
+				t.Log(err)
 			}
 		})
 		if err := os.WriteFile(filepath.Join(group, file), fmt.Append(nil, limit), 0); err == nil {

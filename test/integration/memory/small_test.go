@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/stage"
 )
 
@@ -86,7 +87,7 @@ func allValid(t *testing.T, s *stage.Stage, want int) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	if err := stage.Until(ctx, func(ctx context.Context) error {
+	if err := poll.Wait(ctx, func(ctx context.Context) error {
 		counts, err := s.Statuses(ctx)
 		if err == nil && counts["Valid"] != want {
 			err = fmt.Errorf("statuses are %v", counts)

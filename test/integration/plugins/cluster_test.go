@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // runsOn checks which node has started the process of a mount.
@@ -45,7 +46,7 @@ func TestStandbyForwardsAndTakesOver(t *testing.T) {
 	refused(t, finish(), 0, "")
 	leader, err = s.Leader(t.Context())
 	must(t, err)
-	eventually(t, "the new leader rolls the user back", func() bool { return slices.Equal(p.users(t), []string{secret.Data["username"].(string)}) })
+	poll.Until(t, "the new leader rolls the user back", func() bool { return slices.Equal(p.users(t), []string{secret.Data["username"].(string)}) })
 	equal(t, "users created", p.count(t, "create"), 2)
 
 	awaitMount(t, standby, m)
@@ -70,7 +71,7 @@ func TestNodeWithoutBinaryServesEverythingElse(t *testing.T) {
 
 	must(t, c.Sys().StepDown())
 	awaitExit(t, pid)
-	eventually(t, "the other node is active", func() bool {
+	poll.Until(t, "the other node is active", func() bool {
 		leader, err := s.Leader(t.Context())
 		return err == nil && leader != first
 	})

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // atEveryStorageCall runs a test twice for each storage call of an operation: the plugin exits before it, and after it.
@@ -61,7 +63,7 @@ func (c crash) rollBack(t *testing.T) {
 	t.Helper()
 	c.reload(t, c.root)
 	pid := pidOf(t, c.root, c.path)
-	eventually(t, "the new process has rolled back", func() bool {
+	poll.Until(t, "the new process has rolled back", func() bool {
 		return slices.ContainsFunc(c.events(t, "done rollback"), func(e event) bool { return e.PID == pid })
 	})
 }
@@ -114,7 +116,7 @@ func TestCrashWhileRollingBack(t *testing.T) {
 		c.inject(t, c.fault)
 		c.reload(t, c.root)
 		if c.strikes {
-			eventually(t, "the plugin exits", func() bool { return c.struck(t) })
+			poll.Until(t, "the plugin exits", func() bool { return c.struck(t) })
 		}
 		c.rollBack(t)
 		equal(t, "users", c.users(t), "[]")
@@ -212,7 +214,7 @@ func TestSecretOfDisconnectedClientIsNotLost(t *testing.T) {
 	if err := finish(); !errors.Is(err, context.Canceled) {
 		t.Fatalf("got %v, want a cancelled request", err)
 	}
-	eventually(t, "the user has a lease or is dropped", func() bool { return leases(t, s.root, m) != "[]" || len(p.users(t)) == 0 })
+	poll.Until(t, "the user has a lease or is dropped", func() bool { return leases(t, s.root, m) != "[]" || len(p.users(t)) == 0 })
 }
 
 func TestHungPluginDelaysNobodyAndIsRestarted(t *testing.T) {

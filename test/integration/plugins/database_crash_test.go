@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // dbFault is a database whose plugin is to exit, or return an error, in one call.
@@ -59,7 +61,7 @@ func TestDatabaseFaultInNewUser(t *testing.T) {
 		before := strings.Count(f.server.log(t), warning) // no other test causes it
 		refused(t, f.during(t, func() error { return f.root.tryRead(f.path + "/creds/role") }), 502, "may now have a user without a lease")
 		equal(t, "leases", f.leases(t), "[]")
-		eventually(t, "the log reports the user", func() bool { return strings.Count(f.server.log(t), warning) > before })
+		poll.Until(t, "the log reports the user", func() bool { return strings.Count(f.server.log(t), warning) > before })
 	})
 }
 
@@ -162,7 +164,7 @@ func TestDatabaseUserOfRevokedTokenIsDeleted(t *testing.T) {
 	_ = d.whileWaiting(t, "NewUser after", func() error { return c.tryRead(d.path + "/creds/role") }, func() { // it may succeed
 		must(t, d.root.Auth().Token().RevokeTree(c.Token()))
 	})
-	eventually(t, "the user is deleted", func() bool { return len(d.users(t)) == 2 })
+	poll.Until(t, "the user is deleted", func() bool { return len(d.users(t)) == 2 })
 	equal(t, "users created", d.count(t, "NewUser"), 1)
 }
 

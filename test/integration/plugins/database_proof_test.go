@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/conda"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/redistest"
 )
 
@@ -72,7 +73,7 @@ func TestProofRedis(t *testing.T) {
 	s.vault(t, "", "write", "-f", "database/reset/my-redis")
 	checkReader(t, db, s.root.read(t, "database/creds/my-reader").Data)
 	s.vault(t, "", "secrets", "disable", "database")
-	eventually(t, "the mount's users are deleted", func() bool { return len(db.Users(t)) == 1 })
+	poll.Until(t, "the mount's users are deleted", func() bool { return len(db.Users(t)) == 1 })
 }
 
 func TestProofRedisImportFromVault(t *testing.T) {

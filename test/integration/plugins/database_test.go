@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const rootPassword = "first-root-password"
@@ -107,7 +109,7 @@ func (d sampleDB) whileWaiting(t *testing.T, point string, request func() error,
 	d.put(t, "fault", point+" wait")
 	result := make(chan error, 1)
 	go func() { result <- request() }()
-	eventually(t, "the plugin waits", func() bool { return d.count(t, "fault") > before })
+	poll.Until(t, "the plugin waits", func() bool { return d.count(t, "fault") > before })
 	during()
 	d.put(t, "release", "")
 	return <-result

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // afterLastWrite holds a request whose user exists, and which the plugin could no longer roll back.
@@ -70,7 +71,7 @@ func TestLeaseIsStoredBeforeNodeStopsBeingActive(t *testing.T) {
 			})
 			equal(t, "users", len(db.users(t)), 3)
 			must(t, s.root.Sys().RevokePrefix(db.path))
-			eventually(t, "the user is deleted", func() bool { return len(db.users(t)) == 2 })
+			poll.Until(t, "the user is deleted", func() bool { return len(db.users(t)) == 2 })
 		})
 	}
 }
@@ -134,8 +135,8 @@ func TestNamespaceIsDeletedWithoutThePluginsFile(t *testing.T) {
 	p.inject(t, fault{Operation: "read", Call: 1})
 	refused(t, team.tryRead(m+"/creds"), 502, "exited")
 	s.root.delete(t, "sys/namespaces/"+team.Namespace())
-	eventually(t, "the name is free", func() bool { return s.root.tryWrite("sys/namespaces/"+team.Namespace(), nil) == nil })
-	eventually(t, "the log reports the missing rollback", func() bool { return strings.Contains(s.log(t), p.name+": the final rollback") })
+	poll.Until(t, "the name is free", func() bool { return s.root.tryWrite("sys/namespaces/"+team.Namespace(), nil) == nil })
+	poll.Until(t, "the log reports the missing rollback", func() bool { return strings.Contains(s.log(t), p.name+": the final rollback") })
 }
 
 func TestStandbyOutwaitsDrain(t *testing.T) {
@@ -168,7 +169,7 @@ func TestDeregistrationWaitsForRevocations(t *testing.T) {
 	s.root.delete(t, sysPath(m))
 	_, err := s.root.Logical().Delete(p.catalogPath())
 	refused(t, err, 400, "the disabled mount "+m)
-	eventually(t, "the log names the lease", func() bool { return strings.Contains(s.log(t), id) })
+	poll.Until(t, "the log names the lease", func() bool { return strings.Contains(s.log(t), id) })
 	must(t, s.root.Sys().RevokeForce(id))
 	s.root.delete(t, p.catalogPath())
 }

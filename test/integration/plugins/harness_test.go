@@ -18,7 +18,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
 
@@ -349,15 +348,5 @@ func refused(t *testing.T, err error, status int, text string) {
 	var response *api.ResponseError
 	if !errors.As(err, &response) || status != 0 && response.StatusCode != status || !strings.Contains(strings.Join(response.Errors, "\n"), text) {
 		t.Errorf("got %v, want status %d and %q", err, status, text)
-	}
-}
-
-// eventually polls until done returns true.
-func eventually(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(45 * time.Second); !done(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting until %s", what)
-		}
 	}
 }

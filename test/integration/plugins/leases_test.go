@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // leases returns the leases of a mount's credentials, such as "[]".
@@ -17,7 +19,7 @@ func leases(t *testing.T, c client, mount string) string {
 
 func (p *sample) awaitNoUsers(t *testing.T) {
 	t.Helper()
-	eventually(t, "the plugin has dropped all users", func() bool { return len(p.users(t)) == 0 })
+	poll.Until(t, "the plugin has dropped all users", func() bool { return len(p.users(t)) == 0 })
 }
 
 func TestLeaseIsRenewedAndRevoked(t *testing.T) {
@@ -50,7 +52,7 @@ func TestLeaseExpires(t *testing.T) {
 	p, m := mountSample(t, s, "secret")
 	s.root.write(t, m+"/creds", object{"ttl": 1})
 	p.awaitNoUsers(t)
-	eventually(t, "the lease is gone", func() bool { return leases(t, s.root, m) == "[]" })
+	poll.Until(t, "the lease is gone", func() bool { return leases(t, s.root, m) == "[]" })
 	equal(t, "revocations", p.count(t, "drop"), 1)
 }
 
@@ -120,5 +122,5 @@ func TestNamespaceHasOwnDataAndLeases(t *testing.T) {
 	_, err := team.Sys().Renew(team.read(t, m+"/creds").LeaseID, 0)
 	must(t, err)
 	s.root.delete(t, "sys/namespaces/"+team.Namespace())
-	eventually(t, "only the root namespace's user is left", func() bool { return slices.Equal(p.users(t), []string{kept}) })
+	poll.Until(t, "only the root namespace's user is left", func() bool { return slices.Equal(p.users(t), []string{kept}) })
 }

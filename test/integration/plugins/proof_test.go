@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/conda"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // vault runs the command line with the root token, and returns what it prints.
@@ -134,7 +135,7 @@ func TestProofKubernetes(t *testing.T) {
 		secret := s.root.write(t, "kubernetes/creds/"+role, object{"kubernetes_namespace": "test"})
 		equal(t, role+": lease", secret.LeaseDuration, 600)
 		token := secret.Data["service_account_token"]
-		eventually(t, role+": the token may list pods", func() bool { return can(token, "list") })
+		poll.Until(t, role+": the token may list pods", func() bool { return can(token, "list") })
 		equal(t, role+": the token may delete pods", can(token, "delete"), false)
 		equal(t, role+": the plugin created objects", objects() != before, role != "existing-account")
 
@@ -143,7 +144,7 @@ func TestProofKubernetes(t *testing.T) {
 	}
 	s.root.write(t, "kubernetes/creds/generated-role", object{"kubernetes_namespace": "test"})
 	s.vault(t, "", "secrets", "disable", "kubernetes")
-	eventually(t, "the disabled mount's objects are deleted", func() bool { return objects() == before }) // in the background
+	poll.Until(t, "the disabled mount's objects are deleted", func() bool { return objects() == before }) // in the background
 }
 
 func TestProofImportFromVault(t *testing.T) {

@@ -14,6 +14,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // sample is one registration of testdata/sample, with its own outside world.
@@ -95,7 +97,7 @@ func pidOf(t *testing.T, c client, mount string) int {
 // awaitExit waits until a process has exited.
 func awaitExit(t *testing.T, pid int) {
 	t.Helper()
-	eventually(t, fmt.Sprint("process ", pid, " exits"), func() bool {
+	poll.Until(t, fmt.Sprint("process ", pid, " exits"), func() bool {
 		stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		return err != nil || bytes.Contains(stat, []byte(") Z ")) // in a container, nobody may reap an orphan
 	})
@@ -104,7 +106,7 @@ func awaitExit(t *testing.T, pid int) {
 // awaitMount waits until a mount responds.
 func awaitMount(t *testing.T, c client, mount string) {
 	t.Helper()
-	eventually(t, mount+" responds", func() bool {
+	poll.Until(t, mount+" responds", func() bool {
 		info, err := c.Logical().Read(mount + "/info")
 		return err == nil && info != nil
 	})
@@ -189,7 +191,7 @@ func (p *sample) hold(t *testing.T, f fault, request func() error) (finish func(
 	p.inject(t, f)
 	result := make(chan error, 1)
 	go func() { result <- request() }()
-	eventually(t, "the request waits", func() bool { return p.count(t, "fault") > before })
+	poll.Until(t, "the request waits", func() bool { return p.count(t, "fault") > before })
 	return func() error {
 		must(t, os.WriteFile(filepath.Join(p.dir, "release"), nil, 0o600))
 		return <-result

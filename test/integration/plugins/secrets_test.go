@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 func TestPluginStoresData(t *testing.T) {
@@ -49,7 +51,7 @@ func TestMountsShareProcessOnlyWithMultiplexing(t *testing.T) {
 
 			cleanups := p.count(t, "cleanup")
 			s.root.delete(t, sysPath(a))
-			eventually(t, "the plugin cleans up", func() bool { return p.count(t, "cleanup") > cleanups })
+			poll.Until(t, "the plugin cleans up", func() bool { return p.count(t, "cleanup") > cleanups })
 			s.root.write(t, b+"/data/a", object{"value": "one"})
 			equal(t, "process of the other mount", pidOf(t, s.root, b), pidB)
 			s.root.delete(t, sysPath(b))

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/former"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // reload gives the machines other seals with SIGHUP, and waits until each reports the change as pending.
@@ -20,7 +21,7 @@ func (s *site) reload(stanzas seals, key string) {
 	for _, m := range s.machines {
 		s.must(syscall.Kill(m.PID(), syscall.SIGHUP))
 	}
-	s.eventually(func() error {
+	poll.Within(s.t, poll.Timeout, func() error {
 		out, err := s.try(s.machines[0], "operator", "seals", "status", "-format=json")
 		if err == nil && strings.Count(out, fmt.Sprintf(`"key": %q`, key)) != len(s.machines) {
 			err = fmt.Errorf("not every node has the key %q:\n%s", key, out)

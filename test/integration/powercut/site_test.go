@@ -11,9 +11,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/tpmtest"
 )
 
@@ -114,17 +114,6 @@ func (s *site) vault(m *machine, args ...string) string {
 	return out
 }
 
-func (s *site) eventually(check func() error) {
-	s.t.Helper()
-	deadline := time.Now().Add(2 * time.Minute)
-	for err := check(); err != nil; err = check() {
-		if time.Now().After(deadline) {
-			s.t.Fatal(err)
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
-}
-
 func (s *site) initialize() {
 	s.t.Helper()
 	var keys struct {
@@ -138,7 +127,7 @@ func (s *site) initialize() {
 
 func (s *site) enableKV() {
 	s.t.Helper()
-	s.eventually(func() error {
+	poll.Within(s.t, poll.Timeout, func() error {
 		_, err := s.try(s.machines[0], "secrets", "enable", "kv")
 		return err
 	})
@@ -196,7 +185,7 @@ func (s *site) survivesPowerCut() {
 func (s *site) awaitUnsealed(machines ...*machine) {
 	s.t.Helper()
 	for _, m := range machines {
-		s.eventually(func() error {
+		poll.Within(s.t, poll.Timeout, func() error {
 			_, err := s.try(m, "status")
 			return err
 		})
@@ -207,14 +196,14 @@ func (s *site) awaitUnsealed(machines ...*machine) {
 func (s *site) serves(machines ...*machine) {
 	s.t.Helper()
 	s.awaitUnsealed(machines...)
-	s.eventually(func() error {
+	poll.Within(s.t, poll.Timeout, func() error {
 		_, err := s.try(machines[0], "write", fmt.Sprint("kv/", s.written), fmt.Sprint("value=secret-", s.written))
 		return err
 	})
 	s.written++
 	for i := range max(s.written, len(machines)) {
 		var got string
-		s.eventually(func() (err error) {
+		poll.Within(s.t, poll.Timeout, func() (err error) {
 			got, err = s.try(machines[i%len(machines)], "read", "-field=value", fmt.Sprint("kv/", i%s.written))
 			return err
 		})
@@ -227,7 +216,7 @@ func (s *site) serves(machines ...*machine) {
 // logs waits until the machine has logged text since its last boot.
 func (s *site) logs(m *machine, text string) {
 	s.t.Helper()
-	s.eventually(func() error {
+	poll.Within(s.t, poll.Timeout, func() error {
 		if log, err := os.ReadFile(m.Log()); err != nil || !strings.Contains(string(log), text) {
 			return fmt.Errorf("%s does not log %q", m.Name, text)
 		}

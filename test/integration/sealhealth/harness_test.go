@@ -14,9 +14,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const (
@@ -110,17 +110,16 @@ func (s servers) public(n *cluster.Node) string {
 // reports waits until public matches every pattern, and returns it.
 func (s servers) reports(n *cluster.Node, patterns ...string) string {
 	s.t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		all := s.public(n)
-		i := slices.IndexFunc(patterns, func(p string) bool { return !regexp.MustCompile("(?m)" + p).MatchString(all) })
-		if i < 0 {
-			s.t.Logf("%s:\n%s", n.Name, all)
-			return all
+	var all string
+	poll.Within(s.t, poll.Timeout, func() error {
+		all = s.public(n)
+		if i := slices.IndexFunc(patterns, func(p string) bool { return !regexp.MustCompile("(?m)" + p).MatchString(all) }); i >= 0 {
+			return fmt.Errorf("%s does not report %s:\n%s", n.Name, patterns[i], all)
 		}
-		if time.Now().After(deadline) {
-			s.t.Fatalf("%s does not report %s:\n%s", n.Name, patterns[i], all)
-		}
-	}
+		return nil
+	})
+	s.t.Logf("%s:\n%s", n.Name, all)
+	return all
 }
 
 func lacks(t *testing.T, text string, unwanted ...string) {

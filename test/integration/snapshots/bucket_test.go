@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -161,11 +162,9 @@ func TestLoseTheServer(t *testing.T) {
 		" aws_s3_bucket=" + bucket.Bucket + " aws_s3_endpoint=" + bucket.Endpoint + " aws_s3_region=" + bucket.Region +
 		" aws_access_key_id=" + bucket.AccessKeyID + " aws_secret_access_key=" + bucket.SecretAccessKey)
 	old.ok("kv put kv/a v=last")
-	for end := time.Now().Add(2 * time.Minute); !strings.Contains(old.run(snapshot+"verify -key-file=keys.txt "+url).stdout, "1 secret"); time.Sleep(500 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("the write did not reach the bucket")
-		}
-	}
+	poll.Until(t, "the write to reach the bucket", func() bool {
+		return strings.Contains(old.run(snapshot+"verify -key-file=keys.txt "+url).stdout, "1 secret")
+	})
 	old.cluster.Nodes[0].Kill()
 
 	s, keys := newServer(t, "").with(bucket.Environ()...), old.cluster.Keys

@@ -15,6 +15,7 @@ import (
 	"github.com/coder/websocket"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -129,9 +130,9 @@ func TestLoadFromABucketOrASchedule(t *testing.T) {
 			bucket.Bucket, bucket.Endpoint, bucket.Region, bucket.AccessKeyID, bucket.SecretAccessKey),
 	} {
 		s.ok("write sys/storage/raft/snapshot-auto/config/" + name + " interval=1s retain=1000 " + settings)
-		for s.ok("read -field=last_snapshot_url sys/storage/raft/snapshot-auto/status/"+name).stdout == "" {
-			time.Sleep(100 * time.Millisecond)
-		}
+		poll.Until(t, "the first snapshot of "+name, func() bool {
+			return s.ok("read -field=last_snapshot_url sys/storage/raft/snapshot-auto/status/"+name).stdout != ""
+		})
 		s.exits(2, snapshot+"load -auto-snapshot-config="+name+" -url=file://"+filepath.Join(s.dir, "saved.snap"), "this schedule's storage")
 		id = load(s, "-auto-snapshot-config="+name)
 		s.ok("kv get -field=v "+id+"kv/a", `\Asecond\z`)
@@ -162,9 +163,7 @@ func TestLoadedSnapshotInACluster(t *testing.T) {
 	standby.ok("kv get -field=v kv/a", `\Aold\z`)
 
 	root.ok("operator step-down")
-	for !strings.Contains(standby.run("status").stdout, " active\n") {
-		time.Sleep(100 * time.Millisecond)
-	}
+	poll.Until(t, "the standby to become active", func() bool { return strings.Contains(standby.run("status").stdout, " active\n") })
 	root.exits(2, "kv get "+id+"kv/a", "change of the active node. Load the snapshot again")
 	root.ok("kv get -field=v "+load(root, "saved.snap")+"kv/a", `\Aold\z`)
 }

@@ -4,14 +4,13 @@
 // sealed, slow and cut off, the API server is killed, the operator itself is killed, and values change all along. Every
 // revision of every Secret is looked at.
 //
-//	go test ./test/integration/soak                          every fault once, in about half a minute
-//	SOAK_MINUTES=30 go test -timeout 0 ./test/integration/soak
-//	SOAK_SEED=N …                                repeats a run's choices
+//	go test -tags integration ./test/integration/soak    every fault once, in about half a minute
+//	SOAK_MINUTES=30 go test -tags integration -timeout 0 ./test/integration/soak
+//	SOAK_SEED=N …                                        repeats a run's choices
 package soak_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -24,8 +23,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/stage"
-	"github.com/strongroom/strongroom/test/helpers/violation"
 )
 
 const (
@@ -68,7 +67,7 @@ func TestSoak(t *testing.T) {
 		stop()
 		work.Wait()
 		if len(seen.wrong) > 0 {
-			violation.Errorf(t, "%d wrong revisions, such as:\n%s", len(seen.wrong), seen.wrong[0])
+			t.Errorf("%d wrong revisions, such as:\n%s", len(seen.wrong), seen.wrong[0])
 		}
 	}()
 	written := make(chan struct{})
@@ -110,7 +109,6 @@ func newWorld(t *testing.T, seed uint64) *world {
 			t.Logf("the end of the operator's log:\n%s", s.Operator.Tail())
 		}
 		if t.Failed() {
-			violation.CheckLog(t, s.Servers.Nodes[0].Log())
 			t.Log(s.Servers.Tails())
 		}
 		if err := s.Stop(); err != nil {
@@ -228,41 +226,30 @@ func (w *world) healed(t *testing.T) {
 	ctx, cancel := context.WithTimeoutCause(t.Context(), healing, fmt.Errorf("not well after %s", healing))
 	defer cancel()
 	began := time.Now()
-	var stale error // the latest mismatch, until all Secrets are equal
-	err := stage.Until(ctx, func(ctx context.Context) error {
+	err := poll.Wait(ctx, func(ctx context.Context) error {
 		select {
 		case <-w.Operator.Exited():
-			stale = nil // the exit explains it
 			return w.Operator.Failure()
 		default:
 		}
 		for tenant := range tenants {
 			for i := range perTenant {
 				if err := w.equal(ctx, namespaceOf(tenant), nameOf(i)); err != nil {
-					if errors.Is(err, errStale) {
-						stale = err
-					}
 					return err
 				}
 			}
 		}
-		stale = nil
 		counts, err := w.Statuses(ctx)
 		if err == nil && counts["Valid"] != tenants*perTenant {
 			err = fmt.Errorf("statuses are %v", counts)
 		}
 		return err
 	})
-	if stale != nil {
-		violation.Errorf(t, "%v", stale)
-	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Logf("every Secret equals its source %s after the last fault", time.Since(began).Round(time.Millisecond))
 }
-
-var errStale = errors.New("differs from its source")
 
 // equal compares a Secret with its source.
 func (w *world) equal(ctx context.Context, namespace, name string) error {
@@ -271,7 +258,7 @@ func (w *world) equal(ctx context.Context, namespace, name string) error {
 		return err
 	}
 	if answer == nil {
-		return fmt.Errorf("Secret %s/%s %w, which is gone", namespace, name, errStale)
+		return fmt.Errorf("Secret %s/%s differs from its source, which is gone", namespace, name)
 	}
 	data, _ := answer.Data["data"].(map[string]any)
 	secret := &corev1.Secret{}
@@ -279,7 +266,7 @@ func (w *world) equal(ctx context.Context, namespace, name string) error {
 		return err
 	}
 	if len(secret.Data) != len(data) || string(secret.Data["left"]) != data["left"] || string(secret.Data["right"]) != data["right"] {
-		return fmt.Errorf("Secret %s/%s %w: it has %s, want %v", namespace, name, errStale, secret.Data["left"], data["left"])
+		return fmt.Errorf("Secret %s/%s differs from its source: it has %s, want %v", namespace, name, secret.Data["left"], data["left"])
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // agent is Vault's own agent, with auto-auth and a template.
@@ -70,7 +71,7 @@ func startAgent(t *testing.T, s *servers, address string) *agent {
 func (a *agent) awaitRender(t *testing.T, root *api.Client, value string) {
 	t.Helper()
 	check(t, put(root, "agent", value))
-	eventually(t, "the agent renders its template", func() error {
+	poll.Within(t, pollTimeout, func() error { // until the agent renders its template
 		if got, err := os.ReadFile(filepath.Join(a.dir, "rendered")); string(got) != value {
 			return errors.Join(err, fmt.Errorf("the file has %q", got))
 		}
@@ -82,7 +83,7 @@ func (a *agent) awaitRender(t *testing.T, root *api.Client, value string) {
 // not logged in again.
 func (a *agent) awaitRenewal(t *testing.T, root *api.Client, after time.Time) {
 	t.Helper()
-	eventually(t, "the agent renews its token", func() error {
+	poll.Within(t, pollTimeout, func() error { // until the agent renews its token
 		renewed, _ := must(root.Auth().Token().Lookup(a.token))(t).Data["last_renewal_time"].(json.Number)
 		if seconds, _ := renewed.Int64(); seconds <= after.Unix() {
 			return fmt.Errorf("the last renewal was at %q", renewed)

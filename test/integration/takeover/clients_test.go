@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A loop repeats one client's work. The client logs in only once, and keeps using that token.
@@ -81,14 +82,14 @@ func (c *clients) awaitProgress(t *testing.T) {
 	t.Helper()
 	for _, l := range c.loops {
 		target := l.passes.Load() + 2
-		eventually(t, "the client "+l.name+" works", func() error {
+		poll.Within(t, pollTimeout, func() error {
 			if l.passes.Load() >= target || l.fault.Load() != nil {
 				return nil
 			}
 			if last := l.last.Load(); last != nil {
-				return *last
+				return fmt.Errorf("the client %s: %w", l.name, *last)
 			}
-			return errors.New("no response yet")
+			return fmt.Errorf("the client %s has no response yet", l.name)
 		})
 		if fault := l.fault.Load(); fault != nil {
 			t.Errorf("the client %s was refused %v", l.name, *fault)
@@ -107,7 +108,7 @@ const appPassword = "written to Vault"
 func setUpSecrets(t *testing.T, root *api.Client) {
 	check(t, root.Sys().PutPolicy("app", appPolicy))
 	write(t, root, "sys/mounts/secret", fields{"type": "kv", "options": fields{"version": "2"}})
-	eventually(t, "the KV engine is ready", func() error { return put(root, "app", appPassword) })
+	poll.Within(t, pollTimeout, func() error { return put(root, "app", appPassword) }) // until the KV engine is ready
 }
 
 func put(client *api.Client, name, value string) error {

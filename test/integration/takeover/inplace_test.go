@@ -4,7 +4,6 @@ package takeover
 
 import (
 	"maps"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +14,8 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // TestInPlace replaces Vault with Strongroom on three nodes while clients keep sending requests. The test then rolls back to
@@ -69,15 +70,13 @@ func TestInPlace(t *testing.T) {
 
 // dryRun runs the guide's preparation commands.
 func (s *servers) dryRun(t *testing.T) {
-	listener := must(net.Listen("tcp", "127.0.0.1:0"))(t)
-	address := listener.Addr().String()
-	listener.Close()
+	address := freeport.Addr(t)
 	lines, term := prepare.lines(t), s.terminal(t, s.active(t))
 	term.env = append(term.env, "VAULT_TOKEN="+s.Keys.Root)
 	term.run(t, lines[0])
 	trial := must(s.Run("trial", term.command("exec "+strings.ReplaceAll(lines[1], "127.0.0.1:8300", address))))(t)
 	defer trial.Kill()
-	eventually(t, "the temporary server runs", func() error {
+	poll.Within(t, pollTimeout, func() error { // until the temporary server runs
 		return term.command("strongroom status -address=http://" + address).Run()
 	})
 	// An import of this ordinary cluster skips no data, so the dry run must succeed even with -fail-on-loss.

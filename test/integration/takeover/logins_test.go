@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 	"github.com/strongroom/strongroom/test/helpers/oidctest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 type fields = map[string]any
@@ -103,7 +104,7 @@ func setUpMFA(t *testing.T, root *api.Client) login {
 		if auth.ClientToken != "" || auth.MFARequirement == nil {
 			t.Fatal("the password alone passes")
 		}
-		eventually(t, "there is an unused code", func() error {
+		poll.Within(t, pollTimeout, func() error { // until there is an unused code
 			code := must(totp.GenerateCode(secret, time.Now()))(t)
 			if code == used {
 				return fmt.Errorf("the code is still %s", used)

@@ -50,16 +50,5 @@ func check(t *testing.T, err error) {
 	}
 }
 
-// eventually polls until try succeeds. The deadline exists only to stop a test that hangs.
-func eventually(t *testing.T, what string, try func() error) {
-	t.Helper()
-	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(200 * time.Millisecond) {
-		err := try()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("waiting until %s: %v", what, err)
-		}
-	}
-}
+// pollTimeout only stops a test that hangs. It is longer than poll.Timeout, because some polls wait for pods or for Vault.
+const pollTimeout = 5 * time.Minute

@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // pods is a Helm release of Vault. It runs in a test Kubernetes cluster that starts real containers.
@@ -69,7 +70,7 @@ func (p *pods) testGuide(t *testing.T) {
 
 	p.typeAll(t, goBack)
 	p.unsealFirst(t, p.members)
-	eventually(t, "Vault serves its old data", func() error { return expect(p.client(t, 0), "app", appPassword) })
+	poll.Within(t, pollTimeout, func() error { return expect(p.client(t, 0), "app", appPassword) }) // until Vault serves its old data
 	check(t, put(p.client(t, 0), "app", "written to Vault again"))
 	p.run(t, strings.Replace(tryAgain.lines(t)[0], "0 1 2", "0 1 2"[:2*p.count-1], 1))
 	p.takeOver(t)
@@ -111,7 +112,7 @@ func (p *pods) takeOver(t *testing.T) {
 // client waits until a pod responds, and returns a client for that pod. The client uses the root token.
 func (p *pods) client(t *testing.T, i int) (client *api.Client) {
 	t.Helper()
-	eventually(t, fmt.Sprintf("vault-%d responds", i), func() error {
+	poll.Within(t, pollTimeout, func() error {
 		ip, err := p.command(fmt.Sprintf("kubectl get pod -n vault vault-%d -o jsonpath={.status.podIP} | grep .", i)).Output()
 		if err != nil {
 			return err
@@ -140,7 +141,7 @@ func (p *pods) setUpVault(t *testing.T) {
 	*p.keys = cluster.Keys{Shares: keys.KeysB64, Threshold: 3, Root: keys.RootToken}
 	root := p.client(t, 0)
 	unseal(t, root, p.keys)
-	eventually(t, "Vault is active", func() error { return root.Sys().PutPolicy("app", appPolicy) })
+	poll.Within(t, pollTimeout, func() error { return root.Sys().PutPolicy("app", appPolicy) }) // until Vault is active
 	for i := 1; i < p.members; i++ {
 		must(p.client(t, i).Sys().RaftJoin(&api.RaftJoinRequest{LeaderAPIAddr: root.Address()}))(t)
 	}
@@ -155,7 +156,7 @@ func (p *pods) setUpVault(t *testing.T) {
 	writeRole(t, root, "auth/kubernetes/role/app", fields{"bound_service_account_names": "default", "bound_service_account_namespaces": "default"})
 	p.logIn(t)
 	if p.members > 1 {
-		eventually(t, "all of Vault's nodes vote", func() error {
+		poll.Within(t, pollTimeout, func() error { // until all of Vault's nodes vote
 			return p.command("test $(kubectl exec -n vault vault-0 -- env VAULT_TOKEN=" + p.keys.Root + " vault operator raft list-peers | grep -c true) = 3").Run()
 		})
 	}
@@ -177,7 +178,7 @@ func (p *pods) checkClient(t *testing.T, want string) {
 	services := []string{"vault", "vault-active", "vault-standby"}
 	for _, service := range services[:p.count] {
 		vault := fmt.Sprintf("kubectl exec -n vault vault-0 -- env VAULT_ADDR=http://%s.vault:8200 VAULT_TOKEN=%s vault", service, p.token)
-		eventually(t, "the client works through "+service, func() error {
+		poll.Within(t, pollTimeout, func() error {
 			out, err := p.command(vault + " token renew >/dev/null; " + vault + " kv get -field=value secret/app").CombinedOutput()
 			if err != nil || strings.TrimSpace(string(out)) != want {
 				return fmt.Errorf("%v: %s", err, out)

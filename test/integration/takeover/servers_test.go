@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // servers is a three-node cluster that can run Vault or Strongroom. Both use the same directories, configuration files and ports.
@@ -56,21 +57,21 @@ func (s *servers) unseal(t *testing.T) {
 
 func unseal(t *testing.T, client *api.Client, keys *cluster.Keys) {
 	t.Helper()
-	eventually(t, client.Address()+" is unsealed", func() error {
+	poll.Within(t, pollTimeout, func() error {
 		for _, share := range keys.Shares[:keys.Threshold] {
 			if status, err := client.Sys().Unseal(share); err != nil || !status.Sealed {
 				return err
 			}
 		}
 		time.Sleep(time.Second)
-		return errors.New("it is still sealed")
+		return errors.New(client.Address() + " is still sealed")
 	})
 }
 
 // active waits for the active node.
 func (s *servers) active(t *testing.T) (active *cluster.Node) {
 	t.Helper()
-	eventually(t, "a node is active", func() (err error) {
+	poll.Within(t, pollTimeout, func() (err error) { // until a node is active
 		active, err = s.Leader(t.Context())
 		return err
 	})
@@ -79,7 +80,7 @@ func (s *servers) active(t *testing.T) (active *cluster.Node) {
 
 func (s *servers) awaitVoters(t *testing.T) {
 	t.Helper()
-	eventually(t, "all nodes vote", func() error { return s.AwaitVoters(t.Context(), len(s.Nodes)) })
+	poll.Within(t, pollTimeout, func() error { return s.AwaitVoters(t.Context(), len(s.Nodes)) }) // until all nodes vote
 }
 
 // root returns a client for the active node. The client uses Vault's root token.

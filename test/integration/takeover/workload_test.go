@@ -37,6 +37,7 @@ func startWorkload(t *testing.T, s *servers) *workload {
 		config.Address, config.MaxRetries = w.balancer.url, 0
 		check(t, config.ConfigureTLS(&api.TLSConfig{CACert: s.tlsDir + "/tls.crt", ClientCert: identityDir + "/tls.crt", ClientKey: identityDir + "/tls.key"}))
 		client := must(api.NewClient(config))(t)
+		client.ClearNamespace()
 		client.ClearToken()
 		return client
 	}

@@ -3,9 +3,13 @@
 package terraform
 
 import (
+	"context"
+	"errors"
 	"net/http"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // kvReads maps the metadata path of each KV secret that the replay has read to the day of that read.
@@ -36,11 +40,14 @@ func (s *server) awaitBackgroundWork(e *exchange, seen known) {
 	if e.Method != http.MethodGet || want == nil {
 		return
 	}
-	for deadline := time.Now().Add(timeout); time.Now().Before(deadline); time.Sleep(50 * time.Millisecond) {
-		if _, response, err := s.send(e, seen); err != nil || responseData(response)[field] == want {
-			return
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	defer cancel()
+	_ = poll.Wait(ctx, func(context.Context) error { // the replay reports a failure or a difference
+		if _, response, err := s.send(e, seen); err == nil && responseData(response)[field] != want {
+			return errors.New(field + " differs")
 		}
-	}
+		return nil
+	})
 }
 
 // responseData returns the data object of a response, or nil.

@@ -2,17 +2,17 @@
 
 // Package terraform holds the server to what Terraform's provider for Vault expects. The configurations of this folder have one of every resource and data
 // source that Strongroom serves. `make terraform` applies, changes, imports and destroys them with a real Terraform, and records the requests;
-// `go test` replays these.
+// `go test -tags integration` replays these.
 package terraform
 
 import (
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 type server struct {
@@ -34,12 +34,9 @@ func start(t *testing.T) *server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(50 * time.Millisecond) { // autopilot looks around first
-		if _, err = client.Sys().RaftAutopilotState(); err == nil {
-			return &server{c.Nodes[0].Addr, c.Keys.Root, client, database}
-		}
-		if time.Now().After(deadline) {
-			t.Fatal(err)
-		}
-	}
+	poll.Within(t, poll.Timeout, func() error { // autopilot has no state at first
+		_, err := client.Sys().RaftAutopilotState()
+		return err
+	})
+	return &server{c.Nodes[0].Addr, c.Keys.Root, client, database}
 }

@@ -24,6 +24,7 @@ import (
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata/volumes"
 )
 
@@ -100,12 +101,7 @@ func secure(t *testing.T) map[string]any {
 	}
 	write(t, filepath.Join(dir, "node.pem"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw}))
 	write(t, filepath.Join(dir, "node.key"), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	address := free.Addr().String()
-	free.Close()
+	address := freeport.Addr(t)
 	c := cluster.NewWith(t, cluster.Options{Config: fmt.Sprintf("ui = true\nlistener \"tcp\" {\n  address = %q\n  tls_cert_file = %q\n  tls_key_file = %q\n}\n",
 		address, filepath.Join(dir, "node.pem"), filepath.Join(dir, "node.key"))})
 	if err := c.Ready(t.Context()); err != nil {

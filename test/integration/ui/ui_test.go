@@ -32,7 +32,9 @@ import (
 	"github.com/go-jose/go-jose/v4/jwt"
 
 	"github.com/strongroom/strongroom/test/bench/tokenreview"
+	"github.com/strongroom/strongroom/test/helpers/apt"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/gobuild"
 	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 	"github.com/strongroom/strongroom/test/helpers/oidctest"
@@ -92,7 +94,7 @@ func browse(t *testing.T, program, node string, env, serverEnv []string) {
 	}
 	answers := filepath.Join(t.TempDir(), "answers")
 	cmd := exec.CommandContext(ctx, node, program)
-	cmd.Env = append(env, "ANSWERS="+answers, "HOME="+t.TempDir())
+	cmd.Env = append(env, "ANSWERS="+answers, "HOME="+t.TempDir(), "DEV_ADDRESS="+freeport.Addr(t), fmt.Sprint("SSHD_PORT=", freeport.Port(t)))
 	for i, n := range c.Nodes {
 		cmd.Env = append(cmd.Env, fmt.Sprintf("NODE_%d=%s", i, n.Addr))
 	}
@@ -224,9 +226,16 @@ type tools struct {
 	env                   []string
 }
 
-// install finds Node.js and Chromium; .ci/tools has them installed where they are not there.
+// install installs Debian's packages of the missing tools. .ci/tools then replaces a Node.js that is too old.
 func install(t *testing.T, root string) tools {
 	t.Helper()
+	for name, binary := range map[string]string{
+		"make": "make", "npm": "npm", "chromium": "chromium", "chromium-headless-shell": "chromium-headless-shell", "openssl": "openssl", "libnss3-tools": "certutil",
+	} {
+		if err := apt.Install(name, "", func() bool { _, err := exec.LookPath(binary); return err == nil }); err != nil {
+			t.Fatal(err)
+		}
+	}
 	cmd := exec.CommandContext(t.Context(), filepath.Join(root, ".ci", "tools"))
 	cmd.Stderr = t.Output()
 	before, err := cmd.Output()

@@ -13,6 +13,7 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -22,6 +23,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // release is a node that runs on what a release stored.
@@ -129,15 +131,12 @@ func (r *release) run(t *testing.T, token, namespace string, args ...string) (st
 
 func (r *release) awaitActive(t *testing.T) {
 	t.Helper()
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		out, err := r.run(t, r.root, "", "token", "lookup")
-		if err == nil {
-			return
+	poll.Within(t, poll.Timeout, func() error {
+		if out, err := r.run(t, r.root, "", "token", "lookup"); err != nil {
+			return fmt.Errorf("the node is not active: %s", out)
 		}
-		if time.Now().After(end) {
-			t.Fatalf("the node does not become active: %s", out)
-		}
-	}
+		return nil
+	})
 }
 
 func TestFormat1(t *testing.T) {

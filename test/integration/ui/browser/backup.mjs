@@ -1,7 +1,5 @@
 // Backups in a bucket: the form, the warning on the start page, and a node that is restored.
 import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { confirm } from './destroy.mjs'
 import { api, both, check, enter, equal, keys, nodes, open, setting, tokenWith, until } from './lib.mjs'
 import { field } from './records.mjs'
@@ -121,10 +119,7 @@ export async function whoIsWarned() {
   await warning(watcher).getByText('Tell an administrator.').waitFor()
   await watcher.close()
 
-  const free = createServer().listen(0, '127.0.0.1')
-  await once(free, 'listening')
-  const address = `127.0.0.1:${free.address().port}`
-  await once(free.close(), 'close')
+  const address = process.env.DEV_ADDRESS
   const dev = spawn(process.env.VAULT_BIN, ['server', '-dev', '-dev-root-token-id=dev', '-dev-no-store-token', `-dev-listen-address=${address}`], { env: { HOME: process.env.HOME }, stdio: 'ignore' })
   try {
     await until('the dev server is ready', () => api('GET', 'auth/token/lookup-self', undefined, 'dev', `http://${address}`).catch(() => false))

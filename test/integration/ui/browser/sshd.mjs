@@ -2,7 +2,6 @@
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { check, until } from './lib.mjs'
@@ -25,21 +24,13 @@ export function newMachines() {
   return { home, dotSsh, etc }
 }
 
-async function freePort() {
-  const server = createServer().listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  const { port } = server.address()
-  await new Promise((resolve) => server.close(resolve))
-  return port
-}
-
 /**
  * Runs the shell command `setup` and then sshd with the lines `config`, in a mount namespace where /etc/ssh, /etc/pam.d and /run are the
  * test's. `use` gets a function that runs a user's shell command, in which ssh trusts only the line `knownHosts`.
  */
 export async function withSshd({ home, etc }, { setup, config, knownHosts }, use) {
   check(process.getuid() === 0, 'this step starts sshd in a mount namespace: run the test as root')
-  const port = await freePort()
+  const port = process.env.SSHD_PORT
   mkdirSync(join(etc, 'pam'))
   writeFileSync(join(etc, 'pam', 'sshd'), 'auth required pam_deny.so\naccount required pam_permit.so\nsession required pam_permit.so\n')
   writeFileSync(join(etc, 'sshd_config'), [`ListenAddress 127.0.0.1:${port}`, 'HostKey /etc/ssh/ssh_host_ed25519_key', 'AuthorizedKeysFile none',

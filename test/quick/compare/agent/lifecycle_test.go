@@ -5,6 +5,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const (
@@ -159,7 +161,7 @@ func startAndCloseLog(r *run) {
 }
 
 func logFileGoesOn(r *run) {
-	r.eventually("three lines in the log file", func() bool { return strings.Count(r.read("tmp.log"), "rendered") == 3 })
+	poll.Until(r.t, "three lines in the log file", func() bool { return strings.Count(r.read("tmp.log"), "rendered") == 3 })
 }
 
 // recordToken records whether the token whose accessor is in a file is still valid.

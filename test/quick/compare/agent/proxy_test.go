@@ -15,6 +15,8 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const (
@@ -113,7 +115,7 @@ func (r *run) dialSocket(ctx context.Context, _, _ string) (net.Conn, error) {
 }
 
 func listening(r *run) {
-	r.eventually("the listener", func() bool {
+	poll.Until(r.t, "the listener", func() bool {
 		conn, err := r.dialSocket(r.t.Context(), "", "")
 		return err == nil && conn.Close() == nil
 	})
@@ -121,7 +123,7 @@ func listening(r *run) {
 
 // reopened waits until a reload has replaced the listener.
 func reopened(r *run) {
-	r.eventually("the second listener", func() bool { return strings.Count(r.read("../log"), "listening") == 2 })
+	poll.Until(r.t, "the second listener", func() bool { return strings.Count(r.read("../log"), "listening") == 2 })
 }
 
 // request sends "METHOD PATH [BODY]" to the socket, and returns the status with HIT for a cached response.
@@ -151,7 +153,7 @@ func ask(line string, headers ...string) step {
 }
 
 func await200(r *run) {
-	r.eventually("a successful read", func() bool { result, _ := r.request(readApp); return strings.HasPrefix(result, "200") })
+	poll.Until(r.t, "a successful read", func() bool { result, _ := r.request(readApp); return strings.HasPrefix(result, "200") })
 }
 
 func socketMode(r *run) {
@@ -194,7 +196,7 @@ func handshake(withCertificate bool, minVersion uint16) step {
 			r.check(err)
 			config.Certificates = []tls.Certificate{pair}
 		}
-		r.eventually("the listener", func() bool {
+		poll.Until(r.t, "the listener", func() bool {
 			conn, err := net.Dial("tcp", r.expand("LISTEN"))
 			return err == nil && conn.Close() == nil
 		})

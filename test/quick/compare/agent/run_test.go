@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/child"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
 // timeout is how long something that happens at once may take on a busy machine.
@@ -88,11 +88,11 @@ func newRun(t *testing.T, root *api.Client, c testCase, binary string, want outc
 		}
 		r.log.Close()
 		if t.Failed() {
-			t.Logf("the log:\n%s", r.read("../log"))
+			t.Logf("the commands wrote %q; the log:\n%s", r.read("ran"), r.read("../log"))
 		}
 	})
 	id := strings.ToLower(rand.Text()[:10])
-	r.names = strings.NewReplacer("KV/", "secret/"+id+"/", "KVID", id, "ROLE", "auth/approle/role/"+id, "{ADDR}", root.Address(), "LISTEN", r.freeAddress(), "DIR", r.dir)
+	r.names = strings.NewReplacer("KV/", "secret/"+id+"/", "KVID", id, "ROLE", "auth/approle/role/"+id, "{ADDR}", root.Address(), "LISTEN", freeport.Addr(t), "DIR", r.dir)
 	r.post("ROLE", `{"token_policies":"app","token_ttl":"1h"}`)
 	r.credentials("ROLE")
 	put("app", `{"user":"ada","password":"one"}`)(r)
@@ -108,13 +108,6 @@ func (r *run) check(err error) {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-}
-
-func (r *run) freeAddress() string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	r.check(err)
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func (r *run) expand(text string) string { return r.names.Replace(text) }
@@ -174,15 +167,6 @@ func (r *run) record(line string) {
 	r.check(err)
 	defer f.Close()
 	fmt.Fprintln(f, line)
-}
-
-func (r *run) eventually(what string, done func() bool) {
-	r.t.Helper()
-	for deadline := time.Now().Add(timeout); !done(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			r.t.Fatalf("timed out waiting for %s; the commands wrote %q", what, r.read("ran"))
-		}
-	}
 }
 
 func (r *run) launch(output *os.File, flags ...string) {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // step is something that a user does, or waits for.
@@ -24,7 +26,7 @@ func once(r *run) {
 // exits waits until the agent exits by itself. If it is expected not to, it gets a few seconds after its first output.
 func exits(r *run) {
 	if r.expected.exit == stillRunning {
-		r.eventually("the first output", func() bool { return r.read("../log") != "" })
+		poll.Until(r.t, "the first output", func() bool { return r.read("../log") != "" })
 		r.wait(4 * time.Second)
 		return
 	}
@@ -48,7 +50,7 @@ func reload(r *run) {
 	}
 	before := count()
 	send(syscall.SIGHUP)(r)
-	r.eventually("the reload", func() bool { return count() > before })
+	poll.Until(r.t, "the reload", func() bool { return count() > before })
 }
 
 // put writes a secret below KV.
@@ -74,21 +76,21 @@ func remove(name string) step {
 
 func await(name, content string) step {
 	return func(r *run) {
-		r.eventually(fmt.Sprintf("%q in %s", content, name), func() bool { return r.read(name) == content })
+		poll.Until(r.t, fmt.Sprintf("%q in %s", content, name), func() bool { return r.read(name) == content })
 	}
 }
 
 // note waits for a file, and remembers its content.
 func note(name string) step {
 	return func(r *run) {
-		r.eventually(name, func() bool { r.noted[name] = r.read(name); return r.noted[name] != "" })
+		poll.Until(r.t, name, func() bool { r.noted[name] = r.read(name); return r.noted[name] != "" })
 	}
 }
 
 // awaitChange waits until a file differs from its noted content.
 func awaitChange(name string) step {
 	return func(r *run) {
-		r.eventually("a change of "+name, func() bool { now := r.read(name); return now != "" && now != r.noted[name] })
+		poll.Until(r.t, "a change of "+name, func() bool { now := r.read(name); return now != "" && now != r.noted[name] })
 	}
 }
 
@@ -116,7 +118,7 @@ func ifOurs(steps ...step) step {
 // awaitExitOf waits until the process whose ID is in a file has exited.
 func awaitExitOf(name string) step {
 	return func(r *run) {
-		r.eventually("the exit of "+name, func() bool {
+		poll.Until(r.t, "the exit of "+name, func() bool {
 			status, err := os.ReadFile("/proc/" + strings.TrimSpace(r.read(name)) + "/status")
 			return r.read(name) != "" && (err != nil || strings.Contains(string(status), "State:\tZ"))
 		})

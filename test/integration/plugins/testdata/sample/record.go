@@ -71,8 +71,10 @@ func (f *fault) strike() {
 	if !f.Wait {
 		os.Exit(3)
 	}
-	for os.Remove(filepath.Join(*dir, "release")) != nil {
-		time.Sleep(5 * time.Millisecond)
+	for deadline := time.Now().Add(5 * time.Minute); os.Remove(filepath.Join(*dir, "release")) != nil; time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			panic("the test never released the call")
+		}
 	}
 }
 

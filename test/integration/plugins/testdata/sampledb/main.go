@@ -124,8 +124,10 @@ func (d *database) call(method, password string, effect func() error) error {
 	case "fail": // a careless plugin quotes its secrets
 		return fmt.Errorf("refused %q for %s:%s", password, d.username, d.password)
 	}
-	for os.Remove(filepath.Join(d.dir, "release")) != nil {
-		time.Sleep(5 * time.Millisecond)
+	for deadline := time.Now().Add(5 * time.Minute); os.Remove(filepath.Join(d.dir, "release")) != nil; time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			panic("the test never released the call")
+		}
 	}
 	return effect()
 }
