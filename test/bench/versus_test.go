@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
-// make test has no Vault, so Strongroom's own binary takes its place here.
+// The tests have no Vault, so Strongroom's own binary takes its place here.
 func TestVersus(t *testing.T) {
 	var out, log bytes.Buffer
 	binDir, err := cluster.Build(t.Context(), &log)

@@ -1,4 +1,4 @@
-# Generated from values.yaml by go test ./test/integration/charts -update. Do not edit.
+# Generated from values.yaml by go test -tags integration ./test/integration/charts -update. Do not edit.
 csi:
   daemonSet:
     annotations: {}

@@ -1,5 +1,5 @@
 {{/*
-Checks of values that both charts use. Edit the file in charts/vault: go test ./test/integration/charts -update copies it to the operator's chart.
+Checks of values that both charts use. Edit the file in charts/vault: go test -tags integration ./test/integration/charts -update copies it to the operator's chart.
 */}}
 
 {{/* An image reference: dict "repository" … "tag" …. The tag may be a digest, or end with one. */}}

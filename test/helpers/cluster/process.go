@@ -173,7 +173,7 @@ func (p *Process) Failure() error {
 var panicLine = regexp.MustCompile(`(?m)^(panic|fatal error): .*\n|^.*http: panic serving .*\n`)
 
 // Tail is the last 4 KiB of the log, from the start of a line. It begins with the first line of an earlier panic,
-// because make test must not retry a test whose server panicked.
+// which a long stack trace would push out.
 func (p *Process) Tail() string {
 	log, err := os.ReadFile(p.Log)
 	if err != nil {

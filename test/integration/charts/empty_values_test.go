@@ -126,7 +126,7 @@ func TestTemplatesRestoreDefaults(t *testing.T) {
 		if *update {
 			text, err := yaml.Marshal(values)
 			if err == nil {
-				err = os.WriteFile(copied, append([]byte("# Generated from values.yaml by go test ./test/integration/charts -update. Do not edit.\n"), text...), 0o644)
+				err = os.WriteFile(copied, append([]byte("# Generated from values.yaml by go test -tags integration ./test/integration/charts -update. Do not edit.\n"), text...), 0o644)
 			}
 			if err != nil {
 				t.Fatal(err)

@@ -32,7 +32,7 @@ func newMachine(t *testing.T, node string, programs ...string) machine {
 	}
 	m.program(t, "id", "echo ${FAKE_UID:-0}")
 	m.program(t, "apt-get", "echo apt-get $* >>"+m.log+"\n"+`[ "$1" != install ] || [ -z "${FAKE_APT_FAILS:-}" ] || { echo "E: no such package"; exit 100; }
-for name; do case $name in make|openssl|chromium*) printf '#!/bin/sh\n' >`+m.bin+`/$name; chmod +x `+m.bin+`/$name ;; libnss3-tools) printf '#!/bin/sh\n' >`+m.bin+`/certutil; chmod +x `+m.bin+`/certutil ;; npm) cat `+m.bin+`/.npm >`+m.bin+`/npm; cat `+m.bin+`/.node18 >`+m.bin+`/node; chmod +x `+m.bin+`/npm `+m.bin+`/node ;; esac; done`)
+for name; do case $name in gcc) printf '#!/bin/sh\n' >`+m.bin+`/gcc; chmod +x `+m.bin+`/gcc ;; npm) cat `+m.bin+`/.npm >`+m.bin+`/npm; cat `+m.bin+`/.node18 >`+m.bin+`/node; chmod +x `+m.bin+`/npm `+m.bin+`/node ;; esac; done`)
 	// npm brings the Node.js that it is asked for; node answers whether it fits, which is what it is asked.
 	m.file(t, ".npm", "#!/bin/sh\necho npm $* >>"+m.log+"\nmkdir -p "+m.own()+"\ncat "+m.bin+"/.node22 >"+m.own()+"/node\nchmod +x "+m.own()+"/node\n")
 	for version, code := range map[string]string{"18": "1", "22": "0"} {
@@ -92,7 +92,7 @@ func TestToolsOfAFreshDebian(t *testing.T) {
 	if err != nil || strings.TrimSpace(out) != m.own() {
 		t.Fatalf("%v: %q\n%s", err, out, complaints)
 	}
-	for _, want := range []string{"apt-get update", "apt-get install -qy --no-install-recommends make npm chromium chromium-headless-shell openssl libnss3-tools", "npm install", "node@22"} {
+	for _, want := range []string{"apt-get update", "apt-get install -qy --no-install-recommends npm gcc libc6-dev", "npm install", "node@22"} {
 		if !strings.Contains(did, want) {
 			t.Errorf("it did not: %s\nbut: %s", want, did)
 		}
@@ -103,10 +103,10 @@ func TestToolsOfAFreshDebian(t *testing.T) {
 }
 
 func TestToolsThatAreThere(t *testing.T) {
-	if out, complaints, did, err := newMachine(t, "22", "make", "chromium", "chromium-headless-shell", "certutil", "openssl").run(t); err != nil || out != "" || did != "" {
+	if out, complaints, did, err := newMachine(t, "22", "gcc").run(t); err != nil || out != "" || did != "" {
 		t.Errorf("%v: %q, did %q\n%s", err, out, did, complaints)
 	}
-	out, complaints, did, err := newMachine(t, "18", "make", "chromium", "chromium-headless-shell", "certutil", "openssl").run(t) // Debian's
+	out, complaints, did, err := newMachine(t, "18", "gcc").run(t) // Debian's
 	if err != nil || out == "" || strings.Contains(did, "apt-get") || !strings.Contains(did, "node@22") {
 		t.Errorf("%v: %q, did %q\n%s", err, out, did, complaints)
 	}
@@ -114,15 +114,15 @@ func TestToolsThatAreThere(t *testing.T) {
 
 // Who may not install is told what to, and so is who could not.
 func TestToolsThatCannotBe(t *testing.T) {
-	_, complaints, did, err := newMachine(t, "22", "make", "chromium-headless-shell", "certutil", "openssl").run(t, "FAKE_UID=1000")
-	if err == nil || did != "" || !strings.Contains(complaints, "apt-get install chromium") {
+	_, complaints, did, err := newMachine(t, "22").run(t, "FAKE_UID=1000")
+	if err == nil || did != "" || !strings.Contains(complaints, "apt-get install gcc") {
 		t.Errorf("not root: %v, %q, did %q", err, complaints, did)
 	}
-	_, complaints, _, err = newMachine(t, "22", "make", "chromium-headless-shell", "certutil", "openssl").run(t, "FAKE_APT_FAILS=1")
-	if err == nil || !strings.Contains(complaints, "no such package") || !strings.Contains(complaints, "could not be installed: chromium") {
+	_, complaints, _, err = newMachine(t, "22").run(t, "FAKE_APT_FAILS=1")
+	if err == nil || !strings.Contains(complaints, "no such package") || !strings.Contains(complaints, "could not be installed: gcc") {
 		t.Errorf("apt-get fails: %v, %q", err, complaints)
 	}
-	m := newMachine(t, "18", "make", "chromium", "chromium-headless-shell", "certutil", "openssl")
+	m := newMachine(t, "18", "gcc")
 	m.program(t, "npm", "true")
 	if _, complaints, _, err = m.run(t); err == nil || !strings.Contains(complaints, "no Node.js of 20.19") {
 		t.Errorf("npm brings none: %v, %q", err, complaints)

@@ -229,8 +229,9 @@ type tools struct {
 // install installs Debian's packages of the missing tools. .ci/tools then replaces a Node.js that is too old.
 func install(t *testing.T, root string) tools {
 	t.Helper()
+	// The headless shell halves the CPU time of a page. Only the full browser can present a client certificate, which certutil stores.
 	for name, binary := range map[string]string{
-		"make": "make", "npm": "npm", "chromium": "chromium", "chromium-headless-shell": "chromium-headless-shell", "openssl": "openssl", "libnss3-tools": "certutil",
+		"make": "make", "gcc": "gcc", "npm": "npm", "chromium": "chromium", "chromium-headless-shell": "chromium-headless-shell", "openssl": "openssl", "libnss3-tools": "certutil",
 	} {
 		if err := apt.Install(name, "", func() bool { _, err := exec.LookPath(binary); return err == nil }); err != nil {
 			t.Fatal(err)
