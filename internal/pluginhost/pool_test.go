@@ -3,6 +3,7 @@ package pluginhost
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -18,6 +19,8 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
+	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/socketdir"
 )
 
 const cookie = "POOL_TEST_PLUGIN"
@@ -65,11 +68,12 @@ func newFixture(t *testing.T, timeouts Timeouts) *fixture {
 	if err != nil {
 		t.Fatal(err)
 	}
+	command := Command{Path: self, TempDir: socketdir.New(t), Log: hclog.NewNullLogger()}
 	f := &fixture{Pool: NewPool(timeouts)}
 	t.Cleanup(f.Close)
 	f.spec = Spec{
 		Protocol: Protocol{CookieKey: cookie, CookieValue: "yes", Versions: []int{1}},
-		Command:  func(context.Context) (Command, error) { return Command{Path: self, Log: hclog.NewNullLogger()}, nil },
+		Command:  func(context.Context) (Command, error) { return command, nil },
 		Setup: func(context.Context, *Attachment) error {
 			f.setups.Add(1)
 			return nil
@@ -97,11 +101,7 @@ func pidOf(t *testing.T, i *Instance) int {
 
 func awaitExit(t *testing.T, pid int) {
 	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); syscall.Kill(pid, 0) == nil; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("process %d is still running", pid)
-		}
-	}
+	poll.Until(t, fmt.Sprint("the exit of process ", pid), func() bool { return syscall.Kill(pid, 0) != nil })
 }
 
 func TestErrorSaysWhetherThePluginResponded(t *testing.T) {
@@ -207,5 +207,37 @@ func TestIsolatedPluginInheritsOnlyNamedVariables(t *testing.T) {
 	t.Setenv("NAMED", "a")
 	if env := (Command{Isolated: true, Env: []string{"NAMED", "B=c"}}).Environ(); !slices.Equal(env[1:], []string{"NAMED=a", "B=c"}) {
 		t.Errorf("got %q", env)
+	}
+}
+
+func TestTempDirTooLongForASocket(t *testing.T) {
+	self, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	dirOfLength := func(length int) string {
+		dir := socketdir.New(t) + "/"
+		dir += strings.Repeat("d", length-len(dir))
+		if err := os.Mkdir(dir, 0o700); err != nil {
+			t.Fatal(err)
+		}
+		return dir
+	}
+	start := func(tempDir string) error {
+		p, err := Start(t.Context(), Command{Path: self, TempDir: tempDir}, Protocol{CookieKey: cookie, CookieValue: "yes", Versions: []int{1}})
+		if err == nil {
+			p.Kill()
+		}
+		return err
+	}
+	long := dirOfLength(100)
+	t.Setenv("TMPDIR", long)
+	for _, tempDir := range []string{long, ""} {
+		if err := start(tempDir); !errors.Is(err, errSocketPathTooLong) || !strings.Contains(err.Error(), long) || !strings.Contains(err.Error(), "plugin_tmpdir") {
+			t.Errorf("plugin_tmpdir %q: %v", tempDir, err)
+		}
+	}
+	if err := start(dirOfLength(maxTempDir)); err != nil {
+		t.Errorf("the longest directory that the error recommends: %v", err)
 	}
 }

@@ -7,9 +7,11 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -106,6 +108,16 @@ func (p *Process) configure(c Command, protocol Protocol) {
 // errNoSocketDir marks a start that failed before the command ran.
 var errNoSocketDir = errors.New("cannot create a directory for the plugin's socket")
 
+// errSocketPathTooLong marks a start that failed because the plugin could not listen on its socket.
+var errSocketPathTooLong = errors.New("the path of its Unix socket is too long")
+
+// go-plugin creates the socket at TEMPDIR/plugin-dirN/pluginN, where each N is a random number of up to ten digits.
+const (
+	maxSocketPath = len(syscall.RawSockaddrUnix{}.Path) - 1
+	maxSocketDir  = maxSocketPath - len("/plugin4294967295")
+	maxTempDir    = maxSocketDir - len("/plugin-dir4294967295")
+)
+
 // run owns the process until it is killed.
 func (p *Process) run(running context.Context, protocol Protocol, connected chan<- error) {
 	defer close(p.closed)
@@ -150,6 +162,11 @@ func (p *Process) explain(path string, err error) error {
 		return fmt.Errorf("%s exists but cannot run, because its dynamic loader or interpreter is missing: use a system or image with glibc", path)
 	}
 	reason := p.Stderr()
+	// The length is checked only after a failure, because shorter random numbers may still fit.
+	if len(p.dir) > maxSocketDir && (reason == "" || strings.Contains(reason, "bind: invalid argument")) {
+		return fmt.Errorf("%s did not start: %w in %s; set plugin_tmpdir to a directory whose path has at most %d bytes",
+			path, errSocketPathTooLong, filepath.Dir(p.dir), maxTempDir)
+	}
 	if reason == "" {
 		reason, _, _ = strings.Cut(err.Error(), "\n")
 	}
