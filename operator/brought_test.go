@@ -8,13 +8,10 @@ import (
 	"testing"
 
 	"golang.org/x/crypto/bcrypt"
-	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/plugin"
-	"github.com/strongroom/strongroom/test/helpers/pgtest"
 )
 
 // broughtNamespace has the manifests that users of the Vault Secrets Operator bring.
@@ -33,19 +30,18 @@ path "secret/data/*"     { capabilities = ["read"] }
 path "db/*"              { capabilities = ["read"] }
 path "pki/*"             { capabilities = ["update"] }
 path "sys/leases/revoke" { capabilities = ["update"] }`})
-	pg := pgtest.StaticRole(t, "db", r.writer(t))
 	r.write(t, "sys/mounts/pki", map[string]any{"type": "pki"})
 	r.write(t, "pki/root/generate/internal", map[string]any{"common_name": "root", "ttl": "24h", "key_type": "ec"})
 	r.write(t, "pki/roles/web", map[string]any{"allow_any_name": true, "key_type": "ec"})
 	r.write(t, "secret/data/app", map[string]any{"data": map[string]any{"user": "anna", "password": canary + "1"}})
 	w.apply(t, resource("VaultConnection", broughtNamespace, "a", "{address: 'http://vault.vault:8200'}"))
 	w.apply(t, resource("VaultAuth", broughtNamespace, "a", "{vaultConnectionRef: a, kubernetes: {role: brought}}"))
-	t.Run("static roles", func(t *testing.T) { testStaticRolesRestartOnlyOnRotation(t, w, r, pg) })
+	runStaticRolesSubtest(t, w, r)
 	t.Run("TLS keys", func(t *testing.T) { testTLSKeys(t, w, r) })
 	t.Run("htpasswd", func(t *testing.T) { testHtpasswdIsStable(t, w, r) })
 	t.Run("shared connection", func(t *testing.T) { testSharedConnection(t, w) })
 	t.Run("old finalizers", func(t *testing.T) { testOldFinalizers(t, w) })
-	t.Run("old finalizers revoke", func(t *testing.T) { testOldFinalizersRevoke(t, w, r) })
+	runOldFinalizersRevokeSubtest(t, w, r)
 	w.testNothingIsTold(t)
 }
 
@@ -66,68 +62,6 @@ func (p *plane) synced(t *testing.T, kindAndName string) *corev1.Secret {
 	p.runPlugin(t, 0, "sync", kindAndName)
 	_, name, _ := strings.Cut(kindAndName, "/")
 	return p.eventuallyHolds(t, broughtNamespace, name, func(*corev1.Secret) string { return "" })
-}
-
-func testStaticRolesRestartOnlyOnRotation(t *testing.T, w *world, r *realServer, pg *pgtest.Cluster) {
-	const role, text = "vaultAuthRef: a, mount: db, path: static-creds/app, ", "'{{ toJson .Secrets }}'"
-	resources := map[string]string{
-		"VaultDynamicSecret/no-flag":  role + "refreshAfter: 5s, destination: {name: NAME, create: true}",
-		"VaultDynamicSecret/template": role + "destination: {name: NAME, create: true, transformation: {templates: {all: {text: " + text + "}}}}",
-		"VaultSecret/by-path":         "vaultAuthRef: a, sources: [{path: db/static-creds/app}], target: {name: NAME}",
-		"VaultStaticSecret/as-kv":     role + "type: kv-v1, destination: {name: NAME, create: true}",
-		"VaultSecret/named": "vaultAuthRef: a, sources: [{name: db, path: db/static-creds/app}], " +
-			"target: {name: NAME, template: {stringData: {password: '{{ .password }}', all: '{{ toJson .Sources.db }}'}}}",
-	}
-	versions := map[string]string{}
-	for each, spec := range resources {
-		kind, name, _ := strings.Cut(each, "/")
-		w.kubectl(t, "", "create", "deployment", name, "-n", broughtNamespace, "--image=app", "--replicas=0")
-		w.apply(t, resource(kind, broughtNamespace, name, strings.ReplaceAll("{"+spec+", rolloutRestartTargets: [{kind: Deployment, name: NAME}]}", "NAME", name)))
-		versions[each] = w.synced(t, each).ResourceVersion
-	}
-	restarts := func(name string) int64 {
-		deployment := &appsv1.Deployment{}
-		if err := w.kube.Get(t.Context(), client.ObjectKey{Namespace: broughtNamespace, Name: name}, deployment); err != nil {
-			t.Fatal(err)
-		}
-		return deployment.Generation - 1
-	}
-	unchanged := func(when string) {
-		awaitCountdown(t, r)
-		for each, version := range versions {
-			if secret := w.synced(t, each); secret.ResourceVersion != version || restarts(secret.Name) != 0 {
-				t.Errorf("%s %s: Secret version %s, was %s; %d restarts", each, when, secret.ResourceVersion, version, restarts(secret.Name))
-			}
-		}
-	}
-	unchanged("after a read")
-
-	w.stop() // and leave the statuses as earlier releases wrote them
-	for each, field := range map[string]string{"vaultdynamicsecret/no-flag": "staticCredsMetaData", "vaultsecret/by-path": "staticRoles"} {
-		w.kubectl(t, "", "patch", each, "-n", broughtNamespace, "--subresource=status", "--type=merge", "-p", `{"status":{"`+field+`":null}}`)
-	}
-	w.start(t)
-	unchanged("after an upgrade")
-
-	r.write(t, "db/rotate-role/app", nil)
-	for each := range resources {
-		secret := w.synced(t, each)
-		if pg.Login("app", string(secret.Data["password"])) != nil || restarts(secret.Name) != 1 {
-			t.Errorf("%s after a rotation: the password is old, or %d restarts", each, restarts(secret.Name))
-		}
-	}
-}
-
-// awaitCountdown waits until the static role's ttl has changed.
-func awaitCountdown(t *testing.T, r *realServer) {
-	t.Helper()
-	first := r.field(t, "db/static-creds/app", "ttl")
-	eventually(t, limit, func() string {
-		if r.field(t, "db/static-creds/app", "ttl") == first {
-			return "ttl stays " + first
-		}
-		return ""
-	})
 }
 
 // field reads one field of a response.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // dropApplied fails the status update that follows a write to the server.
@@ -88,7 +89,7 @@ func (w configWorld) testBlockedDeletion(t *testing.T) {
 	w.leave(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained")
 	w.status(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained", "PermissionDenied", "deletion of this resource is waiting until sys/policies/acl/blocked-retained is deleted", `"delete"`, "it lacks the delete capability.")
 	w.patch(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained", map[string]any{"deletionPolicy": "Retain"})
-	eventually(t, limit, func() string { return w.left(&v1beta1.VaultPolicy{}, platform, "blocked-retained") })
+	poll.Within(t, poll.Timeout, func() error { return asError(w.left(&v1beta1.VaultPolicy{}, platform, "blocked-retained")) })
 	w.wantField(t, "sys/policies/acl/blocked-retained", "policy", rule("a"))
 
 	w.server.write(t, "sys/policies/acl/no-delete", map[string]any{"policy": `path "sys/policies/acl/blocked-*" { capabilities = ["read", "delete"] }`})

@@ -9,6 +9,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const (
@@ -43,10 +44,11 @@ func testConfigResources(t *testing.T, p *plane) {
 			"any order": w.testAnyOrder, "drift": w.testDrift, "adoption": w.testAdoption, "deletion": w.testDeletion,
 			"blocked deletion": w.testBlockedDeletion, "conflicts": w.testConflicts, "a tenant's claims": w.testTenantClaims,
 			"secret fields": w.testSecretFields, "refusals": w.testRefusals, "dry run": w.testDryRun, "server namespace": w.testServerNamespace,
-			"the manual": w.testManual, "rules": w.testRules, "early handover": w.testEarlyHandover,
+			"rules": w.testRules, "early handover": w.testEarlyHandover,
 		} {
 			t.Run(name, func(t *testing.T) { t.Parallel(); run(t) })
 		}
+		runConfigServiceSubtests(t, w)
 	})
 	w.testNothingIsTold(t)
 }
@@ -86,27 +88,27 @@ func (w configWorld) wantField(t *testing.T, path, name, want string) {
 
 func (w configWorld) awaitField(t *testing.T, path, name, want string) {
 	t.Helper()
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if got := w.field(t, path, name); got != want {
-			return fmt.Sprintf("%s of %s is %q, want %q", name, path, got, want)
+			return fmt.Errorf("%s of %s is %q, want %q", name, path, got, want)
 		}
-		return ""
+		return nil
 	})
 }
 
 func (w configWorld) awaitEvent(t *testing.T, name, reason, text string) {
 	t.Helper()
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		var events eventsv1.EventList
 		if err := w.kube.List(t.Context(), &events, client.InNamespace(platform)); err != nil {
-			return err.Error()
+			return err
 		}
 		for _, event := range events.Items {
 			if event.Regarding.Name == name && event.Reason == reason && strings.Contains(event.Note, text) {
-				return ""
+				return nil
 			}
 		}
-		return fmt.Sprintf("%s has no event %s with %q", name, reason, text)
+		return fmt.Errorf("%s has no event %s with %q", name, reason, text)
 	})
 }
 
@@ -211,11 +213,11 @@ func (w configWorld) testSecretFields(t *testing.T) {
 	w.server.write(t, "sys/auth/people", map[string]any{"type": "userpass"})
 	awaitLogin := func(user, password string) {
 		t.Helper()
-		eventually(t, limit, func() string {
+		poll.Within(t, poll.Timeout, func() error {
 			if _, err := w.server.root.Logical().WriteWithContext(t.Context(), "auth/people/login/"+user, map[string]any{"password": password}); err != nil {
-				return err.Error()
+				return err
 			}
-			return ""
+			return nil
 		})
 	}
 	w.server.write(t, "sys/auth/people/tune", map[string]any{"user_lockout_config": map[string]any{"lockout_disable": true}})

@@ -2,6 +2,7 @@ package operator_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	vault "github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // The server is told what every kind uses and how it is, also of what never worked, and of nothing that is gone; no value is in it.
@@ -48,7 +50,7 @@ func testConsumers(t *testing.T, w *world, root *vault.Client, count int) {
 		return told
 	}
 	team := root.WithNamespace("team")
-	eventually(t, 2*limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		for what, want := range map[string]string{
 			"VaultSecret many":         "Valid", // of a folder and a secret
 			"VaultSecret quiet":        "Valid  secret/data/quiet/q",
@@ -59,25 +61,25 @@ func testConsumers(t *testing.T, w *world, root *vault.Client, count int) {
 		} {
 			_, name, _ := strings.Cut(what, " ")
 			if got := found(root, "app/"+name)[what]; !strings.HasPrefix(got, want) {
-				return fmt.Sprintf("%s: %q, want %q", what, got, want)
+				return fmt.Errorf("%s: %q, want %q", what, got, want)
 			}
 		}
 		if got := found(root, "app/many")["VaultSecret many"]; !strings.HasSuffix(got, " secret/data/app/many/,secret/data/app/one") {
-			return "many: " + got
+			return errors.New("many: " + got)
 		}
 		if got := found(team, "team")["VaultStaticSecret team"]; got != "Valid 2 secret/data/app/one" {
-			return "in the server's namespace team: " + got
+			return errors.New("in the server's namespace team: " + got)
 		}
 		if got := len(found(root, "app/s")); got < count {
-			return fmt.Sprintf("%d of %d", got, count)
+			return fmt.Errorf("%d of %d", got, count)
 		}
-		return ""
+		return nil
 	})
 	w.remove(t, &v1beta1.VaultSecret{}, "app", "brief", "missing")
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if left := len(found(root, "app/brief")) + len(found(root, "app/missing")); left > 0 {
-			return fmt.Sprintf("%d are told of after their end", left)
+			return fmt.Errorf("%d are told of after their end", left)
 		}
-		return ""
+		return nil
 	})
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/serverconfig"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const (
@@ -126,12 +127,13 @@ func (l *exportLab) reads(t *testing.T, server *realServer) map[string]string {
 func (l *exportLab) applyAll(t *testing.T, namespace, manifests string) {
 	t.Helper()
 	l.kubectl(t, manifests, "apply", "--validate=strict", "-f", "-")
-	eventually(t, 2*limit, func() (wrong string) {
+	poll.Within(t, poll.Timeout, func() error {
+		var wrong string
 		for _, kind := range []string{"VaultPolicy", "VaultAuthRole", "VaultConfig"} {
 			list := &unstructured.UnstructuredList{}
 			list.SetGroupVersionKind(v1beta1.GroupVersion().WithKind(kind + "List"))
 			if err := l.kube.List(t.Context(), list, client.InNamespace(namespace)); err != nil {
-				return err.Error()
+				return err
 			}
 			for _, item := range list.Items {
 				if status, _, _ := unstructured.NestedString(item.Object, "status", "status"); status != v1beta1.ReasonValid {
@@ -140,7 +142,7 @@ func (l *exportLab) applyAll(t *testing.T, namespace, manifests string) {
 				}
 			}
 		}
-		return wrong
+		return asError(wrong)
 	})
 }
 

@@ -2,6 +2,7 @@ package operator_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -15,6 +16,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const (
@@ -142,11 +144,11 @@ func (l *generateLab) testOnce(t *testing.T) {
 	l.holds(t, generateNamespace, "once", map[string]string{"password": password})
 	l.wantPlugin(t, 0, "password of secret/least/once is generated only once", "explain", "once", "--login")
 	l.wantPlugin(t, 0, "same", "diff", "once")
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if out := l.kubectl(t, "", "get", "events", "-n", generateNamespace); !strings.Contains(out, "generated password in secret/least/once") {
-			return "no event Generated:\n" + out
+			return errors.New("no event Generated:\n" + out)
 		}
-		return ""
+		return nil
 	})
 	l.remove(t, &v1beta1.VaultSecret{}, generateNamespace, "once")
 	l.gone(t, generateNamespace, "once")

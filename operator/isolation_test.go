@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/vaulttest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // thief is a server of a tenant: it keeps what it is sent.
@@ -82,9 +83,9 @@ spec: {templates: {hers: {text: her-text}}}
 	w.kubectl(t, "", "create", "rolebinding", "edit", "-n", "mallory", "--clusterrole=edit", "--user=mallory")
 	w.kubectl(t, "", "create", "role", "kinds", "-n", "mallory", "--verb=*", "--resource=*.secrets.hashicorp.com")
 	w.kubectl(t, "", "create", "rolebinding", "kinds", "-n", "mallory", "--role=kinds", "--user=mallory")
-	eventually(t, limit, func() string { // the API server hears of rights a moment later
+	poll.Within(t, poll.Timeout, func() error { // the API server hears of rights a moment later
 		out, _ := w.try("", "auth", "can-i", "create", "vaultauths.secrets.hashicorp.com", "-n", "mallory", "--as=mallory")
-		return strings.TrimPrefix(strings.TrimSpace(out), "yes")
+		return asError(strings.TrimPrefix(strings.TrimSpace(out), "yes"))
 	})
 	mallory := w.as(t, rest.ImpersonationConfig{UserName: "mallory", Groups: []string{"system:authenticated"}})
 	tenant := func(manifest string) { t.Helper(); apply(t, mallory, manifest) }

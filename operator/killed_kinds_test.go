@@ -3,6 +3,7 @@ package operator_test
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/vaulttest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // dealt is a VaultDynamicSecret whose operator is killed. No lease is lost: each that lives is in the status, revoked with the
@@ -34,7 +36,7 @@ func newDealt(t *testing.T, p *plane, namespace string) *dealt {
 	d.vault.Engines.SetLeases(time.Hour, true)
 	d.withAuth(t, namespace, "db/creds/dealt", "sys/leases/*")
 	d.make(t, 0)
-	eventually(t, limit, func() string { return d.holds(0) })
+	poll.Within(t, poll.Timeout, func() error { return asError(d.holds(0)) })
 	return d
 }
 
@@ -93,9 +95,13 @@ func (d *dealt) whole(int) string {
 		return fmt.Sprintf("the Secret holds %s of %d keys", secret.Data["username"], len(secret.Data))
 	}
 	// A restarted operator replaces the lease, and may be between issuing one and storing it.
-	for deadline := time.Now().Add(limit); len(d.unknown()) > d.unnoted && time.Now().Before(deadline); d.found() {
-		time.Sleep(50 * time.Millisecond)
-	}
+	_ = poll.Wait(context.Background(), func(context.Context) error { // the check below reports a timeout
+		if len(d.unknown()) <= d.unnoted {
+			return nil
+		}
+		d.found()
+		return errors.New("some leases are in no status")
+	})
 	if lost := d.unknown(); len(lost) > d.unnoted {
 		return fmt.Sprintf("leases live that no status names: %v; only %d were made at the moment of an end", lost, d.unnoted)
 	}
@@ -143,7 +149,7 @@ func testDealtMade(t *testing.T, p *plane) {
 	d := newDealt(t, p, "dealt-made")
 	d.kill(t, victim{settled: d.holds, sound: d.whole, least: 10, change: func(n int) { d.make(t, n) }, prepare: func(n int) {
 		d.end(t)
-		eventually(t, limit, func() string { return d.ended(n) })
+		poll.Within(t, poll.Timeout, func() error { return asError(d.ended(n)) })
 	}})
 }
 
@@ -151,7 +157,7 @@ func testDealtEnded(t *testing.T, p *plane) {
 	d := newDealt(t, p, "dealt-ended")
 	d.kill(t, victim{settled: d.ended, least: 4, change: func(int) { d.end(t) }, prepare: func(n int) {
 		d.make(t, n)
-		eventually(t, limit, func() string { return d.holds(n) })
+		poll.Within(t, poll.Timeout, func() error { return asError(d.holds(n)) })
 	}})
 }
 
@@ -170,7 +176,7 @@ func newIssued(t *testing.T, p *plane, namespace string) *issued {
 	i.world, i.s = newMortal(t, p, namespace, vaulttest.New())
 	i.withAuth(t, namespace, "pki/*")
 	i.make(t, 0)
-	eventually(t, limit, func() string { return i.holds(0) })
+	poll.Within(t, poll.Timeout, func() error { return asError(i.holds(0)) })
 	return i
 }
 
@@ -253,7 +259,7 @@ func testIssuedMade(t *testing.T, p *plane) {
 	i := newIssued(t, p, "issued-made")
 	i.kill(t, victim{settled: i.holds, sound: i.whole, least: 8, change: func(n int) { i.make(t, n) }, prepare: func(n int) {
 		i.end(t)
-		eventually(t, limit, func() string { return i.ended(n) })
+		poll.Within(t, poll.Timeout, func() error { return asError(i.ended(n)) })
 	}})
 }
 
@@ -261,7 +267,7 @@ func testIssuedEnded(t *testing.T, p *plane) {
 	i := newIssued(t, p, "issued-ended")
 	i.kill(t, victim{settled: i.ended, least: 4, change: func(int) { i.end(t) }, prepare: func(n int) {
 		i.make(t, n)
-		eventually(t, limit, func() string { return i.holds(n) })
+		poll.Within(t, poll.Timeout, func() error { return asError(i.holds(n)) })
 	}})
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/vaulttest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // scythe ends the operator at one of its steps: as if it were killed there, nothing gets through any more, neither to the
@@ -144,13 +145,13 @@ func (w *world) reap(t *testing.T, s *scythe, v victim) {
 			}
 			s.set(step, after)
 			v.change(n)
-			eventually(t, limit, func() string {
+			poll.Within(t, poll.Timeout, func() error {
 				missing := v.settled(n)
 				struck, dead := s.state()
 				if done = missing == "" && !struck; done || dead {
-					return ""
+					return nil
 				}
-				return "neither killed nor done: " + missing
+				return errors.New("neither killed nor done: " + missing)
 			})
 			if done {
 				break
@@ -164,11 +165,11 @@ func (w *world) reap(t *testing.T, s *scythe, v victim) {
 			}
 			s.set(0, false)
 			w.start(t)
-			eventually(t, limit, func() string {
+			poll.Within(t, poll.Timeout, func() error {
 				if missing := v.settled(n); missing != "" {
-					return at + ": " + missing
+					return errors.New(at + ": " + missing)
 				}
-				return ""
+				return nil
 			})
 			look(at + ", and restarted")
 		}

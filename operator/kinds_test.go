@@ -3,6 +3,7 @@ package operator_test
 import (
 	"crypto/tls"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A VaultStaticSecret as its users wrote it for another operator: the same data, _raw with it.
@@ -140,11 +142,11 @@ func testDynamic(t *testing.T, w *world) {
 	if w.vault.Engines.Asked("db/creds/app") != `{"p":"v"}` || vds.Status.SecretLease.ID == "" || vds.Status.MadeLease != "" {
 		t.Errorf("asked %s, lease %+v", w.vault.Engines.Asked("db/creds/app"), vds.Status)
 	}
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if w.vault.Engines.Renewals() < 2 {
-			return "the lease is not renewed"
+			return errors.New("the lease is not renewed")
 		}
-		return ""
+		return nil
 	})
 	if same, err := w.secret("dynamic", "target"); err != nil || same.ResourceVersion != first.ResourceVersion {
 		t.Errorf("a renewal wrote the Secret (%v)", err)
@@ -171,11 +173,11 @@ func testDynamic(t *testing.T, w *world) {
 	w.kubectl(t, "", "delete", "vaultdynamicsecret", "target", "-n", "dynamic", "--wait=false")
 	w.status(t, vds, "dynamic", "target", "ServerUnreachable", "deletion of this resource is waiting until its credentials are revoked")
 	w.setDown(false)
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if leases := w.vault.Engines.Leases(); len(leases) != 0 {
-			return fmt.Sprintf("leases live: %v", leases)
+			return fmt.Errorf("leases live: %v", leases)
 		}
-		return ""
+		return nil
 	})
 	w.gone(t, "dynamic", "target")
 	w.remove(t, &v1beta1.VaultDynamicSecret{}, "dynamic", "refused")
@@ -238,30 +240,30 @@ func testPKI(t *testing.T, w *world) {
 		}
 		return ""
 	})
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if secret, err := w.secret("pki", "cert"); err != nil || w.status(t, pki, "pki", "cert", "Valid") == "" || pki.Status.SerialNumber != string(secret.Data["serial_number"]) {
-			return fmt.Sprintf("the status tells of certificate %s (%v)", pki.Status.SerialNumber, err)
+			return fmt.Errorf("the status tells of certificate %s (%v)", pki.Status.SerialNumber, err)
 		}
-		return ""
+		return nil
 	})
 	serial := pki.Status.SerialNumber
 	w.vault.Engines.SetLeases(3*time.Second, true)
 	w.apply(t, resource("VaultPKISecret", "pki", "cert", "{vaultAuthRef: auth, mount: pki, role: web, commonName: app.example, expiryOffset: 1s, revoke: true, destination: {name: cert, create: true, type: kubernetes.io/tls}}"))
 	for range 2 { // by the new spec, and then because it ends
-		eventually(t, limit, func() string {
+		poll.Within(t, poll.Timeout, func() error {
 			if w.status(t, pki, "pki", "cert", "Valid"); pki.Status.SerialNumber == serial {
-				return "the certificate is not replaced"
+				return errors.New("the certificate is not replaced")
 			}
-			return ""
+			return nil
 		})
 		serial = pki.Status.SerialNumber
 	}
 	w.vault.Engines.SetLeases(time.Hour, true)
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if w.status(t, pki, "pki", "cert", "Valid"); pki.Status.Expiration < time.Now().Add(time.Minute).Unix() {
-			return "no long certificate yet"
+			return errors.New("no long certificate yet")
 		}
-		return ""
+		return nil
 	})
 	w.remove(t, &v1beta1.VaultPKISecret{}, "pki", "cert")
 	w.gone(t, "pki", "cert")
@@ -344,20 +346,20 @@ func testTargets(t *testing.T, w *world) {
 	w.vault.KV.Put("secret/targets", map[string]any{"A": "plain"})
 	w.apply(t, manifest("targets", "map", "secret/targets", inline("targets"), "kind: ConfigMap"))
 	configMap := &corev1.ConfigMap{}
-	look := func(want string) func() string {
-		return func() string {
+	look := func(want string) func() error {
+		return func() error {
 			if err := w.kube.Get(t.Context(), client.ObjectKey{Namespace: "targets", Name: "map"}, configMap); err != nil {
-				return err.Error()
+				return err
 			}
 			if configMap.Data["A"] != want {
-				return "the ConfigMap holds " + configMap.Data["A"]
+				return errors.New("the ConfigMap holds " + configMap.Data["A"])
 			}
-			return ""
+			return nil
 		}
 	}
-	eventually(t, limit, look("plain"))
+	poll.Within(t, poll.Timeout, look("plain"))
 	w.edit(t, &corev1.ConfigMap{}, "targets", "map", `{"data":{"A":"edited"}}`)
-	eventually(t, limit, look("plain"))
+	poll.Within(t, poll.Timeout, look("plain"))
 
 	w.apply(t, manifest("targets", "fixed", "secret/targets", inline("targets"), "immutable: true"))
 	fixed := w.holds(t, "targets", "fixed", map[string]string{"A": "plain"})
@@ -374,7 +376,7 @@ func testTargets(t *testing.T, w *world) {
 	if replaced.UID == fixed.UID {
 		t.Error("an immutable Secret changed")
 	}
-	eventually(t, limit, look("next"))
+	poll.Within(t, poll.Timeout, look("next"))
 	w.holds(t, "targets", "left", map[string]string{"A": "next"})
 	w.remove(t, &v1beta1.VaultSecret{}, "targets", "left", "fixed", "map")
 	w.gone(t, "targets", "fixed")
@@ -418,11 +420,11 @@ func testWorkloads(t *testing.T, w *world) {
 		t.Error("what nobody watches, or a repair, restarted a workload")
 	}
 	w.vault.KV.Put("secret/workloads", map[string]any{"A": canary + "2", "B": "2"})
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if at("one") == "" || at("two") == "" {
-			return "no restart yet"
+			return errors.New("no restart yet")
 		}
-		return ""
+		return nil
 	})
 	first := at("one")
 	w.status(t, vss, "workloads", "target", "Valid", "holds version 3")
@@ -442,18 +444,18 @@ func testWorkloads(t *testing.T, w *world) {
 	}
 	// What was reached is not restarted again and again for what cannot be: not by a look in another second.
 	reached := at("one")
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if second, err := time.Parse(time.RFC3339, reached); err != nil || time.Since(second) < time.Second {
-			return fmt.Sprintf("it is the second of %s (%v)", reached, err)
+			return fmt.Errorf("it is the second of %s (%v)", reached, err)
 		}
-		return ""
+		return nil
 	})
 	w.edit(t, &v1beta1.VaultStaticSecret{}, "workloads", "target", `{"metadata":{"annotations":{"`+v1beta1.SyncNowAnnotation+`":"again"}}}`)
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if w.status(t, vss, "workloads", "target", "RestartFailed"); vss.Status.LastSyncRequest != "again" {
-			return "not looked at again"
+			return errors.New("not looked at again")
 		}
-		return ""
+		return nil
 	})
 	if now := at("one"); now != reached {
 		t.Errorf("restarted at %s, and at %s for want of another workload", reached, now)
@@ -472,11 +474,11 @@ func testWorkloads(t *testing.T, w *world) {
 		w.vault.KV.Put("secret/workloads", map[string]any{"A": fmt.Sprint(canary, "put off ", i), "B": "2"})
 		w.edit(t, &v1beta1.VaultStaticSecret{}, "workloads", "target", fmt.Sprintf(`{"metadata":{"annotations":{"look":"%d"}}}`, i))
 		w.status(t, vss, "workloads", "target", "Valid", fmt.Sprint("holds version ", 5+i))
-		eventually(t, limit, func() string {
+		poll.Within(t, poll.Timeout, func() error {
 			if at("one") == last {
-				return "no restart since " + last
+				return errors.New("no restart since " + last)
 			}
-			return ""
+			return nil
 		})
 		before, err := time.Parse(time.RFC3339, last)
 		after, err2 := time.Parse(time.RFC3339, at("one"))

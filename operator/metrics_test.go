@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/controller-runtime/pkg/metrics"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // Each kind counts its looks by result; those that carry secrets also time them.
@@ -30,14 +32,14 @@ func testMetrics(t *testing.T, w *world) {
 		"strongroom_operator_syncs_total": all, "strongroom_operator_resources": all, "strongroom_operator_oldest_success_seconds": all,
 		"strongroom_operator_sync_seconds": carry,
 	} {
-		eventually(t, limit, func() string {
+		poll.Within(t, poll.Timeout, func() error {
 			has := measuredKinds(t, name)
 			for _, kind := range kinds {
 				if !has[kind] {
-					return fmt.Sprintf("%s has nothing of %s", name, kind)
+					return fmt.Errorf("%s has nothing of %s", name, kind)
 				}
 			}
-			return ""
+			return nil
 		})
 	}
 	// What ends with the login of this operator is made anew by the next, which others want to see write nothing.

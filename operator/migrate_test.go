@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/plugin"
 	"github.com/strongroom/strongroom/operator/vaulttest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // testMigrate carries other operators' resources over from the cluster that has them, as an account that may list these
@@ -79,11 +80,11 @@ func testMigrate(t *testing.T, w *world) {
 	}
 	// What may not be listed is named, and the rest is carried over all the same.
 	w.kubectl(t, "", "patch", "clusterrole", "porter", "--type=json", "-p", `[{"op":"replace","path":"/rules","value":[{"apiGroups":["external-secrets.io"],"resources":["secretstores"],"verbs":["list"]}]}]`)
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if code, out, errs := migrate("-n", namespace); code != 0 || !strings.Contains(errs, "skipped: list sealedsecrets: ") || !strings.Contains(errs, `"system:serviceaccount:shop:porter"`) || !strings.Contains(out, "kind: VaultConnection") {
-			return fmt.Sprintf("exit code %d, %s", code, errs)
+			return fmt.Errorf("exit code %d, %s", code, errs)
 		}
-		return ""
+		return nil
 	})
 	testExecCredential(t, w, kubeconfig)
 }

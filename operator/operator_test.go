@@ -1,6 +1,7 @@
 package operator_test
 
 import (
+	"errors"
 	"regexp"
 	"strings"
 	"testing"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/vaulttest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // part is a test that shares an operator with others, which run beside it.
@@ -142,11 +144,11 @@ func testGuide(t *testing.T, w *world) {
 		{"get secret r2-longhorn-secret -n longhorn-system", `Opaque +3 `},
 	} {
 		pattern := regexp.MustCompile(test.want)
-		eventually(t, limit, func() string {
+		poll.Within(t, poll.Timeout, func() error {
 			if out := w.kubectl(t, "", strings.Fields(test.args)...); !pattern.MatchString(out) {
-				return "kubectl " + test.args + " prints\n" + out + "want " + test.want
+				return errors.New("kubectl " + test.args + " prints\n" + out + "want " + test.want)
 			}
-			return ""
+			return nil
 		})
 	}
 	testGuideRotation(t, w, want)
@@ -240,17 +242,17 @@ func testRepair(t *testing.T, w *world) {
 		{"the owner", `{"metadata":{"ownerReferences":null}}`},
 	} {
 		w.edit(t, &corev1.Secret{}, "repair", "target", edit.patch)
-		eventually(t, limit, func() string {
+		poll.Within(t, poll.Timeout, func() error {
 			secret, err := w.secret("repair", "target")
 			switch {
 			case err != nil:
-				return err.Error()
+				return err
 			case secret.Labels["app.kubernetes.io/managed-by"] != "strongroom-operator" || secret.Labels["team"] != "a":
-				return edit.name + ": labels of the Secret stay edited"
+				return errors.New(edit.name + ": labels of the Secret stay edited")
 			case !metav1.IsControlledBy(secret, vs):
-				return edit.name + ": the Secret has lost its owner"
+				return errors.New(edit.name + ": the Secret has lost its owner")
 			}
-			return differs(secret, want)
+			return asError(differs(secret, want))
 		})
 	}
 	w.edit(t, &corev1.Secret{}, "repair", "target", `{"metadata":{"labels":{"foreign":"kept"}}}`)
@@ -264,14 +266,14 @@ func testRepair(t *testing.T, w *world) {
 	if third := w.holds(t, "repair", "target", want); third.Labels["foreign"] != "kept" {
 		t.Errorf("a foreign label is lost: %v", third.Labels)
 	}
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		out := w.kubectl(t, "", "describe", "vaultsecret", "target", "-n", "repair")
 		for _, text := range []string{"Secret target was edited and has been restored", "Secret target was deleted and has been recreated"} {
 			if !strings.Contains(out, text) {
-				return "describe lacks " + text + ":\n" + out
+				return errors.New("describe lacks " + text + ":\n" + out)
 			}
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -389,11 +391,11 @@ func testShape(t *testing.T, w *world) {
 	}
 	w.apply(t, shape(`{labels: {l: m}, stringData: {x: '{{ .USER }}'}}`))
 	w.apply(t, shape(`{stringData: {x: '{{ .USER }}'}}`))
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if secret, err := w.secret("shape", "target"); err != nil || secret.Labels["l"] != "" {
-			return "a label that left the template stays"
+			return errors.New("a label that left the template stays")
 		}
-		return ""
+		return nil
 	})
 	w.apply(t, strings.Replace(shape(`{stringData: {x: '{{ .USER }}'}}`), "name: target\n    template", "name: renamed\n    template", 1))
 	w.holds(t, "shape", "renamed", map[string]string{"x": canary + "u"})

@@ -24,9 +24,11 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
-// limit is how long something may take that happens at once.
+// limit bounds the wait for a status or a Secret. It is shorter than poll.Timeout, so that a periodic refresh or an
+// expired leader lease cannot pass for a prompt reaction.
 const limit = 40 * time.Second
 
 // plane is a control plane with the operator's kinds and rights, as its administrator uses it. Tests share one.
@@ -48,11 +50,11 @@ func newPlane(t *testing.T) *plane {
 	p.kubectl(t, "", "apply", "-f", "../config/crd", "-f", "../config/rbac/role.yaml")
 	p.kubectl(t, "", "create", "clusterrolebinding", "operator", "--clusterrole=strongroom-operator", "--user=operator")
 	p.kubectl(t, "", "wait", "--for=condition=Established", "crd", "--all")
-	eventually(t, limit, func() string { // kubectl remembers what there is, and would not find a category that came later
+	poll.Within(t, limit, func() error { // kubectl remembers what there is, and would not find a category that came later
 		if out := p.kubectl(t, "", "api-resources", "--categories=vault"); !strings.Contains(out, "vaultsecrets") {
-			return "kubectl does not know the kinds: " + out
+			return errors.New("kubectl does not know the kinds: " + out)
 		}
-		return ""
+		return nil
 	})
 	if err := p.cp.RestartControllers(); err != nil { // or what the new kinds own is collected half a minute late
 		t.Fatal(err)
@@ -122,21 +124,12 @@ func (p *plane) create(t *testing.T, namespace string) {
 	}
 }
 
-// eventually waits until look finds nothing wrong. It looks less often the longer it takes, as others need the API server too.
-func eventually(t *testing.T, within time.Duration, look func() (wrong string)) {
-	t.Helper()
-	began := time.Now()
-	for {
-		wrong := look()
-		took := time.Since(began)
-		if wrong == "" {
-			return
-		}
-		if took > within {
-			t.Fatalf("after %s: %s", within, wrong)
-		}
-		time.Sleep(min(max(took/10, 20*time.Millisecond), 250*time.Millisecond))
+// asError converts the description of a mismatch to an error. An empty description means that there is none.
+func asError(mismatch string) error {
+	if mismatch == "" {
+		return nil
 	}
+	return errors.New(mismatch)
 }
 
 // status waits for a status of a resource with a message that says what it should, and returns the message.
@@ -147,25 +140,25 @@ func (p *plane) status(t *testing.T, object interface {
 ) string {
 	t.Helper()
 	message := ""
-	eventually(t, limit, func() string {
+	poll.Within(t, limit, func() error {
 		if err := p.kube.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: name}, object); err != nil {
-			return err.Error()
+			return err
 		}
 		status := object.CommonStatus()
 		if len(status.Conditions) == 0 {
-			return "no condition yet"
+			return errors.New("no condition yet")
 		}
 		message = status.Conditions[0].Message
 		if status.Status != want || status.ObservedGeneration != object.GetGeneration() {
-			return fmt.Sprintf("%s/%s is %s (generation %d of %d): %s; want %s",
+			return fmt.Errorf("%s/%s is %s (generation %d of %d): %s; want %s",
 				namespace, name, status.Status, status.ObservedGeneration, object.GetGeneration(), message, want)
 		}
 		for _, text := range says {
 			if !strings.Contains(message, text) {
-				return fmt.Sprintf("%s/%s says %q, want %q", namespace, name, message, text)
+				return fmt.Errorf("%s/%s says %q, want %q", namespace, name, message, text)
 			}
 		}
-		return ""
+		return nil
 	})
 	return message
 }
@@ -187,13 +180,13 @@ func (p *plane) holds(t *testing.T, namespace, name string, data map[string]stri
 func (p *plane) eventuallyHolds(t *testing.T, namespace, name string, look func(*corev1.Secret) string) *corev1.Secret {
 	t.Helper()
 	var found *corev1.Secret
-	eventually(t, limit, func() string {
+	poll.Within(t, limit, func() error {
 		secret, err := p.secret(namespace, name)
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		found = secret
-		return look(secret)
+		return asError(look(secret))
 	})
 	return found
 }
@@ -217,11 +210,11 @@ func (p *plane) secret(namespace, name string) (*corev1.Secret, error) {
 
 func (p *plane) gone(t *testing.T, namespace, name string) {
 	t.Helper()
-	eventually(t, limit, func() string {
+	poll.Within(t, limit, func() error {
 		if _, err := p.secret(namespace, name); !apierrors.IsNotFound(err) {
-			return fmt.Sprintf("Secret %s is still there (%v)", name, err)
+			return fmt.Errorf("Secret %s is still there (%v)", name, err)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -258,12 +251,12 @@ func (p *plane) remove(t *testing.T, object client.Object, namespace string, nam
 		}
 	}
 	for _, name := range names {
-		eventually(t, limit, func() string {
+		poll.Within(t, limit, func() error {
 			err := p.kube.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: name}, object)
 			if apierrors.IsNotFound(err) || err == nil && object.GetUID() != uids[name] { // a Secret may be made again
-				return ""
+				return nil
 			}
-			return fmt.Sprintf("%s/%s is still there (%v)", namespace, name, err)
+			return fmt.Errorf("%s/%s is still there (%v)", namespace, name, err)
 		})
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // pushManifest is a VaultPushSecret for the Secret of its name.
@@ -33,16 +34,16 @@ spec:
 func onServer(t *testing.T, root *vault.Client, mount, path string, data map[string]string) int {
 	t.Helper()
 	version := 0
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		secret, err := root.KVv2(mount).Get(t.Context(), path)
 		if err != nil {
-			return err.Error()
+			return err
 		}
 		version = secret.VersionMetadata.Version
 		if fmt.Sprint(secret.Data) != fmt.Sprint(data) {
-			return fmt.Sprintf("%s holds %v, want %v", path, secret.Data, data)
+			return fmt.Errorf("%s holds %v, want %v", path, secret.Data, data)
 		}
-		return ""
+		return nil
 	})
 	return version
 }

@@ -3,6 +3,7 @@ package operator_test
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -11,7 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/test/helpers/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // testRealEngines has the operator sync what our own engines issue: certificates, and users of a real PostgreSQL and MariaDB.
@@ -34,10 +35,7 @@ path "sys/leases/revoke"  { capabilities = ["update"] }`})
 	w.apply(t, resource("VaultConnection", namespace, "server", "{address: 'http://vault.vault:8200'}"))
 	w.apply(t, resource("VaultAuth", namespace, "auth", "{vaultConnectionRef: server, kubernetes: {role: "+namespace+"}}"))
 	t.Run("pki", func(t *testing.T) { t.Parallel(); testRealPKI(t, w, r.root, r.writer(t)) })
-	t.Run("database", func(t *testing.T) { t.Parallel(); testRealDatabase(t, w, r.writer(t)) })
-	t.Run("mariadb", func(t *testing.T) { t.Parallel(); testRealMariaDB(t, w, r.writer(t)) })
-	t.Run("ldap", func(t *testing.T) { t.Parallel(); testLDAPRotation(t, w, r) })
-	t.Run("manual rotation", func(t *testing.T) { t.Parallel(); testManualRotation(t, w, r) })
+	runEngineServiceSubtests(t, w, r)
 }
 
 // A certificate is issued, replaced while it is still good, and revoked with its resource.
@@ -87,11 +85,11 @@ func testRealPKI(t *testing.T, w *world, root *vault.Client, write func(string, 
 	}
 	w.apply(t, spec("ttl: 2h"))
 	third := holds(second)
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if third = holds(nil); time.Until(third.NotAfter) < time.Hour {
-			return "it is still a short one"
+			return errors.New("it is still a short one")
 		}
-		return ""
+		return nil
 	})
 	pki := &v1beta1.VaultPKISecret{}
 	w.status(t, pki, "engines", "cert", v1beta1.ReasonValid)
@@ -110,67 +108,4 @@ func testRealPKI(t *testing.T, w *world, root *vault.Client, write func(string, 
 		t.Error("it is not revoked with its resource")
 	}
 	w.gone(t, "engines", "cert")
-}
-
-// Users are made, kept while their lease can be renewed, replaced when it cannot, and gone with their resource; a static
-// role's password is followed.
-func testRealDatabase(t *testing.T, w *world, write func(string, map[string]any)) {
-	t.Helper()
-	pg := pgtest.New(t)
-	pg.Query(t, `CREATE ROLE admin WITH LOGIN SUPERUSER PASSWORD 'admin'; CREATE ROLE app WITH LOGIN PASSWORD 'first'`)
-	write("sys/mounts/db", map[string]any{"type": "database"})
-	write("db/config/pg", map[string]any{"plugin_name": "postgresql-database-plugin", "connection_url": pg.URL("postgres", ""), "username": "admin", "password": "admin", "allowed_roles": "*"})
-	write("db/roles/app", map[string]any{
-		"db_name": "pg", "default_ttl": "16s", "max_ttl": "36s", // a busy machine sees the renewal late
-		"creation_statements": `CREATE ROLE "{{name}}" WITH LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}';`,
-	})
-	write("db/static-roles/app", map[string]any{"db_name": "pg", "username": "app", "rotation_period": "6s"})
-	w.apply(t, resource("VaultDynamicSecret", "engines", "user", "{vaultAuthRef: auth, mount: db, path: creds/app, renewalPercent: 50, revoke: true, destination: {name: user, create: true, transformation: {excludeRaw: true}}}"))
-	w.apply(t, resource("VaultDynamicSecret", "engines", "static", "{vaultAuthRef: auth, mount: db, path: static-creds/app, allowStaticCreds: true, destination: {name: static, create: true, transformation: {excludeRaw: true, includes: ['^(username|password)$']}}}"))
-	// usable waits for a password that is not the former, and with which the database lets its user in.
-	usable := func(name, former string) (user, password string) {
-		t.Helper()
-		w.eventuallyHolds(t, "engines", name, func(secret *corev1.Secret) string {
-			user, password = string(secret.Data["username"]), string(secret.Data["password"])
-			if password == former {
-				return "the password is still the former"
-			}
-			if err := pg.Login(user, password); err != nil {
-				return "the database refuses what the Secret holds"
-			}
-			return ""
-		})
-		return user, password
-	}
-	user, password := usable("user", "")
-	vds := &v1beta1.VaultDynamicSecret{}
-	w.status(t, vds, "engines", "user", v1beta1.ReasonValid, "credentials of db/creds/app")
-	made := vds.Status.LastRenewalTime
-	eventually(t, limit, func() string {
-		w.status(t, vds, "engines", "user", v1beta1.ReasonValid)
-		if vds.Status.LastRenewalTime == made {
-			return "the lease is not renewed"
-		}
-		return ""
-	})
-	if secret, err := w.secret("engines", "user"); err != nil || string(secret.Data["username"]) != user {
-		t.Errorf("a renewal made another user (%v)", err)
-	}
-	if next, _ := usable("user", password); next == user {
-		t.Errorf("after the most that the role allows it is still %s", user)
-	}
-	_, first := usable("static", "")
-	usable("static", first)
-	users := func() []string { return pg.Query(t, `SELECT rolname FROM pg_roles WHERE rolname LIKE 'v-%'`) }
-	if len(users()) == 0 {
-		t.Error("the database has none of the users")
-	}
-	w.remove(t, &v1beta1.VaultDynamicSecret{}, "engines", "user", "static")
-	eventually(t, limit, func() string {
-		if left := users(); len(left) > 0 {
-			return fmt.Sprintf("the database still has %v", left)
-		}
-		return ""
-	})
-	w.gone(t, "engines", "user")
 }

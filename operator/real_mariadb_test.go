@@ -1,3 +1,5 @@
+//go:build integration
+
 package operator_test
 
 import (
@@ -8,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/test/helpers/mysqltest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // The Secret holds a MariaDB user that logs in. The operator replaces it at max_ttl, and drops it with the resource.
@@ -38,11 +41,11 @@ func testRealMariaDB(t *testing.T, w *world, write func(string, map[string]any))
 		})
 	}
 	w.remove(t, &v1beta1.VaultDynamicSecret{}, "engines", "maria")
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if left := db.Users(t, "v-"); len(left) > 0 {
-			return fmt.Sprintf("MariaDB still has %v", left)
+			return fmt.Errorf("MariaDB still has %v", left)
 		}
-		return ""
+		return nil
 	})
 	w.gone(t, "engines", "maria")
 }

@@ -1,6 +1,7 @@
 package operator_test
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const realPolicy = `
@@ -103,12 +105,12 @@ func testRealServer(t *testing.T, p *plane) {
 	w.apply(t, resource("VaultSecret", "app", "quiet", "{refreshAfter: 1s, "+inline("app")+", sources: [{path: secret/data/quiet/q}], target: {name: quiet}}"))
 	for i := range count {
 		vs := w.secretStatus(t, "app", fmt.Sprintf("s%d", i), "Valid")
-		eventually(t, 2*limit, func() string {
+		poll.Within(t, poll.Timeout, func() error {
 			vs = w.secretStatus(t, "app", fmt.Sprintf("s%d", i), "Valid")
 			if vs.Status.Updates != v1beta1.UpdatesEvents {
-				return fmt.Sprintf("s%d learns of changes by %q", i, vs.Status.Updates)
+				return fmt.Errorf("s%d learns of changes by %q", i, vs.Status.Updates)
 			}
-			return ""
+			return nil
 		})
 	}
 	if vs := w.secretStatus(t, "app", "quiet", "Valid"); vs.Status.Updates != v1beta1.UpdatesPolling {
@@ -176,16 +178,16 @@ func testUninstall(t *testing.T, w *world, root *vault.Client) {
 	former := accessors(t, root)
 	w.start(t)
 	held := 0
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		for accessor := range accessors(t, root) {
 			if !former[accessor] {
 				held++
 			}
 		}
 		if held == 0 {
-			return "the operator has not logged in"
+			return errors.New("the operator has not logged in")
 		}
-		return ""
+		return nil
 	})
 	w.secretStatus(t, "app", "s0", "Valid")
 	w.stop()

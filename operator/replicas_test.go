@@ -1,6 +1,7 @@
 package operator_test
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/strongroom/strongroom/operator"
 	"github.com/strongroom/strongroom/operator/shard"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // lease is how long a replica that is cut off is waited for: longer than a machine that is busy with other tests holds one up.
@@ -53,11 +55,11 @@ func testReplicas(t *testing.T, p *plane) {
 		}
 		return strings.Join(names, " ")
 	}
-	eventually(t, limit, func() string {
+	poll.Within(t, limit, func() error {
 		if got := holders(); got != "a b" && got != "b a" {
-			return "the shards are of " + got
+			return errors.New("the shards are of " + got)
 		}
-		return ""
+		return nil
 	})
 	value := 1
 	change := func(what string) {
@@ -80,11 +82,11 @@ func testReplicas(t *testing.T, p *plane) {
 	cut.Store(false)
 	stopC := w.replica(t, shards("c"), nil)
 	t.Cleanup(stopC)
-	eventually(t, limit, func() string {
+	poll.Within(t, limit, func() error {
 		if got := holders(); got != "c b" && got != "b c" {
-			return "a newcomer gets no share: " + got
+			return errors.New("a newcomer gets no share: " + got)
 		}
-		return ""
+		return nil
 	})
 	change("a newcomer has its share")
 	stopB()

@@ -1,8 +1,11 @@
+//go:build integration
+
 package operator_test
 
 import (
 	"bytes"
 	"context"
+	"errors"
 	"net"
 	"net/http"
 	"net/http/httputil"
@@ -17,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/operator/plugin"
 	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 	"github.com/strongroom/strongroom/test/helpers/pgtest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // eventCutter is a proxy that can end event streams, and refuse new ones.
@@ -60,12 +64,12 @@ func testManualRotation(t *testing.T, shared *world, r *realServer) {
 		"{vaultAuthRef: manual, mount: manual, path: static-creds/app, allowStaticCreds: true, refreshAfter: 12h, destination: {name: manual, create: true}}"))
 	updates := func(want string) {
 		t.Helper()
-		eventually(t, 2*limit, func() string {
+		poll.Within(t, poll.Timeout, func() error {
 			vds := &v1beta1.VaultDynamicSecret{}
 			if w.status(t, vds, namespace, name, v1beta1.ReasonValid); vds.Status.Updates != want {
-				return "status.updates is " + vds.Status.Updates
+				return errors.New("status.updates is " + vds.Status.Updates)
 			}
-			return ""
+			return nil
 		})
 	}
 	works := func(secret *corev1.Secret) string {

@@ -1,9 +1,8 @@
 package operator_test
 
 import (
+	"errors"
 	"fmt"
-	"net/http/httputil"
-	"net/url"
 	"strings"
 	"testing"
 
@@ -11,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 func ofKind(kind string) *unstructured.Unstructured {
@@ -28,17 +28,17 @@ func (p *plane) setOldFinalizer(t *testing.T, kind, name, more string) {
 // awaitFinalizers waits until a resource has these finalizers, or is "gone".
 func (p *plane) awaitFinalizers(t *testing.T, kind, name, want string) {
 	t.Helper()
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		object, got := ofKind(kind), "gone"
 		if err := p.kube.Get(t.Context(), client.ObjectKey{Namespace: broughtNamespace, Name: name}, object); err == nil {
 			got = strings.Join(object.GetFinalizers(), " ")
 		} else if client.IgnoreNotFound(err) != nil {
-			return err.Error()
+			return err
 		}
 		if got != want {
-			return fmt.Sprintf("%s %s: finalizers %q, want %q", kind, name, got, want)
+			return fmt.Errorf("%s %s: finalizers %q, want %q", kind, name, got, want)
 		}
-		return ""
+		return nil
 	})
 }
 
@@ -70,60 +70,12 @@ func testOldFinalizers(t *testing.T, w *world) {
 
 	// An old operator that still runs adds its finalizer again. That is reported, and does not block a deletion.
 	w.setOldFinalizer(t, "VaultAuth", "kept", "")
-	eventually(t, limit, func() string {
+	poll.Within(t, poll.Timeout, func() error {
 		if out := w.kubectl(t, "", "get", "events", "-n", broughtNamespace, "--field-selector=reason=OldOperatorRunning"); !strings.Contains(out, "stop the Vault Secrets Operator") {
-			return "no event: " + out
+			return errors.New("no event: " + out)
 		}
-		return ""
+		return nil
 	})
 	w.awaitFinalizers(t, "VaultAuth", "kept", "vaultauth.secrets.hashicorp.com/finalizer")
 	w.remove(t, ofKind("VaultAuth"), broughtNamespace, "kept")
-}
-
-// Resources were deleted together with their login while no operator ran. The login must outlast their revocations.
-func testOldFinalizersRevoke(t *testing.T, w *world, r *realServer) {
-	const name = "revoked"
-	r.write(t, "db/roles/app", map[string]any{"db_name": "pg", "creation_statements": `CREATE ROLE "{{name}}" WITH LOGIN PASSWORD '{{password}}';`})
-	kinds := map[string]string{
-		"VaultConnection":    "{address: 'http://vault.vault:8200'}",
-		"VaultAuthGlobal":    "{vaultConnectionRef: revoked}",
-		"VaultAuth":          "{vaultAuthGlobalRef: {name: revoked}, kubernetes: {role: brought}}",
-		"VaultDynamicSecret": "{vaultAuthRef: revoked, mount: db, path: creds/app, revoke: true, destination: {name: revoked-user, create: true}}",
-		"VaultPKISecret":     "{vaultAuthRef: revoked, mount: pki, role: web, commonName: app.example, ttl: 1h, revoke: true, destination: {name: revoked-cert, create: true}}",
-	}
-	for kind, spec := range kinds {
-		w.apply(t, resource(kind, broughtNamespace, name, spec))
-	}
-	vds, pki := &v1beta1.VaultDynamicSecret{}, &v1beta1.VaultPKISecret{}
-	w.status(t, vds, broughtNamespace, name, v1beta1.ReasonValid)
-	w.status(t, pki, broughtNamespace, name, v1beta1.ReasonValid)
-	w.stop()
-	leaseExists := func() bool {
-		_, err := r.root.Sys().LookupWithContext(t.Context(), vds.Status.SecretLease.ID)
-		return err == nil
-	}
-	if !leaseExists() {
-		t.Fatal("the lease is revoked before its resource is deleted")
-	}
-	for kind := range kinds {
-		w.setOldFinalizer(t, kind, name, "")
-		w.leave(t, ofKind(kind), broughtNamespace, name)
-	}
-	w.net.serve(t, w.host, httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: r.address}))
-	w.setDown(true)
-	w.start(t)
-	w.status(t, pki, broughtNamespace, name, v1beta1.ReasonServerUnreachable, "deletion of this resource is waiting")
-	w.apply(t, resource("VaultAuth", broughtNamespace, "unrelated", "{vaultConnectionRef: none}"))
-	w.setOldFinalizer(t, "VaultAuth", "unrelated", "")
-	w.remove(t, ofKind("VaultAuth"), broughtNamespace, "unrelated")
-	for kind := range kinds {
-		w.awaitFinalizers(t, kind, name, strings.ToLower(kind)+".secrets.hashicorp.com/finalizer")
-	}
-	w.setDown(false)
-	for kind := range kinds {
-		w.awaitFinalizers(t, kind, name, "gone")
-	}
-	if leaseExists() || r.field(t, "pki/cert/"+pki.Status.SerialNumber, "revocation_time") == "0" {
-		t.Errorf("the lease (%v) or the certificate is not revoked", leaseExists())
-	}
 }

@@ -4,10 +4,12 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/json"
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -130,6 +132,15 @@ func TestEmbedded(t *testing.T) {
 
 // What is committed in dist/ was built from the sources beside it.
 func TestBuiltFromTheseSources(t *testing.T) {
+	// Go's test cache does not see what the script reads. It records the size and time of every entry of a directory that the test reads.
+	if err := filepath.WalkDir(".", func(path string, _ fs.DirEntry, err error) error {
+		if path == "node_modules" {
+			return fs.SkipDir
+		}
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
 	now, err := exec.CommandContext(t.Context(), "scripts/sources").Output()
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/conda"
 )
 
 // opensslFiles runs OpenSSL as people do, and returns a reader of the files that it wrote.
@@ -35,6 +37,7 @@ openssl ca -config ca.cnf -keyfile key.pem -cert ca.pem -revoke ca.pem
 openssl ca -config ca.cnf -keyfile key.pem -cert ca.pem -gencrl -out v1.crl
 openssl crl -in v1.crl -text | grep 'Version 1'`)
 	script.Dir = dir
+	script.Env = append(os.Environ(), "PATH="+filepath.Dir(conda.OpenSSL(t))+":"+os.Getenv("PATH"))
 	if out, err := script.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}

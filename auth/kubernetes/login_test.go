@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -19,6 +18,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/kube"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
 const roleName = "longhorn-role"
@@ -196,10 +196,9 @@ func TestLoginUnreachable(t *testing.T) {
 	expired, expiredCA := expiredServer(t)
 	other := newAPIServer(t)
 	_, otherCA := expiredServer(t)
-	gone := httptest.NewServer(http.NotFoundHandler())
-	gone.Close()
+	gone := "http://" + freeport.Addr(t)
 	for _, c := range []struct{ what, host, ca, want string }{
-		{"down", gone.URL, "", "connection refused; check kubernetes_host. Also check that the network"},
+		{"down", gone, "", "connection refused; check kubernetes_host. Also check that the network"},
 		{"expired", expired.URL, expiredCA, "expired"},
 		{"expired, hint", expired.URL, expiredCA, "check kubernetes_ca_cert"},
 		{"another CA", other.URL, otherCA, "unknown authority; check kubernetes_ca_cert"},

@@ -5,10 +5,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // kubectlOf returns a function that runs kubectl against cp, and fails the test on an error.
@@ -84,14 +84,9 @@ func TestRealTokenReview(t *testing.T) {
 		t.Errorf("before its deletion: %v", err)
 	}
 	kubectl("delete", "serviceaccount", "passing", "-n=longhorn-system")
-	for deadline := time.Now().Add(time.Minute); ; time.Sleep(100 * time.Millisecond) {
-		_, err := f.login("r", passing)
-		if err == nil && time.Now().Before(deadline) {
-			continue
-		}
-		wantError(t, "deleted service account", err, engine.Denied, "lookup failed: ")
-		break
-	}
+	var err error
+	poll.Until(t, "a refusal of the deleted service account", func() bool { _, err = f.login("r", passing); return err != nil })
+	wantError(t, "deleted service account", err, engine.Denied, "lookup failed: ")
 
 	f.must(t, engine.Update, "config", object{"kubernetes_host": cp.URL, "kubernetes_ca_cert": string(cp.CA), "token_reviewer_jwt": token("vault", "default"), "local_token_verification": true})
 	good("by the cluster's keys", "r", jwt)

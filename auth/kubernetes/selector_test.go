@@ -4,10 +4,10 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A namespace whose labels cannot be read must not pass as one without labels.
@@ -68,11 +68,7 @@ func TestRealNamespaceSelector(t *testing.T) {
 
 	kubectl("create", "clusterrole", "namespaces", "--verb=get", "--resource=namespaces")
 	kubectl("create", "clusterrolebinding", "namespaces", "--clusterrole=namespaces", "--serviceaccount=vault:app")
-	for deadline := time.Now().Add(time.Minute); time.Now().Before(deadline); time.Sleep(100 * time.Millisecond) { // RBAC has a cache
-		if _, err := f.login("json", jwts["labelled"]); err == nil {
-			break
-		}
-	}
+	poll.Within(t, poll.Timeout, func() error { _, err := f.login("json", jwts["labelled"]); return err }) // RBAC has a cache
 	jwts["forged"] = newSigner(t).token(t, "labelled", "app", nil)
 	for _, local := range []bool{false, true} {
 		config["local_token_verification"] = local

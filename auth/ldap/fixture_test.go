@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net"
 	"net/netip"
-	"slices"
 	"strings"
 	"testing"
 
@@ -38,15 +37,6 @@ func mount(t *testing.T) *fixture {
 	return f
 }
 
-// company is a mount whose directory is asked by ldaptest.Reader.
-func company(t *testing.T) *fixture {
-	f := mount(t)
-	f.dir = ldaptest.New(t)
-	f.must(engine.Update, "config", object{"url": f.dir.Secure, "certificate": f.dir.CA, "userdn": ldaptest.People, "userattr": "uid", "groupdn": ldaptest.Groups,
-		"binddn": ldaptest.Reader, "bindpass": ldaptest.Password("reader")})
-	return f
-}
-
 func (f *fixture) must(op engine.Operation, path string, body any) object {
 	f.t.Helper()
 	resp, err := f.Do(op, path, body)
@@ -70,24 +60,6 @@ func (f *fixture) login(name, password string) (*engine.Grant, error) {
 		return nil, err
 	}
 	return resp.Grant, nil
-}
-
-// enter logs in as the user called uid, who may.
-func (f *fixture) enter(name, uid string) *engine.Grant {
-	f.t.Helper()
-	g, err := f.login(name, ldaptest.Password(uid))
-	if err != nil {
-		f.t.Fatalf("login of %q: %v (%v)", name, err, errors.Unwrap(err))
-	}
-	return g
-}
-
-// renew renews the token that a login gave.
-func (f *fixture) renew(g *engine.Grant) (*engine.Grant, error) {
-	f.t.Helper()
-	tx := storage.Begin(f.Store)
-	had := append(slices.Clone(g.Policies), "default")
-	return f.Engine.(engine.Renewer).Renew(f.t.Context(), &engine.Request{Mount: f.Mount, Storage: tx.View("mount/test/")}, &engine.Grant{Policies: had, Metadata: g.Metadata, Proof: g.Proof})
 }
 
 // relay counts what goes to a directory, and sends nothing on if that is "".

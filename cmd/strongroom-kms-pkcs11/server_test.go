@@ -1,3 +1,5 @@
+//go:build integration
+
 package main
 
 import (
@@ -13,6 +15,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/storage/secret"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/socketdir"
 )
 
 // server is a real server with a pkcs11 seal on a token.
@@ -31,6 +35,7 @@ func newServer(k token, pin, moreConfig string) *server {
 	k.check(os.Symlink(self, k.path("kms-aead")))
 	k.check(os.Symlink(filepath.Join(built, binary), k.path(binary)))
 	config := fmt.Sprintf(`plugin_directory = %q
+plugin_tmpdir = %q
 plugin "kms" "pkcs11" { env = ["FAULTS"] }
 seal "pkcs11" {
   lib           = %q
@@ -39,7 +44,7 @@ seal "pkcs11" {
   rsa_oaep_hash = "sha1"
   pin           = %q
 }
-%s`, k.dir, filepath.Join(built, "faulty.so"), pin, moreConfig)
+%s`, k.dir, socketdir.New(k.t), filepath.Join(built, "faulty.so"), pin, moreConfig)
 	s := &server{token: k, cluster: cluster.NewWith(k.t, cluster.Options{Config: config, Log: "trace", Env: append(k.env(), "HSM_PIN="+userPIN)})}
 	s.node = s.cluster.Nodes[0]
 	var keys struct {
@@ -47,7 +52,7 @@ seal "pkcs11" {
 	}
 	k.check(json.Unmarshal([]byte(s.vault("operator", "init", "-format=json")), &keys))
 	s.rootToken = keys.Token
-	s.await("a write", func() bool { _, err := s.try("write", "cubbyhole/a", "value=stored"); return err == nil })
+	poll.Until(s.t, "a write", func() bool { _, err := s.try("write", "cubbyhole/a", "value=stored"); return err == nil })
 	k.t.Cleanup(func() {
 		if strings.Contains(readFile(s.node.Log()), userPIN) {
 			k.t.Error("the PIN is in the log")
@@ -77,23 +82,14 @@ func (s *server) vault(args ...string) string {
 	return out
 }
 
-func (s *server) await(what string, done func() bool) {
-	s.t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			s.t.Fatal("timed out waiting for " + what)
-		}
-	}
-}
-
 func (s *server) awaitSecret() {
 	s.t.Helper()
-	s.await("the secret", func() bool { out, _ := s.try("read", "-field=value", "cubbyhole/a"); return out == "stored" })
+	poll.Until(s.t, "the secret", func() bool { out, _ := s.try("read", "-field=value", "cubbyhole/a"); return out == "stored" })
 }
 
 func (s *server) awaitLog(text string) {
 	s.t.Helper()
-	s.await("the log line "+text, func() bool { return strings.Contains(readFile(s.node.Log())[s.logStart:], text) })
+	poll.Until(s.t, "the log line "+text, func() bool { return strings.Contains(readFile(s.node.Log())[s.logStart:], text) })
 }
 
 func (s *server) restart() {
@@ -171,10 +167,10 @@ func TestHangingPluginDiesWithTheServer(t *testing.T) {
 	defer os.Remove(k.path("hang"))
 	k.write("hang", "")
 	s.restart()
-	s.await("the plugin to hang", func() bool { return os.Remove(k.path("hanging")) == nil })
+	poll.Until(s.t, "the plugin to hang", func() bool { return os.Remove(k.path("hanging")) == nil })
 	process, killed := s.pluginProcess(), time.Now()
 	s.node.Kill()
-	s.await("the plugin's exit", func() bool { return readFile(process+"/cmdline") == "" }) // a zombie has none either
+	poll.Until(s.t, "the plugin's exit", func() bool { return readFile(process+"/cmdline") == "" }) // a zombie has none either
 	if waited := time.Since(killed); waited < time.Second {
 		t.Errorf("the plugin exited after %v, without waiting for the call in flight", waited)
 	}

@@ -1,7 +1,8 @@
+//go:build integration
+
 package main
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -19,6 +20,8 @@ import (
 	"github.com/strongroom/strongroom/internal/pluginhost"
 	"github.com/strongroom/strongroom/internal/storage/seal/kmsplugin"
 	"github.com/strongroom/strongroom/test/helpers/apt"
+	"github.com/strongroom/strongroom/test/helpers/gobuild"
+	"github.com/strongroom/strongroom/test/helpers/socketdir"
 )
 
 const (
@@ -51,15 +54,12 @@ var build = sync.OnceValue(func() error {
 			return err
 		}
 	}
-	// Reading the directories tells go test's cache about the files that only the commands below compile.
-	_, err1 := os.ReadDir(".")
-	_, err2 := os.ReadDir("testdata")
 	cmd := exec.Command("sh", "-ec", `CGO_ENABLED=1 go build -buildvcs=false -ldflags '-s -w' -o "$1/" .
 gcc -shared -fPIC -DSOFTHSM="\"$2\"" -I "$(go list -m -f '{{.Dir}}' github.com/miekg/pkcs11)" -o "$1/faulty.so" testdata/faulty.c -ldl`, "sh", built, softHSM)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%w\n%s", err, out)
 	}
-	return errors.Join(err1, err2)
+	return gobuild.TrackSources()
 })
 
 // token is a SoftHSM token with the label "vault", in a directory of its own.
@@ -133,10 +133,11 @@ func (k token) seal(changes map[string]string) *kmsplugin.Seal {
 func (k token) sealWithTimeout(changes map[string]string, timeout time.Duration) *kmsplugin.Seal {
 	params := map[string]string{"lib": filepath.Join(built, "faulty.so"), "token_label": "vault", "pin": userPIN, "key_label": "one"}
 	maps.Copy(params, changes)
+	tempDir := socketdir.New(k.t)
 	s := kmsplugin.New(kmsplugin.Config{Type: "pkcs11", Timeout: timeout, Public: []string{"lib", "key_label", "token_label"},
 		Params: func() (map[string]string, error) { return params, nil },
 		Command: func() (pluginhost.Command, error) {
-			return pluginhost.Command{Path: filepath.Join(built, binary), Env: k.env()}, nil
+			return pluginhost.Command{Path: filepath.Join(built, binary), Env: k.env(), TempDir: tempDir}, nil
 		}})
 	k.t.Cleanup(func() { s.Close() })
 	return s

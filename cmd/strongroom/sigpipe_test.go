@@ -3,7 +3,6 @@ package main
 import (
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,6 +10,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
 const mainArgsVariable = "STRONGROOM_TEST_MAIN_ARGS"
@@ -57,10 +58,9 @@ func TestAuditOnClosedStdoutFailsClosed(t *testing.T) {
 	if err := os.WriteFile(config, fmt.Appendf(nil, "log_file = %q\naudit \"file\" \"out\" { options { file_path = \"stdout\" } }", log), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	free := httptest.NewServer(nil)
-	free.Close()
+	address := freeport.Addr(t)
 	r, w := newPipe(t)
-	cmd := mainCommand(t, w, "server", "-dev", "-dev-root-token-id=root", "-dev-listen-address="+free.Listener.Addr().String(), "-config="+config)
+	cmd := mainCommand(t, w, "server", "-dev", "-dev-root-token-id=root", "-dev-listen-address="+address, "-config="+config)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func TestAuditOnClosedStdoutFailsClosed(t *testing.T) {
 	}
 	wantStatus := func(path string, want int) {
 		t.Helper()
-		req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, free.URL+"/v1/"+path, nil)
+		req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+address+"/v1/"+path, nil)
 		req.Header.Set("X-Vault-Token", "root")
 		resp, err := http.DefaultClient.Do(req)
 		if err != nil {

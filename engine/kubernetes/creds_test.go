@@ -18,6 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/request/gateway"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const rbacAPI = "/apis/rbac.authorization.k8s.io/v1"
@@ -40,7 +41,7 @@ func (f *fixture) grant(inNamespace string, everywhere ...string) {
 // issueOnceAllowed repeats a request until RBAC's caches have the engine's new rights.
 func (f *fixture) issueOnceAllowed(request object) (resp *engine.Response) {
 	f.t.Helper()
-	f.eventually("a token is issued", func() bool {
+	poll.Until(f.t, "a token is issued", func() bool {
 		var err error
 		if resp, err = f.Do(engine.Update, "creds/r", request); err != nil {
 			f.wantError(err, engine.Upstream, "RBAC")

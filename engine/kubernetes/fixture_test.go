@@ -27,6 +27,7 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 type object = map[string]any
@@ -36,33 +37,41 @@ const listPods = `{"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["lis
 // shared is the one control plane of this package's tests.
 var shared struct {
 	*kubetest.ControlPlane
+	dir       string
 	admin     string // a token of cluster-admin
 	transport *http.Transport
 	serial    atomic.Int64
 }
 
 func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "kubernetes-engine")
-	if err != nil {
+	var err error
+	if shared.dir, err = os.MkdirTemp("", "kubernetes-engine"); err != nil {
 		log.Fatal(err)
 	}
-	defer os.RemoveAll(dir)
-	if shared.ControlPlane, err = kubetest.Start(context.Background(), dir); err != nil {
-		log.Panic(err)
+	defer os.RemoveAll(shared.dir)
+	m.Run()
+	if shared.ControlPlane != nil {
+		shared.Stop()
 	}
-	defer shared.Stop()
+}
+
+// startShared starts the control plane for the first test that needs it.
+var startShared = sync.OnceValue(func() (err error) {
+	if shared.ControlPlane, err = kubetest.Start(context.Background(), shared.dir); err != nil {
+		return err
+	}
 	for _, args := range []string{"create serviceaccount admin", "create clusterrolebinding tests --clusterrole=cluster-admin --serviceaccount=default:admin", "create token admin --duration=24h"} {
 		out, err := shared.Kubectl(context.Background(), strings.Fields(args)...).Output()
 		if err != nil {
-			log.Panic(args, err)
+			return fmt.Errorf("kubectl %s: %w", args, err)
 		}
 		shared.admin = strings.TrimSpace(string(out))
 	}
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(shared.CA)
 	shared.transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}
-	m.Run()
-}
+	return nil
+})
 
 // fixture is a mounted engine with a namespace of its own. It reaches the API server through a proxy.
 type fixture struct {
@@ -79,6 +88,10 @@ type fixture struct {
 }
 
 func newFixture(t *testing.T) *fixture {
+	kubetest.SkipIfShort(t)
+	if err := startShared(); err != nil {
+		t.Fatal(err)
+	}
 	f := &fixture{t: t, namespace: fmt.Sprint("test-", shared.serial.Add(1))}
 	target, _ := url.Parse(shared.URL)
 	forward := httputil.NewSingleHostReverseProxy(target)
@@ -227,20 +240,10 @@ func (f *fixture) wantObjects(kinds ...string) {
 	}
 }
 
-// eventually waits for Kubernetes' caches, or for background work.
-func (f *fixture) eventually(what string, done func() bool) {
-	f.t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); time.Sleep(50 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			f.t.Fatal("timed out waiting until " + what)
-		}
-	}
-}
-
 // awaitPods waits until token gets that status for the pods of a namespace.
 func (f *fixture) awaitPods(token, namespace string, want int) {
 	f.t.Helper()
-	f.eventually(fmt.Sprint("the pods of ", namespace, " give ", want), func() bool {
+	poll.Until(f.t, fmt.Sprint("the pods of ", namespace, " give ", want), func() bool {
 		status, _ := f.call(token, "GET", "/api/v1/namespaces/"+namespace+"/pods", "")
 		return status == want
 	})

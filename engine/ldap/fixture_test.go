@@ -1,3 +1,5 @@
+//go:build integration
+
 package ldap
 
 import (
@@ -22,10 +24,7 @@ import (
 
 type object = map[string]any
 
-const (
-	ada = "uid=ada," + ldaptest.People
-	bob = "uid=bob," + ldaptest.People
-)
+const bob = "uid=bob," + ldaptest.People
 
 // fixture is a configured engine that reaches a real OpenLDAP through a proxy.
 type fixture struct {

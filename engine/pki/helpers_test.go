@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/enginetest"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/conda"
 )
 
 // mount is a pki engine on a store of its own.
@@ -174,11 +175,7 @@ func accepted(tb testing.TB, data map[string]any) {
 // openssl runs OpenSSL, which these tests need, and returns what it prints.
 func openssl(tb testing.TB, stdin []byte, args ...string) string {
 	tb.Helper()
-	path, err := exec.LookPath("openssl")
-	if err != nil {
-		tb.Fatal("this test needs openssl: install the package of that name")
-	}
-	cmd := exec.CommandContext(tb.Context(), path, args...)
+	cmd := exec.CommandContext(tb.Context(), conda.OpenSSL(tb), args...)
 	cmd.Stdin = bytes.NewReader(stdin)
 	out, err := cmd.CombinedOutput()
 	if err != nil {
@@ -212,7 +209,7 @@ func named(common string, dns ...string) *x509.CertificateRequest {
 // opensslFails is openssl where it is to fail.
 func opensslFails(tb testing.TB, args ...string) string {
 	tb.Helper()
-	out, err := exec.CommandContext(tb.Context(), "openssl", args...).CombinedOutput()
+	out, err := exec.CommandContext(tb.Context(), conda.OpenSSL(tb), args...).CombinedOutput()
 	if err == nil {
 		tb.Errorf("openssl %s succeeded", strings.Join(args, " "))
 	}

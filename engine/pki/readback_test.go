@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/test/helpers/conda"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -20,7 +21,7 @@ func TestPolicyQualifiers(t *testing.T) {
 		if got := field(must(t, m, "GET roles/p", ""), "policy_identifiers"); got != "["+qualified+" "+large+"]" {
 			t.Errorf("%v is read back as %s", given, got)
 		}
-		show := exec.Command("openssl", "x509", "-noout", "-ext", "certificatePolicies")
+		show := exec.Command(conda.OpenSSL(t), "x509", "-noout", "-ext", "certificatePolicies")
 		show.Stdin = strings.NewReader(field(must(t, m, "PUT issue/p", with("common_name", "localhost")), "certificate"))
 		text := string(must1(show.Output()))
 		for _, want := range []string{"Policy: 1.2.3.4", "CPS: https://a.test/cps", "Explicit Text: For tests, only", "Policy: " + large} {

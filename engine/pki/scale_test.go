@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // onDisk is a mount with a root, on encrypted storage as a server has it.
@@ -66,15 +67,20 @@ func issued(b *testing.B, m *enginetest.Mounted, certificates, revoked int) []*b
 }
 
 // rest waits until the storage has put in order what it was given: no answer is to pay for that.
-func rest() {
-	for last, quiet := cpu(), 0; quiet < 10; {
-		time.Sleep(100 * time.Millisecond)
-		now := cpu()
-		if quiet++; now-last > 5*time.Millisecond {
-			quiet = 0
+func rest(tb testing.TB) {
+	tb.Helper()
+	last, quietSince := cpu(), time.Now()
+	checked := quietSince
+	poll.Until(tb, "a second with under 5% of CPU use", func() bool {
+		if elapsed := time.Since(checked); elapsed >= 100*time.Millisecond {
+			used := cpu()
+			if checked = time.Now(); used-last > elapsed/20 {
+				quietSince = checked
+			}
+			last = used
 		}
-		last = now
-	}
+		return checked.Sub(quietSince) >= time.Second
+	})
 }
 
 // cpu is the processor time that this process has used.
@@ -91,7 +97,7 @@ func BenchmarkRevocations(b *testing.B) {
 	serials := issued(b, m, certificates, revoked)
 	e := m.Engine.(*backend)
 	i := must1(e.lists.issuers.issuer(b.Context(), viewOf(m), "default"))
-	rest()
+	rest(b)
 	next := revoked / 2 // half of the questions are about revoked certificates
 	ask := func() {
 		next++

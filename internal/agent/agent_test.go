@@ -16,10 +16,9 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/socketdir"
 )
-
-// waitTimeout is how long tests wait for something that should happen at once. The timeout is long because the machine may be busy.
-const waitTimeout = 60 * time.Second
 
 func TestMain(m *testing.M) {
 	for _, entry := range os.Environ() {
@@ -75,7 +74,7 @@ func (w *testEnv) put(t *testing.T, password string) {
 // configure writes a configuration that logs in with AppRole. It also writes new credential files for that login.
 func (w *testEnv) configure(t *testing.T, rest string) (path string) {
 	t.Helper()
-	w.dir = t.TempDir()
+	w.dir = socketdir.New(t)
 	role, err := w.root.Logical().ReadWithContext(t.Context(), "auth/approle/role/app/role-id")
 	if err != nil {
 		t.Fatal(err)
@@ -151,27 +150,19 @@ func start(t *testing.T, args ...string) *runningAgent {
 // awaitLog waits until the agent's log contains want.
 func (r *runningAgent) awaitLog(t *testing.T, want string) {
 	t.Helper()
-	for deadline := time.Now().Add(waitTimeout); !strings.Contains(r.log.String(), want); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatalf("the log lacks %q", want)
-		}
-	}
+	poll.Until(t, "the log line "+want, func() bool { return strings.Contains(r.log.String(), want) })
 }
 
 // awaitFile waits until the file's content equals want.
 func awaitFile(t *testing.T, path, want string) {
 	t.Helper()
-	deadline := time.Now().Add(waitTimeout)
-	for {
+	poll.Within(t, poll.Timeout, func() error {
 		got, err := os.ReadFile(path)
-		if err == nil && string(got) == want {
-			return
+		if err == nil && string(got) != want {
+			return fmt.Errorf("%s has %q, want %q", filepath.Base(path), got, want)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s has %q (%v), want %q", filepath.Base(path), got, err, want)
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
+		return err
+	})
 }
 
 const appTemplate = `
@@ -192,8 +183,6 @@ func TestAgent(t *testing.T) {
 		run  func(*testing.T, *testEnv)
 	}{
 		{"a file follows a secret", testFollows},
-		{"a file follows a static role", testStaticRole},
-		{"a file follows a static LDAP role", testStaticLDAPRole},
 		{"file modes", testModes},
 		{"a server that goes and comes back", testOutage},
 		{"exit after auth", testOnce},
@@ -208,6 +197,7 @@ func TestAgent(t *testing.T) {
 	} {
 		t.Run(part.name, func(t *testing.T) { part.run(t, w) })
 	}
+	runServiceSubtests(t, w)
 }
 
 func testFollows(t *testing.T, w *testEnv) {
@@ -309,7 +299,7 @@ func testOnce(t *testing.T, w *testEnv) {
 `+appTemplate))
 	select {
 	case <-a.done:
-	case <-time.After(waitTimeout):
+	case <-time.After(poll.Timeout):
 		t.Fatal("it does not end")
 	}
 	if code := a.stop(); code != 0 {
@@ -339,14 +329,7 @@ template {
 		t.Fatalf("the lease: %v", err)
 	}
 	a.stop()
-	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(20 * time.Millisecond) {
-		if _, err := w.root.Sys().Lookup(id); err != nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatal("the lease is still there")
-		}
-	}
+	poll.Until(t, "the lease's revocation", func() bool { _, err := w.root.Sys().Lookup(id); return err != nil })
 }
 
 func testProcess(t *testing.T, w *testEnv) {
@@ -362,7 +345,7 @@ exec { command = ["/bin/sh", "-c", "echo $NAME:$PASSWORD >> DIR/seen; test $PASS
 	w.put(t, "last")
 	select {
 	case <-a.done:
-	case <-time.After(waitTimeout):
+	case <-time.After(poll.Timeout):
 		t.Fatal("it does not end with its process")
 	}
 	if code := a.stop(); code != 7 {
@@ -381,7 +364,7 @@ func testRefused(t *testing.T, w *testEnv) {
 		a := start(t, "-config="+w.configure(t, test.rest))
 		select {
 		case <-a.done:
-		case <-time.After(waitTimeout):
+		case <-time.After(poll.Timeout):
 			t.Fatalf("%s: it does not end", test.name)
 		}
 		if code, log := a.stop(), a.log.String(); code != 1 || !strings.Contains(log, test.want) || strings.Contains(log, "hunter2") {
@@ -393,16 +376,9 @@ func testRefused(t *testing.T, w *testEnv) {
 // awaitContent waits until a file is not empty, and returns its content.
 func awaitContent(t *testing.T, path string) string {
 	t.Helper()
-	deadline := time.Now().Add(waitTimeout)
-	for {
-		if got, err := os.ReadFile(path); err == nil && len(got) > 0 {
-			return string(got)
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("%s is not there", filepath.Base(path))
-		}
-		time.Sleep(5 * time.Millisecond)
-	}
+	var content []byte
+	poll.Until(t, "content in "+filepath.Base(path), func() bool { content, _ = os.ReadFile(path); return len(content) > 0 })
+	return string(content)
 }
 
 func readJSON(t *testing.T, path string, to any) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/agenttest"
 	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // runAgainst runs an agent for agenttest.Duration with one template, optionally under a flood of events for the template's
@@ -160,12 +161,7 @@ func TestProcessRestartsAreThrottled(t *testing.T) {
 	began := time.Now()
 	for i := 1; i <= 8; i++ {
 		s.set("A", strconv.Itoa(i))
-		for countLines(seen) < i {
-			if time.Since(began) > 2*time.Minute {
-				t.Fatalf("the process never got value %d", i)
-			}
-			time.Sleep(5 * time.Millisecond)
-		}
+		poll.Until(t, fmt.Sprint("the process to get value ", i), func() bool { return countLines(seen) >= i })
 	}
 	if took := time.Since(began); took < 3*time.Second { // no delay for the first six starts, then 1s and 2s
 		t.Errorf("8 starts took %s, want 3s or more", took)

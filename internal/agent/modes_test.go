@@ -4,7 +4,8 @@ import (
 	"fmt"
 	"os"
 	"testing"
-	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A file mode has several notations. Sinks, templates and sockets all parse them alike.
@@ -28,12 +29,8 @@ listener "unix" { address = "DIR/s", socket_mode = %[1]s }`, test.value))
 		}
 		a := start(t, "-config="+path)
 		for _, name := range []string{"token", "file", "s"} { // wait for each: "token" and "file" appear only after the agent logs in
-			info, err := os.Stat(w.path(name))
-			for deadline := time.Now().Add(waitTimeout); err != nil; info, err = os.Stat(w.path(name)) {
-				if time.Sleep(5 * time.Millisecond); time.Now().After(deadline) {
-					t.Fatal(err)
-				}
-			}
+			var info os.FileInfo
+			poll.Within(t, poll.Timeout, func() (err error) { info, err = os.Stat(w.path(name)); return err })
 			want := test.want
 			if want == 0 && name == "file" {
 				want = 0o644 // the default, as in Vault

@@ -18,6 +18,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // proxyClient returns a client that connects to the agent's socket and has no token.
@@ -33,14 +35,8 @@ func (w *testEnv) proxyClient(t *testing.T) *api.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for deadline := time.Now().Add(waitTimeout); ; time.Sleep(10 * time.Millisecond) {
-		if _, err := os.Stat(socket); err == nil {
-			return client
-		}
-		if time.Now().After(deadline) {
-			t.Fatal("the listener is not there")
-		}
-	}
+	poll.Within(t, poll.Timeout, func() error { _, err := os.Stat(socket); return err })
+	return client
 }
 
 // callAgentAPI sends a request to the agent's own API.
@@ -114,7 +110,7 @@ listener "unix" {
 	callAgentAPI(t, client, "POST", "/agent/v1/quit", "")
 	select {
 	case <-a.done:
-	case <-time.After(waitTimeout):
+	case <-time.After(poll.Timeout):
 		t.Fatal("it does not quit")
 	}
 	if code := a.stop(); code != 0 {
@@ -171,7 +167,7 @@ func testLogins(t *testing.T, w *testEnv) {
 		a := start(t, "-exit-after-auth", config)
 		select {
 		case <-a.done:
-		case <-time.After(waitTimeout):
+		case <-time.After(poll.Timeout):
 			t.Fatal("it does not end")
 		}
 	}
@@ -223,7 +219,7 @@ func testNotify(t *testing.T, w *testEnv) {
 	defer systemd.Close()
 	t.Setenv("NOTIFY_SOCKET", w.path("notify"))
 	start(t, "-config="+path)
-	if err := systemd.SetReadDeadline(time.Now().Add(waitTimeout)); err != nil {
+	if err := systemd.SetReadDeadline(time.Now().Add(poll.Timeout)); err != nil {
 		t.Fatal(err)
 	}
 	message := make([]byte, 100)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/agenttest"
 	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // launch runs an agent in the current directory. In a reload, "before" is the agent being replaced. The HCL in "method" goes
@@ -40,16 +41,6 @@ func launch(t *testing.T, server *agenttest.Server, before *Agent, method, rest 
 	}
 }
 
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(30 * time.Second); !ok(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Errorf("timed out waiting for %s", what)
-			return
-		}
-	}
-}
-
 func exists(path string) func() bool {
 	return func() bool { _, err := os.Stat(path); return err == nil }
 }
@@ -64,12 +55,12 @@ contents = "{{ secret \"db/a\" }}"
 command = "touch begun; until [ -e go ]; do sleep 0.05; done"
 command_timeout = "2m"
 }`)
-	eventually(t, "the command", exists("begun"))
+	poll.Until(t, "the command", exists("begun"))
 	stopped := make(chan struct{})
 	go func() { stop(); close(stopped) }()
 	time.Sleep(200 * time.Millisecond) // if this wait is too short, the test may miss a bug, but it cannot fail by mistake
 	a.session.RecheckToken()
-	eventually(t, "a check of the token", func() bool { _, _, checks := server.Counts(); return checks > 0 })
+	poll.Until(t, "a check of the token", func() bool { _, _, checks := server.Counts(); return checks > 0 })
 	if err := os.WriteFile("go", nil, 0o600); err != nil {
 		t.Error(err)
 	}
@@ -82,14 +73,14 @@ func TestReloadDeliversAWrappedToken(t *testing.T) {
 	server := &agenttest.Server{Fault: agenttest.Fault{Login: func() (int, any) { return http.StatusOK, `{"wrap_info":{"token":"wrapped"}}` }}}
 	const method, sink = `wrap_ttl = "5m"`, `sink "file" { config = { path = "late/token" } } }`
 	first, stop := launch(t, server, &Agent{}, method, sink)
-	eventually(t, "the login", func() bool { logins, _, _ := server.Counts(); return logins > 0 })
+	poll.Until(t, "the login", func() bool { logins, _, _ := server.Counts(); return logins > 0 })
 	stop()
 	if err := os.Mkdir("late", 0o700); err != nil {
 		t.Fatal(err)
 	}
 	_, stop = launch(t, server, first, method, sink)
 	defer stop()
-	eventually(t, "the token", exists("late/token"))
+	poll.Until(t, "the token", exists("late/token"))
 	if logins, _, _ := server.Counts(); logins != 1 {
 		t.Errorf("%d logins, want 1", logins)
 	}
@@ -101,5 +92,5 @@ func TestSinkInADirectoryThatATemplateCreates(t *testing.T) {
 exit_after_auth = true
 template { destination = "out/a", contents = "x" }`)
 	defer stop()
-	eventually(t, "the token", exists("out/token"))
+	poll.Until(t, "the token", exists("out/token"))
 }

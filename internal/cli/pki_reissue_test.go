@@ -5,6 +5,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/conda"
 )
 
 func TestReissueNamesWhatItCannotCopy(t *testing.T) {
@@ -13,7 +15,7 @@ func TestReissueNamesWhatItCannotCopy(t *testing.T) {
 		{"/DC=corp/CN=CA", "extendedKeyUsage=serverAuth", `extended key usages, "corp" in the subject`},
 		{"/CN=CA", "nameConstraints=permitted;DNS:a.test,excluded;dirName:name", "name constraints of types other than DNS, IP, email and URI"},
 	} {
-		create := exec.Command("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key", "-outform", "der",
+		create := exec.Command(conda.OpenSSL(t), "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", "key", "-outform", "der",
 			"-subj", tc.subject, "-config", "/dev/stdin", "-extensions", "ca")
 		create.Dir, create.Stdin = t.TempDir(), strings.NewReader("[req]\ndistinguished_name=name\n[name]\nO=Corp\n[ca]\n"+tc.extension+"\n")
 		der, err := create.Output()

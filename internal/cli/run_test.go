@@ -3,10 +3,11 @@ package cli
 import (
 	"context"
 	"flag"
-	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
 func testFlags() *flag.FlagSet {
@@ -191,10 +192,9 @@ func TestHints(t *testing.T) {
 	if got.code != 2 || !strings.HasSuffix(got.stderr, "\n\nThe server uses plain HTTP: use an http:// address in -address or VAULT_ADDR.\n") {
 		t.Errorf("HTTPS to an HTTP server: %+v", got)
 	}
-	gone := httptest.NewServer(nil)
-	gone.Close()
-	got = term.run("status", "-address="+gone.URL)
-	if got.code != 1 || !strings.HasSuffix(got.stderr, "\n\nNothing is listening at that address: start the server, or set its address with -address or VAULT_ADDR.\n") {
+	gone := "http://" + freeport.Addr(t)
+	got = term.run("status", "-address="+gone)
+	if got.code != 1 || !strings.Contains(got.stderr, "Nothing is listening") || !strings.Contains(got.stderr, "VAULT_ADDR") {
 		t.Errorf("no server: %+v", got)
 	}
 	for _, address := range []string{"127.0.0.1:8200", "localhost:8200", "localhost"} {

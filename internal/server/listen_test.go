@@ -27,6 +27,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // certificates writes a new CA, certificate and key for 127.0.0.1 into dir.
@@ -243,12 +246,7 @@ func TestAServerFollowsItsFiles(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	config.Listeners[0].Address = free.Addr().String()
-	free.Close()
+	config.Listeners[0].Address = freeport.Addr(t)
 	var log syncBuffer
 	s, err := open(config, opts, hclog.New(&hclog.LoggerOptions{Output: &log}))
 	if err != nil {
@@ -276,16 +274,16 @@ func TestAServerFollowsItsFiles(t *testing.T) {
 		t.Fatal("the first certificate is not shown")
 	}
 	certificates(t, dir)
-	eventually(t, "the new certificate is not shown", shown)
+	poll.Until(t, "the new certificate", shown)
 	if err := os.WriteFile(filepath.Join(dir, devCertFile), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	failed := func() int { return strings.Count(log.String(), "cannot use the new certificate") }
-	eventually(t, "a bad certificate is not logged", func() bool { return failed() == 1 && strings.Contains(log.String(), devCertFile) })
+	poll.Until(t, "a log line about the bad certificate", func() bool { return failed() == 1 && strings.Contains(log.String(), devCertFile) })
 	if err := syscall.Kill(os.Getpid(), syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "SIGHUP reads nothing", func() bool { return failed() == 2 })
+	poll.Until(t, "SIGHUP to read the files", func() bool { return failed() == 2 })
 }
 
 // SIGHUP while a server starts does not end it, and is heeded when it serves.
@@ -298,7 +296,7 @@ func TestSIGHUPWhileStarting(t *testing.T) {
 	go func() {
 		done <- run(ctx, []string{"-dev", "-dev-tls", "-dev-tls-cert-dir", t.TempDir(), "-dev-listen-address=127.0.0.1:0", "-dev-no-store-token"}, &hangup{t: t}, &log)
 	}()
-	eventually(t, "SIGHUP was not heeded", func() bool { return strings.Contains(log.String(), "reloaded the certificate of a listener") })
+	poll.Until(t, "the reload after SIGHUP", func() bool { return strings.Contains(log.String(), "reloaded the certificate of a listener") })
 	end()
 	if err := <-done; err != nil {
 		t.Error(err)

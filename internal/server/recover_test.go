@@ -8,9 +8,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // recovering is the stock client of a server with every engine, and the snapshot that it has loaded.
@@ -429,19 +430,12 @@ func TestRecoverAfterAMountChanged(t *testing.T) {
 	r.has(admin.oldKeys("secret/metadata")+dataOf(r.must(admin.recover("secret/data/a")))+r.live("secret/data/a"), `["a"]`, `"v":"old"`)
 
 	r.delete("sys/namespaces/team")
-	r.await(func() bool { _, err := r.client.Logical().Write("sys/namespaces/team", nil); return err == nil })
+	poll.Within(t, poll.Timeout, func() error { _, err := r.client.Logical().Write("sys/namespaces/team", nil); return err })
 	team.put("sys/mounts/kv", `{"type":"kv"}`)
 	r.refused("a namespace that exists in the snapshot")(team.as(fmt.Sprintf(everything, `, "sudo"`)).recover("kv/a"))
 	r.must(admin.recover("team/kv/a"))
 	r.must(admin.recover("team/sys/policies/acl/a"))
 	r.has(team.live("kv/a")+team.live("sys/policies/acl/a")+team.oldKeys("sys/policies/acl"), `"v":"team"`, "# team", `["a","default","root"]`)
-}
-
-// await polls until done returns true. The test's timeout bounds it.
-func (r *recovering) await(done func() bool) {
-	for !done() {
-		time.Sleep(50 * time.Millisecond)
-	}
 }
 
 func TestOnlyThisClustersSnapshotsAreLoaded(t *testing.T) {

@@ -19,6 +19,8 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/kube"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // podAPI is an API server that knows one pod.
@@ -63,7 +65,7 @@ func TestScaledAway(t *testing.T) {
 func raftNode(t *testing.T, k8s, name, join string) (s *running, url, dir string) {
 	t.Helper()
 	l := newListener()
-	l.Address, l.ClusterAddress, l.TLS.Disable = freeAddress(t), freeAddress(t), true
+	l.Address, l.ClusterAddress, l.TLS.Disable = freeport.Addr(t), freeport.Addr(t), true
 	c := &Config{Listeners: []Listener{l}, APIAddr: "http://" + l.Address, ClusterAddr: "https://" + l.ClusterAddress,
 		Storage: Storage{Type: "raft", Path: t.TempDir(), NodeID: name}, DefaultLeaseTTL: time.Hour, MaxLeaseTTL: time.Hour}
 	if join != "" {
@@ -97,11 +99,11 @@ func TestAScaledAwayServerLeaves(t *testing.T) {
 				t.Fatal(err)
 			}
 			goes, _, dir := raftNode(t, k8s.URL, "vault-1", url)
-			eventually(t, "cannot get a join challenge", func() bool { return goes.node.State().Initialized })
+			poll.Until(t, "the node to join", func() bool { return goes.node.State().Initialized })
 			if err := goes.node.Unsealer.Unseal(t.Context(), res.Shares[0], "", false); err != nil {
 				t.Fatal(err)
 			}
-			eventually(t, "the second node is not unsealed", func() bool { _, ok := goes.node.Member().Leader(); return ok && !goes.node.State().Sealed })
+			poll.Until(t, "the second node to unseal", func() bool { _, ok := goes.node.Member().Leader(); return ok && !goes.node.State().Sealed })
 			goes.told = test.told
 			goes.close()
 			text, err := os.ReadFile(filepath.Join(dir, "leaving-cluster"))
@@ -109,7 +111,7 @@ func TestAScaledAwayServerLeaves(t *testing.T) {
 				t.Errorf("left: %v, want %v (%s, %v)", left, test.leave, text, err)
 			}
 			if test.leave { // it has a majority without the other
-				eventually(t, "the node that stays does not serve", func() bool {
+				poll.Until(t, "the remaining node to serve", func() bool {
 					return stays.node.State().Active && stays.node.Member().Leads(t.Context()) == nil
 				})
 			}
@@ -151,16 +153,6 @@ func (p *podAPI) shows(initialized, sealed, active string) bool {
 	return maps.Equal(p.labels, map[string]string{"app": "vault", "vault-initialized": initialized, "vault-sealed": sealed, "vault-active": active, "vault-perf-standby": "false", "vault-version": Version})
 }
 
-// eventually looks, at most ten seconds long, until ok.
-func eventually(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	for end := time.Now().Add(10 * time.Second); !ok(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal(what)
-		}
-	}
-}
-
 // The pod's labels say what the server is from its start to its end; labels of others stay.
 func TestPodLabels(t *testing.T) {
 	quiet(t)
@@ -177,15 +169,15 @@ func TestPodLabels(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.registration = register(&ownPod{client: kube.New(kube.Config{URL: k8s.URL}), namespace: "vault", name: "vault-0"}, s.node, hclog.NewNullLogger())
-	eventually(t, "a new server's labels are not set", func() bool { return api.shows("false", "true", "false") })
+	poll.Until(t, "a new server's labels", func() bool { return api.shows("false", "true", "false") })
 	if err := s.prepareDev(t.Context(), opts, io.Discard); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the active server's labels are not set", func() bool { return api.shows("true", "false", "true") })
+	poll.Until(t, "the active server's labels", func() bool { return api.shows("true", "false", "true") })
 	if err := s.node.Unsealer.Seal(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the sealed server's labels are not set", func() bool { return api.shows("true", "true", "false") })
+	poll.Until(t, "the sealed server's labels", func() bool { return api.shows("true", "true", "false") })
 	s.close()
 	if !api.shows("false", "true", "false") {
 		t.Errorf("a server that has ended leaves %v", api.labels)

@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // Runs the command itself, with the flags and sinks that a Vault user's files have.
@@ -27,7 +30,7 @@ dogstatsd_addr = "` + sinks[1].LocalAddr().String() + `" dogstatsd_tags = ["env:
 	t.Setenv("GOGC", "100")
 	ctx, stop := context.WithCancel(t.Context())
 	var log syncBuffer
-	exited, address := make(chan int), freeAddress(t)
+	exited, address := make(chan int), freeport.Addr(t)
 	go func() {
 		exited <- Main(ctx, []string{"-dev", "-dev-no-store-token", "-dev-root-token-id=root", "-config=c.hcl", "-dev-listen-address=" + address,
 			"-dev-cluster-json=cluster.json", "-pprof-dump-dir=p", "-exit-on-core-shutdown", "-experiment=events.alpha1", "-tls-skip-verify", "-ca-cert=x"}, io.Discard, &log)
@@ -43,7 +46,7 @@ dogstatsd_addr = "` + sinks[1].LocalAddr().String() + `" dogstatsd_tags = ["env:
 			}
 		}
 	}
-	eventually(t, "no cluster.json", func() bool { _, err := os.Stat("cluster.json"); return err == nil })
+	poll.Until(t, "cluster.json", func() bool { _, err := os.Stat("cluster.json"); return err == nil })
 	stop()
 	if code := <-exited; code != 0 || !strings.Contains(log.String(), "-ca-cert has no effect") {
 		t.Errorf("exit code %d:\n%s", code, log.String())

@@ -17,17 +17,9 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/node"
 
 	"github.com/strongroom/strongroom/settings/socket"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
-
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer ln.Close()
-	return ln.Addr().String()
-}
 
 // startConfigured runs a server with a configuration until the test ends.
 func startConfigured(t *testing.T, text string) *running {
@@ -80,21 +72,21 @@ func TestUnixClientsHaveNoAddress(t *testing.T) {
 	quiet(t)
 	write(t, nil)
 	start := func(name, join string) *running {
-		cluster := freeAddress(t)
+		cluster := freeport.Addr(t)
 		return startConfigured(t, fmt.Sprintf(`cluster_addr = "https://%[3]s"
 listener "unix" { address = "%[1]s.sock" }
 listener "tcp" { address = %[2]q cluster_address = %[3]q tls_disable = true }
 audit "file" { file_path = "%[5]s/%[1]s.log" }
-storage "raft" { path = %[1]q %[4]s }`, name, freeAddress(t), cluster, join, os.Getenv("PWD")))
+storage "raft" { path = %[1]q %[4]s }`, name, freeport.Addr(t), cluster, join, os.Getenv("PWD")))
 	}
 	active := start("active", "")
 	share, root := initAndUnseal(t, active)
 	standby := start("standby", fmt.Sprintf("retry_join { leader_api_addr = %q }", active.config.APIAddr))
-	eventually(t, "cannot get a join challenge", func() bool { return standby.node.State().Initialized })
+	poll.Until(t, "the node to join", func() bool { return standby.node.State().Initialized })
 	if err := standby.node.Unsealer.Unseal(t.Context(), share, "", false); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the standby is sealed", func() bool { return !standby.node.State().Sealed })
+	poll.Until(t, "the standby to unseal", func() bool { return !standby.node.State().Sealed })
 	client, err := api.NewClient(&api.Config{Address: "unix://standby.sock"})
 	if err != nil {
 		t.Fatal(err)

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"os"
 	"testing"
-	"time"
 
 	"github.com/strongroom/strongroom/operator/vaultclient"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // testRestore replaces the server with an empty one that restores a snapshot. That server has the old cluster ID, but
@@ -33,17 +33,12 @@ func testRestore(t *testing.T, w *world) {
 	w.restoreOnEmptyServer(t, &snapshot)
 
 	t.Run("a login that saw an event reads again", func(t *testing.T) {
-		var err error
-		for deadline := time.Now().Add(soon); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
-			err = w.pool.Do(t.Context(), older, func(ctx context.Context, client *vaultclient.Client) error {
+		poll.Within(t, soon, func() error {
+			return w.pool.Do(t.Context(), older, func(ctx context.Context, client *vaultclient.Client) error {
 				_, err := client.Read(ctx, "secret/data/restored")
 				return err
 			})
-			if err == nil {
-				return
-			}
-		}
-		t.Fatal(err)
+		})
 	})
 	t.Run("both streams return", func(t *testing.T) {
 		c.live(t, "newer", newer, "secret/data/restored")

@@ -2,6 +2,7 @@ package instant_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -22,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/operator/instant"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // soon is how long what happens at once may take on a busy machine.
@@ -187,13 +189,7 @@ func (c *controller) wakes(t *testing.T, names ...string) time.Duration {
 // live follows until all changes are told.
 func (c *controller) live(t *testing.T, name string, login vaultclient.Login, paths ...string) {
 	t.Helper()
-	deadline := time.Now().Add(soon)
-	for !c.Follow(request(name), login, "", time.Now(), paths...) {
-		if time.Now().After(deadline) {
-			t.Fatalf("%s is not live", name)
-		}
-		time.Sleep(10 * time.Millisecond)
-	}
+	poll.Until(t, name+" to be live", func() bool { return c.Follow(request(name), login, "", time.Now(), paths...) })
 	c.drain() // what its beginning woke
 }
 
@@ -360,13 +356,12 @@ func testRights(t *testing.T, w *world) {
 	// The server ends a stream whose right is gone with the next event, or within ten seconds; its followers must poll then.
 	w.write(t, "sys/policies/acl/rights", map[string]any{"policy": `path "secret/data/app/*" { capabilities = ["read"] }`})
 	w.put(t, "app/1", "x")
-	deadline := time.Now().Add(2 * soon)
-	for c.Follow(request("a"), login, "", time.Now(), "secret/data/app/1") {
-		if time.Now().After(deadline) {
-			t.Fatal("live after the right to subscribe is gone")
+	poll.Within(t, 2*soon, func() error {
+		if c.Follow(request("a"), login, "", time.Now(), "secret/data/app/1") {
+			return errors.New("live after the right to subscribe is gone")
 		}
-		time.Sleep(50 * time.Millisecond)
-	}
+		return nil
+	})
 	c.Forget(request("a"))
 }
 
@@ -411,12 +406,8 @@ func testOutage(t *testing.T, w *world) {
 	c.live(t, "a", login, "secret/data/app/1")
 	node := w.cluster.Nodes[0]
 	node.Kill()
-	err := w.pool.Check(t.Context(), login)
-	for deadline := time.Now().Add(soon); err == nil && time.Now().Before(deadline); {
-		_, err = w.pool.Probe(t.Context(), login.Server)
-	}
-	if err == nil {
-		t.Fatal("a dead server is not out")
+	if w.pool.Check(t.Context(), login) == nil {
+		poll.Until(t, "a failed probe of the dead server", func() bool { _, err := w.pool.Probe(t.Context(), login.Server); return err != nil })
 	}
 	if c.Follow(request("a"), login, "", time.Now(), "secret/data/app/1") {
 		t.Error("live on a dead server")

@@ -191,6 +191,7 @@ func connect(t *testing.T) *vault.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
+	client.ClearNamespace()
 	client.SetToken(token)
 	return client
 }

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // Stop reaches a grandchild whether or not the child has its own process group. When the agent runs in a terminal, the child
@@ -20,11 +22,7 @@ func TestStopReachesGrandchildren(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		pid := 0
-		for deadline := time.Now().Add(time.Minute); pid == 0 && time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
-			text, _ := os.ReadFile(file)
-			pid, _ = strconv.Atoi(strings.TrimSpace(string(text)))
-		}
+		pid, _ := strconv.Atoi(awaitLine(t, file))
 		running := func() bool { return slices.ContainsFunc(processes(), func(s procStat) bool { return s.pid == pid }) }
 		before := running()
 		p.Stop(syscall.SIGTERM)
@@ -48,17 +46,15 @@ func startScript(t *testing.T, line string, o Options) (p *Process, workerRuns f
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { p.Stop(syscall.SIGTERM) })
-	pid, _ := strconv.Atoi(awaitLine("worker"))
+	pid, _ := strconv.Atoi(awaitLine(t, "worker"))
 	return p, func() bool { return slices.ContainsFunc(processes(), func(s procStat) bool { return s.pid == pid }) }
 }
 
-func awaitLine(file string) string {
-	for deadline := time.Now().Add(30 * time.Second); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
-		if text, _ := os.ReadFile(file); len(text) > 0 {
-			return strings.TrimSpace(string(text))
-		}
-	}
-	return ""
+func awaitLine(t *testing.T, file string) string {
+	t.Helper()
+	var line []byte
+	poll.Until(t, "a line in "+file, func() bool { line, _ = os.ReadFile(file); return len(line) > 0 })
+	return strings.TrimSpace(string(line))
 }
 
 // If the command runs in a shell, SIGHUP goes to the application, unless the shell traps SIGHUP. The signal kills neither the shell
@@ -72,7 +68,7 @@ func TestForwardToAShellLine(t *testing.T) {
 		t.Run(line, func(t *testing.T) {
 			p, workerRuns := startScript(t, line, Options{Tree: true, Shell: true})
 			p.Forward(syscall.SIGHUP)
-			got := awaitLine("hup")
+			got := awaitLine(t, "hup")
 			time.Sleep(200 * time.Millisecond) // if this wait is too short, the test may miss a bug, but it cannot fail by mistake
 			if got != want || p.exited() || !workerRuns() {
 				t.Errorf("%q got the signal, want %q; the process exited: %t; the worker runs: %t", got, want, p.exited(), workerRuns())

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 func must(t *testing.T, err error) {
@@ -57,23 +58,13 @@ func leads(m *Member) bool {
 	return ok && id == m.id
 }
 
-// retryUntil repeats try until it returns true. On a busy machine a follower may miss the time limit of a handover.
-func retryUntil(t *testing.T, what string, try func() bool) {
-	t.Helper()
-	for end := time.Now().Add(30 * time.Second); !try(); time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("timed out: %s", what)
-		}
-	}
-}
-
 // The cluster accepts no write until the new leader has the whole log, so a step-down skips a node that lags.
 func TestStepDownSkipsALaggingNode(t *testing.T) {
 	t.Parallel()
 	leader, lag := leaderAndFollower(t)
 	lag.Store(lagLimit + 1)
 	var err error
-	retryUntil(t, "the follower reports its state", func() bool {
+	poll.Until(t, "the follower reports its state", func() bool {
 		err = leader.HandOver(t.Context(), CanServe)
 		return err != ErrNobodyElse
 	})
@@ -81,7 +72,8 @@ func TestStepDownSkipsALaggingNode(t *testing.T) {
 		t.Fatalf("handover to a lagging node: %v, want %v; the old leader still leads: %v", err, ErrBehind, leads(leader))
 	}
 	lag.Store(lagLimit)
-	retryUntil(t, "a node within the limit takes over", func() bool {
+	// On a busy machine a follower may miss the time limit of a handover.
+	poll.Until(t, "a node within the limit takes over", func() bool {
 		_ = leader.HandOver(t.Context(), CanServe) // the outcome is checked below
 		return !leads(leader)
 	})
@@ -92,7 +84,7 @@ func TestSealedLeaderSkipsALaggingNode(t *testing.T) {
 	t.Parallel()
 	leader, lag := leaderAndFollower(t)
 	lag.Store(lagLimit + 1)
-	retryUntil(t, "the follower reports its state", func() bool {
+	poll.Until(t, "the follower reports its state", func() bool {
 		_, err := leader.AskState(t.Context(), leader.Others()[0].Address)
 		return err == nil
 	})
@@ -101,7 +93,8 @@ func TestSealedLeaderSkipsALaggingNode(t *testing.T) {
 		t.Fatal("a sealed leader handed over to a lagging node")
 	}
 	lag.Store(lagLimit)
-	retryUntil(t, "a node within the limit takes over", func() bool {
+	// On a busy machine a follower may miss the time limit of a handover.
+	poll.Until(t, "a node within the limit takes over", func() bool {
 		leader.HandOverSealed(t.Context())
 		return !leads(leader)
 	})

@@ -14,9 +14,9 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/member/membertest"
-	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // fakeNode is active whenever it has a member.
@@ -54,13 +54,6 @@ func one(t *testing.T) (*Membership, *member.Member) {
 	return n, m
 }
 
-func soon(t *testing.T, what string, ok func() (bool, error)) {
-	t.Helper()
-	if err := wait.Until(t.Context(), 20*time.Second, ok); err != nil {
-		t.Fatalf("%s: %v", what, err)
-	}
-}
-
 // After a restore the barrier holds another cluster's CA. It is neither used nor
 // trusted; a new one takes over from the CA that the members have.
 func TestForeignCA(t *testing.T) {
@@ -83,16 +76,19 @@ func TestForeignCA(t *testing.T) {
 	if err := tx.Commit(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	soon(t, "a CA of its own", func() (bool, error) {
+	poll.Until(t, "a CA of its own", func() bool {
 		now, err := m.Trust(t.Context())
-		if err == nil && now.Has(foreign.ID()) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if now.Has(foreign.ID()) {
 			t.Fatal("the CA of another cluster is trusted")
 		}
-		return err == nil && len(now.IDs()) == 1 && now.Issuing() != before.Issuing(), err
+		return len(now.IDs()) == 1 && now.Issuing() != before.Issuing()
 	})
-	soon(t, "a certificate of it", func() (bool, error) {
+	poll.Until(t, "a certificate of it", func() bool {
 		id := m.Port.Identity()
-		return id.Issuer() == id.Trust().Issuing() && len(id.Trust().IDs()) == 1 && id.Issuer() != before.Issuing(), nil
+		return id.Issuer() == id.Trust().Issuing() && len(id.Trust().IDs()) == 1 && id.Issuer() != before.Issuing()
 	})
 	saved, err := n.config.Files.LoadIdentity()
 	if err != nil || saved.Serial() != m.Port.Identity().Serial() {
@@ -112,8 +108,8 @@ func TestRemovalIsCompleted(t *testing.T) {
 	if err := tx.Commit(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	soon(t, "the revocation", func() (bool, error) {
-		return errors.Is(m.Admits("abc"), cluster.ErrRemoved) && errors.Is(m.Admits("def"), cluster.ErrRemoved), nil
+	poll.Until(t, "the revocation", func() bool {
+		return errors.Is(m.Admits("abc"), cluster.ErrRemoved) && errors.Is(m.Admits("def"), cluster.ErrRemoved)
 	})
 	if _, known, err := member.ReadRecord(t.Context(), m.Store, "ghost"); err != nil || known {
 		t.Errorf("the record is still there: %v", err)
@@ -127,7 +123,7 @@ func TestRemovalIsCompleted(t *testing.T) {
 func TestTrustDoesNotGoBack(t *testing.T) {
 	t.Parallel()
 	n, m := one(t)
-	soon(t, "the first set", func() (bool, error) { return m.Port.Identity().Trust().Version > 0, nil })
+	poll.Until(t, "the first set", func() bool { return m.Port.Identity().Trust().Version > 0 })
 	other, err := cluster.NewCA()
 	if err != nil {
 		t.Fatal(err)

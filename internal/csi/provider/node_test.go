@@ -11,6 +11,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/socketdir"
 )
 
 // BenchmarkNode simulates a node start: 500 pods mount a secret concurrently through the provider binary. It reports the time
@@ -19,7 +21,7 @@ func BenchmarkNode(b *testing.B) {
 	const pods = 500
 	w := newTestEnv(b)
 	for b.Loop() {
-		socket := filepath.Join(b.TempDir(), "node.sock")
+		socket := filepath.Join(socketdir.New(b), "node.sock")
 		provider, err := w.servers.Run("provider", exec.Command(filepath.Join(w.servers.BinDir, "vault"), "csi-provider",
 			"-endpoint="+socket, "-vault-addr="+w.root.Address(), "-vault-mount=jwt", "-health-addr="))
 		if err != nil {

@@ -28,6 +28,8 @@ import (
 	"github.com/strongroom/strongroom/internal/csi/socket"
 	"github.com/strongroom/strongroom/internal/csi/volume"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/socketdir"
 )
 
 // testEnv holds a real server and a provider that listens on a socket. The server trusts the tokens that the test signs.
@@ -63,7 +65,7 @@ path "pki/issue/web" { capabilities = ["update"] }`})
 	w.write(t, "secret/data/app", map[string]any{"data": map[string]any{"password": "one"}})
 	w.setUpJWTAuth(t)
 
-	path := filepath.Join(t.TempDir(), "vault.sock")
+	path := filepath.Join(socketdir.New(t), "vault.sock")
 	w.driver = connect(t, path)
 	logger := hclog.New(&hclog.LoggerOptions{Output: t.Output(), Level: hclog.Debug})
 	w.provider = New(Options{
@@ -158,7 +160,7 @@ func TestProvider(t *testing.T) {
 	w := newTestEnv(t)
 	t.Run("follows", func(t *testing.T) { testFollows(t, w) })
 	t.Run("versions", func(t *testing.T) { testVersions(t, w) })
-	t.Run("a static role", func(t *testing.T) { testStaticRole(t, w) })
+	runServiceSubtests(t, w)
 	t.Run("refuses", func(t *testing.T) { testRefuses(t, w) })
 }
 
@@ -202,11 +204,7 @@ func testFollows(t *testing.T, w *testEnv) {
 		t.Fatal(err)
 	}
 	w.provider.sweep()
-	for deadline := time.Now().Add(time.Minute); leases() > 0; time.Sleep(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("the pod is gone, and still has a lease")
-		}
-	}
+	poll.Until(t, "the revocation of the deleted pod's lease", func() bool { return leases() == 0 })
 }
 
 // The objectVersion field is ignored, as in Vault's provider: the pod gets the secret's latest version. Only secretPath can pin a

@@ -167,16 +167,6 @@ func TestDeviceBatches(t *testing.T) {
 	})
 }
 
-// waitFor waits for what other goroutines are about to do.
-func waitFor(t *testing.T, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(10 * time.Second); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("it does not happen")
-		}
-	}
-}
-
 // big is an answer whose record takes a tenth of what a device holds.
 func big() (*Exchange, *Response) {
 	x, resp := sample()

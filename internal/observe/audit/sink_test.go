@@ -19,6 +19,8 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/socketdir"
 )
 
 // opened makes the sink of s as the configuration would, or as the API if untrusted.
@@ -283,7 +285,7 @@ func want(t *testing.T, lines chan string, text string) {
 
 func TestSocketStream(t *testing.T) {
 	for _, network := range []string{"tcp", "unix"} {
-		address := map[string]string{"tcp": "127.0.0.1:0", "unix": filepath.Join(t.TempDir(), "s")}[network]
+		address := map[string]string{"tcp": "127.0.0.1:0", "unix": filepath.Join(socketdir.New(t), "s")}[network]
 		ln, lines := listener(t, network, address)
 		to, err := opened(t, Options{}, Spec{Type: "socket", Options: map[string]string{"socket_type": network, "address": ln.Addr().String()}}, true)
 		must(t, err)
@@ -294,7 +296,7 @@ func TestSocketStream(t *testing.T) {
 		// The other end closes: noticed before a record is lost in it.
 		must(t, put(to, "bye"))
 		want(t, lines, "bye")
-		waitFor(t, func() bool { return s.gone.Load() })
+		poll.Until(t, "the sink to notice the closed connection", s.gone.Load)
 		must(t, put(to, "c"))
 		want(t, lines, "c")
 		// Nobody listens any more: an error, and no new try for a moment.
@@ -311,7 +313,7 @@ func TestSocketStream(t *testing.T) {
 
 func TestSocketDatagrams(t *testing.T) {
 	for _, network := range []string{"udp", "unixgram"} {
-		address := map[string]string{"udp": "127.0.0.1:0", "unixgram": filepath.Join(t.TempDir(), "s")}[network]
+		address := map[string]string{"udp": "127.0.0.1:0", "unixgram": filepath.Join(socketdir.New(t), "s")}[network]
 		conn, err := net.ListenPacket(network, address)
 		must(t, err)
 		t.Cleanup(func() { conn.Close() })
@@ -344,7 +346,7 @@ func TestSocketThatDoesNotRead(t *testing.T) {
 }
 
 func TestSyslog(t *testing.T) {
-	address := filepath.Join(t.TempDir(), "log")
+	address := filepath.Join(socketdir.New(t), "log")
 	conn, err := net.ListenPacket("unixgram", address)
 	must(t, err)
 	defer conn.Close()

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/shirou/gopsutil/v4/disk"
+
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
 // selfSigned returns a certificate and its key in PEM. from and to are days from now.
@@ -30,7 +32,7 @@ func selfSigned(t *testing.T, name string, from, to int) (cert, key string) {
 
 func TestCertificateProblems(t *testing.T) {
 	enterTempDir(t)
-	config := fmt.Sprintf(`storage "inmem" {} listener "tcp" { address = "localhost%s" tls_cert_file = "cert" tls_key_file = "key" }`, freeAddress(t)[len("127.0.0.1"):])
+	config := fmt.Sprintf(`storage "inmem" {} listener "tcp" { address = "localhost%s" tls_cert_file = "cert" tls_key_file = "key" }`, freeport.Addr(t)[len("127.0.0.1"):])
 	stranger, strangerKey := selfSigned(t, "stranger", -1, 365)
 	for _, test := range []struct {
 		name             string

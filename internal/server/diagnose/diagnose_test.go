@@ -21,6 +21,8 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/server"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 func enterTempDir(t *testing.T) {
@@ -40,12 +42,6 @@ func writeFile(t *testing.T, name, text string) {
 	}
 }
 
-func freeAddress(t *testing.T) string {
-	s := httptest.NewServer(nil)
-	defer s.Close()
-	return s.Listener.Addr().String()
-}
-
 // startServer runs a real server until the test ends.
 func startServer(t *testing.T, address string, args ...string) *api.Client {
 	t.Helper()
@@ -58,19 +54,8 @@ func startServer(t *testing.T, address string, args ...string) *api.Client {
 		t.Fatal(err)
 	}
 	client.SetToken("root")
-	waitFor(t, func() error { _, err := client.Sys().SealStatus(); return err })
+	poll.Within(t, poll.Timeout, func() error { _, err := client.Sys().SealStatus(); return err })
 	return client
-}
-
-func waitFor(t *testing.T, try func() error) {
-	t.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		if err := try(); err == nil {
-			return
-		} else if time.Now().After(end) {
-			t.Fatal(err)
-		}
-	}
 }
 
 // diagnose runs the command on a configuration, without the checks that depend on the machine.
@@ -96,7 +81,7 @@ func listener(address, more string) string {
 
 func TestExitCodes(t *testing.T) {
 	enterTempDir(t)
-	base := "storage \"inmem\" {}\n" + listener(freeAddress(t), "")
+	base := "storage \"inmem\" {}\n" + listener(freeport.Addr(t), "")
 	for _, test := range []struct {
 		config, flag string
 		code         int
@@ -140,7 +125,7 @@ func fingerprint(t *testing.T) map[string]string {
 
 func TestDiagnoseChangesNothing(t *testing.T) {
 	enterTempDir(t)
-	address, clusterAddress := freeAddress(t), freeAddress(t)
+	address, clusterAddress := freeport.Addr(t), freeport.Addr(t)
 	config := listener(address, fmt.Sprintf("cluster_address = %q", clusterAddress)) + fmt.Sprintf(`cluster_addr = "https://%s"
 listener "unix" { address = "api.sock" }
 storage "raft" { path = "data" node_id = "one" retry_join { leader_api_addr = "http://%s" } }
@@ -168,7 +153,7 @@ audit "file" { file_path = "audit.log" }`, clusterAddress, address)
 		}
 		client.SetToken(keys.RootToken)
 		write := func() error { _, err := client.Logical().Write("cubbyhole/a", map[string]any{"a": "b"}); return err }
-		waitFor(t, write)
+		poll.Within(t, poll.Timeout, write)
 		_, out := diagnose(t, config)
 		wantLines(t, out, "a server is running on the port, and is unsealed", "a running process listens on it", `belongs to node "one"`, "cluster port "+clusterAddress+" is reachable")
 		if _, err := os.Stat("api.sock"); err != nil || write() != nil {
@@ -181,11 +166,11 @@ audit "file" { file_path = "audit.log" }`, clusterAddress, address)
 
 func TestTransitSealIsTriedWithoutCreatingItsKey(t *testing.T) {
 	enterTempDir(t)
-	address := freeAddress(t)
+	address := freeport.Addr(t)
 	kms := startServer(t, address, "-dev", "-dev-no-store-token", "-dev-no-kv", "-dev-root-token-id=root", "-dev-listen-address="+address)
-	waitFor(t, func() error { return kms.Sys().Mount("transit", &api.MountInput{Type: "transit"}) })
+	poll.Within(t, poll.Timeout, func() error { return kms.Sys().Mount("transit", &api.MountInput{Type: "transit"}) })
 	config := func(token string) string {
-		return "storage \"inmem\" {}\n" + listener(freeAddress(t), "") +
+		return "storage \"inmem\" {}\n" + listener(freeport.Addr(t), "") +
 			fmt.Sprintf(`seal "transit" { address = "http://%s" mount_path = "transit" key_name = "k" token = %q }`, address, token)
 	}
 	_, out := diagnose(t, config("root"))
@@ -205,8 +190,8 @@ func TestTransitSealIsTriedWithoutCreatingItsKey(t *testing.T) {
 func TestDiagnosePrintsNoSecret(t *testing.T) {
 	enterTempDir(t)
 	const secret = "hvs.CAESIJlongAndUnmistakable"
-	base := listener(freeAddress(t), "")
-	transit := fmt.Sprintf("storage \"inmem\" {}\nseal \"transit\" {\naddress = \"http://user:%s@%s\"\nmount_path = \"t\"\nkey_name = \"k\"\n", secret, freeAddress(t))
+	base := listener(freeport.Addr(t), "")
+	transit := fmt.Sprintf("storage \"inmem\" {}\nseal \"transit\" {\naddress = \"http://user:%s@%s\"\nmount_path = \"t\"\nkey_name = \"k\"\n", secret, freeport.Addr(t))
 	for _, config := range []string{
 		transit + `token = "` + secret + `" }`,
 		transit + "token = " + secret + "\n}",
@@ -224,7 +209,7 @@ func TestDiagnosePrintsNoSecret(t *testing.T) {
 
 func TestPeerProblems(t *testing.T) {
 	enterTempDir(t)
-	closed := freeAddress(t)
+	closed := freeport.Addr(t)
 	peer := func(cluster string, skew time.Duration) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) {
 			w.Header().Set("Date", time.Now().Add(skew).UTC().Format(http.TimeFormat))
@@ -237,7 +222,7 @@ func TestPeerProblems(t *testing.T) {
 		defer s.Close()
 		joins += fmt.Sprintf("retry_join { leader_api_addr = %q }\n", s.URL)
 	}
-	_, out := diagnose(t, "cluster_addr = \"https://127.0.0.1:1\"\nstorage \"raft\" {\npath = \"d\"\n"+joins+"}\n"+listener(freeAddress(t), ""))
+	_, out := diagnose(t, "cluster_addr = \"https://127.0.0.1:1\"\nstorage \"raft\" {\npath = \"d\"\n"+joins+"}\n"+listener(freeport.Addr(t), ""))
 	wantLines(t, out, "belong to different clusters", `that node's seal is "transit", but this node's is "shamir"`, "[ failure ] Leader: its cluster port is unreachable",
 		"[ failure ] "+servers[3].URL, "Set leader_ca_cert_file", "other nodes connect to 127.0.0.1:1, but this node listens on port")
 	if n := strings.Count(out, "[ warning ] Clock"); n != 2 {
@@ -249,7 +234,7 @@ func TestListenerProblems(t *testing.T) {
 	enterTempDir(t)
 	other := httptest.NewServer(http.NotFoundHandler())
 	defer other.Close()
-	_, port, _ := net.SplitHostPort(freeAddress(t))
+	_, port, _ := net.SplitHostPort(freeport.Addr(t))
 	writeFile(t, "file", "")
 	_, out := diagnose(t, "storage \"file\" { path = \"file/data\" }\n"+listener("0.0.0.0:"+port, "")+listener("0.0.0.0:"+port, "")+
 		listener(other.Listener.Addr().String(), "")+`listener "unix" { address = "file" }`)
@@ -262,7 +247,7 @@ func TestUnusableSetups(t *testing.T) {
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
 	other := httptest.NewServer(http.NotFoundHandler())
 	defer other.Close()
-	address := freeAddress(t)
+	address := freeport.Addr(t)
 	base, raft := "storage \"inmem\" {}\n"+listener(address, ""), "storage \"raft\" { path = \"d\" }\n"
 	for config, line := range map[string]string{
 		base + `pid_file = "."`:                                                              "[ failure ] pid_file: . is a directory",

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/server"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
 func TestEverySealIsChecked(t *testing.T) {
@@ -19,7 +20,7 @@ func TestEverySealIsChecked(t *testing.T) {
 		io.WriteString(w, `{"errors":["Vault is sealed"]}`)
 	}))
 	defer sealed.Close()
-	code, out := diagnose(t, "storage \"inmem\" {}\n"+listener(freeAddress(t), "")+fmt.Sprintf(`
+	code, out := diagnose(t, "storage \"inmem\" {}\n"+listener(freeport.Addr(t), "")+fmt.Sprintf(`
 enable_multiseal = true
 seal "static" { name = "good" current_key_id = "1" current_key = "file://good.key" }
 seal "static" { name = "lost" current_key_id = "2" current_key = "file://lost.key" }

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // reply sends one request that must answer 200, and decodes the answer.
@@ -133,7 +135,7 @@ func TestFailoverEndsCeremonies(t *testing.T) {
 	peers[2].want(200, `"progress":1`, "PUT", "sys/generate-root/update", "", shareBody(shares[0], gen.Nonce))
 	leader := active(peers)
 	leader.want(204, "", "PUT", "sys/step-down", root, "")
-	eventually(t, "another node to be active", func() bool { a := active(peers); return a != nil && a != leader })
+	poll.Until(t, "another node to be active", func() bool { a := active(peers); return a != nil && a != leader })
 	for _, p := range peers {
 		p.want(400, "was cancelled because another node became active", "PUT", "sys/rekey/update", "", shareBody(shares[1], rekey.Nonce))
 		p.want(400, "was cancelled because another node became active", "PUT", "sys/generate-root/update", "", shareBody(shares[1], gen.Nonce))

@@ -22,6 +22,8 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/observe/inspect"
 	"github.com/strongroom/strongroom/internal/server/httpapi"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // peer is one node in this process, on disk and on loopback, with its API.
@@ -52,7 +54,7 @@ func cluster(t *testing.T, n int, options ...func(*node.Config)) []*peer {
 			http.Error(w, "down", http.StatusBadGateway)
 		}))
 		t.Cleanup(p.api.Close)
-		port := freePort()
+		port := freeport.Addr(t)
 		p.config = withKV(node.Config{NodeID: fmt.Sprintf("n%d", i), Dir: filepath.Join(dir, fmt.Sprint(i)), StorageType: "raft", ClusterBind: port, ClusterAddr: port,
 			APIAddr: p.api.URL, Logger: testLogger(t)})
 		p.config.Session.Version = "test"
@@ -79,15 +81,6 @@ func testLogger(t *testing.T) hclog.Logger {
 		return hclog.NewNullLogger()
 	}
 	return hclog.New(&hclog.LoggerOptions{Level: hclog.Debug, Output: t.Output()})
-}
-
-var ports atomic.Int32
-
-// freePort is an address of the loopback that nobody else takes, also while its node is
-// down: no other process has this host, and none has a connection from it.
-func freePort() string {
-	pid := os.Getpid()
-	return fmt.Sprintf("127.%d.%d.%d:%d", pid>>16, pid>>8&255, pid&255, 20000+ports.Add(1))
 }
 
 func (p *peer) start() {
@@ -186,18 +179,6 @@ func (p *peer) unseal(shares []string) {
 	}
 }
 
-func eventually(t *testing.T, what string, f func() bool) {
-	t.Helper()
-	for end := time.Now().Add(20 * time.Second); ; time.Sleep(20 * time.Millisecond) {
-		if f() {
-			return
-		}
-		if time.Now().After(end) {
-			t.Fatal("in 20 s not: " + what)
-		}
-	}
-}
-
 func voters(p *peer, root string) int {
 	_, answer := p.call("GET", "sys/storage/raft/configuration", root, "")
 	return strings.Count(answer, `"voter":true`)
@@ -220,7 +201,7 @@ func three(t *testing.T, options ...func(*node.Config)) (peers []*peer, shares [
 	for _, p := range peers {
 		p.unseal(shares)
 	}
-	eventually(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
+	poll.Until(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
 	peers[0].want(204, "", "POST", "sys/mounts/secret", root, `{"type":"kv","options":{"version":"2"}}`)
 	return peers, shares, root
 }
@@ -320,7 +301,7 @@ func TestThreeNodes(t *testing.T) {
 
 	// The leader stops: another serves, with everything.
 	peers[0].stop()
-	eventually(t, "a new active node", func() bool { return active(peers) != nil })
+	poll.Until(t, "a new active node", func() bool { return active(peers) != nil })
 	peers[1].want(200, `"v":1`, "GET", "secret/data/k1", root, "")
 	peers[2].want(200, `"version":2`, "POST", "secret/data/k1", root, `{"data":{"v":2}}`)
 
@@ -328,14 +309,14 @@ func TestThreeNodes(t *testing.T) {
 	peers[0].start()
 	peers[0].want(503, "Vault is sealed", "GET", "secret/data/k1", root, "")
 	want := active(peers).node.State().AppliedIndex
-	eventually(t, "the sealed node to catch up", func() bool { return peers[0].node.State().AppliedIndex >= want })
+	poll.Until(t, "the sealed node to catch up", func() bool { return peers[0].node.State().AppliedIndex >= want })
 	peers[0].unseal(shares)
 	peers[0].want(200, `"v":2`, "GET", "secret/data/k1", root, "")
 
 	// Leadership can be given away.
 	leader := active(peers)
 	leader.want(204, "", "PUT", "sys/step-down", root, "")
-	eventually(t, "another node to be active", func() bool { a := active(peers); return a != nil && a != leader })
+	poll.Until(t, "another node to be active", func() bool { a := active(peers); return a != nil && a != leader })
 	leader.want(200, `"v":2`, "GET", "secret/data/k1", root, "")
 }
 
@@ -373,7 +354,7 @@ func TestJoinNeedsTheKey(t *testing.T) {
 	peers := cluster(t, 2)
 	shares, root := peers[0].initialize()
 	peers[0].unseal(shares)
-	eventually(t, "the invitation", func() bool { return peers[1].node.State().Initialized })
+	poll.Until(t, "the invitation", func() bool { return peers[1].node.State().Initialized })
 	peers[1].want(400, "already initialized", "PUT", "sys/init", "", `{"secret_shares":1,"secret_threshold":1}`)
 	for i, s := range shares[:3] {
 		b, _ := hex.DecodeString(s)
@@ -389,7 +370,7 @@ func TestJoinNeedsTheKey(t *testing.T) {
 		t.Fatal("a node with wrong shares was admitted")
 	}
 	peers[1].unseal(shares)
-	eventually(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
+	poll.Until(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
 }
 
 // withKV is c with KV for an engine, and leases of an hour.

@@ -3,6 +3,8 @@ package httpapi_test
 import (
 	"encoding/json"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // TestConsumersFromAnyNode: every node takes a report, and every node answers from it; a failover forgets it and says so to
@@ -31,7 +33,7 @@ func TestConsumersFromAnyNode(t *testing.T) {
 	}
 	report(other, false, `"held":1`)
 	leader.want(204, "", "PUT", "sys/step-down", root, "")
-	eventually(t, "another leader", func() bool { l := active(peers); return l != nil && l != leader })
+	poll.Until(t, "another leader", func() bool { l := active(peers); return l != nil && l != leader })
 	other.want(200, `"total":0`, "GET", "sys/kubernetes/consumers", root, "")
 	report(other, false, `"known":false`)
 	report(other, true, `"known":true`)

@@ -14,6 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/kube"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // gate is the way to one node's cluster port; while it is shut nobody gets through.
@@ -100,7 +101,7 @@ func TestCutOffDuringRemoval(t *testing.T) {
 	for _, p := range peers {
 		p.unseal(shares)
 	}
-	eventually(t, "five voters", func() bool { return voters(peers[0], root) == 5 }) // three are a majority without the two that are gone
+	poll.Until(t, "five voters", func() bool { return voters(peers[0], root) == 5 }) // three are a majority without the two that are gone
 	cutOff, victim := peers[1], peers[2]
 	victim.stop()
 	identity, err := port.LoadIdentity(filepath.Join(victim.config.Dir, "node-identity.pem"))
@@ -137,11 +138,11 @@ func TestCutOffDuringRemoval(t *testing.T) {
 		t.Errorf("it is answered with %d, not by a peer that cannot know", code)
 	}
 	door.set(false)
-	eventually(t, "the peer to have heard", func() bool { code, _ := ask(); return code == 0 || code == 403 })
+	poll.Until(t, "the peer to have heard", func() bool { code, _ := ask(); return code == 0 || code == 403 })
 
 	door.set(true)
 	peers[0].want(204, "", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"vault-1"}`)
-	eventually(t, "the node to find out that it was removed", cutOff.node.Membership.Departure.Removed)
+	poll.Until(t, "the node to find out that it was removed", cutOff.node.Membership.Departure.Removed)
 	cutOff.want(503, "was removed", "GET", "sys/mounts", root, "")
 }
 
@@ -154,15 +155,15 @@ func TestLostQuorumAnswersSoon(t *testing.T) {
 	for _, p := range peers {
 		p.unseal(shares)
 	}
-	eventually(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
+	poll.Until(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
 	peers[1].stop()
-	eventually(t, "the leader to step down", func() bool { return peers[0].node.Member().Leaderless() > 0 })
+	poll.Until(t, "the leader to step down", func() bool { return peers[0].node.Member().Leaderless() > 0 })
 	begun := time.Now()
 	peers[0].want(503, "active cluster node not found", "GET", "sys/mounts", root, "")
 	if took := time.Since(begun); took < 9*time.Second {
 		t.Errorf("it was not waited for a leader: %v", took)
 	}
-	eventually(t, "the leader to be missed for long", func() bool { return peers[0].node.Member().Leaderless() > 10*time.Second })
+	poll.Until(t, "the leader to be missed for long", func() bool { return peers[0].node.Member().Leaderless() > 10*time.Second })
 	for _, method := range []string{"GET", "POST"} {
 		begun = time.Now()
 		peers[0].want(503, "active cluster node not found", method, "sys/mounts", root, "")

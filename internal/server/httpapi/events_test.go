@@ -19,6 +19,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/request/gateway"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // told is an event as a client sees it.
@@ -307,7 +308,7 @@ func TestEventsSlow(t *testing.T) {
 	p := cluster(t, 1)[0]
 	shares, root := p.initialize()
 	p.unseal(shares)
-	eventually(t, "an active node", func() bool { return p.node.State().Active })
+	poll.Until(t, "an active node", func() bool { return p.node.State().Active })
 	p.want(204, "", "POST", "sys/mounts/secret", root, `{"type":"kv","options":{"version":"2"}}`)
 	slow, _, err := p.dial("*?json=true", root, &http.Client{Transport: &http.Transport{DialContext: (&net.Dialer{Control: narrow}).DialContext}})
 	if err != nil {
@@ -337,7 +338,7 @@ func TestEventsSlow(t *testing.T) {
 	if longest > 2*time.Second {
 		t.Errorf("a write took %s", longest)
 	}
-	eventually(t, "the slow subscriber is counted as cut off", func() bool {
+	poll.Until(t, "the slow subscriber is counted as cut off", func() bool {
 		cut := 0.0
 		p.node.Session().Usage(t.Context(), func(name string, value float64, _ ...metrics.Label) {
 			if name == "events.cut_off" {

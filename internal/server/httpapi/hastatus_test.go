@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // TestSealedStandbys: sys/ha-status says of each node whether it is sealed, soon after that changes.
@@ -39,14 +41,14 @@ func TestSealedStandbys(t *testing.T) {
 		}
 		return n
 	}
-	eventually(t, "three nodes, none of them sealed", func() bool { s := state(); return len(s) == 3 && count(s) == 0 })
+	poll.Until(t, "three nodes, none of them sealed", func() bool { s := state(); return len(s) == 3 && count(s) == 0 })
 	other.want(204, "", "PUT", "sys/seal", root, "")
-	eventually(t, "one of three to be sealed", func() bool { s := state(); return len(s) == 3 && count(s) == 1 })
+	poll.Until(t, "one of three to be sealed", func() bool { s := state(); return len(s) == 3 && count(s) == 1 })
 	for address, is := range state() {
 		if is != strings.HasSuffix(address, other.config.ClusterAddr) {
 			t.Errorf("%s sealed: %t, though it is %s that was", address, is, other.config.ClusterAddr)
 		}
 	}
 	other.unseal(shares)
-	eventually(t, "none to be sealed again", func() bool { s := state(); return len(s) == 3 && count(s) == 0 })
+	poll.Until(t, "none to be sealed again", func() bool { s := state(); return len(s) == 3 && count(s) == 0 })
 }

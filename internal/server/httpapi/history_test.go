@@ -11,6 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	observed "github.com/strongroom/strongroom/internal/observe/history"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const historyPath = "sys/metrics/history"
@@ -34,7 +35,7 @@ func readHistory(p *peer, token string) observed.Report {
 func awaitHistory(p *peer, token string) (r observed.Report) {
 	p.t.Helper()
 	now := time.Now().Unix()
-	eventually(p.t, "the report covers the present", func() bool {
+	poll.Until(p.t, "the report covers the present", func() bool {
 		r = readHistory(p, token)
 		return r.Start+int64(len(r.Requests)-1)*r.Interval > now+1
 	})
@@ -69,7 +70,7 @@ func nodeSummary(r observed.Report) string {
 func awaitNodes(p *peer, token, want string) {
 	p.t.Helper()
 	last := ""
-	eventually(p.t, want, func() bool {
+	poll.Until(p.t, want, func() bool {
 		if got := nodeSummary(readHistory(p, token)); got != last {
 			p.t.Log(got)
 			last = got
@@ -104,7 +105,7 @@ func TestHistoryCountsEachRequestOnceOnAnyNode(t *testing.T) {
 			t.Errorf("%s: requests, denied, 4xx, 5xx and the requests of each node are %v, want %v", p.config.NodeID, got, want)
 		}
 	}
-	eventually(t, "three leases", func() bool {
+	poll.Until(t, "three leases", func() bool {
 		r := readHistory(peers[2], root)
 		return newest(r.Leases) == "3" && newest(r.Tokens) == "3"
 	})

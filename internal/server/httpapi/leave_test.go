@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // leave ends the peer as a server does that is scaled away.
@@ -50,9 +52,9 @@ func TestLeaveAndComeBack(t *testing.T) {
 		if gone.has("leaving-cluster") || gone.has("raft") || gone.has("node-identity.pem") || !gone.has("left-cluster/raft") || !gone.has("left-cluster/node-identity.pem") {
 			t.Fatalf("round %d: the state was not set aside", round)
 		}
-		eventually(t, "the invitation", func() bool { return gone.node.State().Initialized })
+		poll.Until(t, "the invitation", func() bool { return gone.node.State().Initialized })
 		gone.unseal(shares)
-		eventually(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
+		poll.Until(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
 		gone.want(200, `"v":1`, "GET", "secret/data/k", root, "")
 		if gone.node.Membership.Departure.Removed() {
 			t.Error("the node that came back takes itself for removed")
@@ -66,7 +68,7 @@ func TestARemovedNodeDoesNotLeave(t *testing.T) {
 	peers, _, root := three(t)
 	p := peers[2]
 	peers[0].want(204, "", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"n2"}`)
-	eventually(t, "the removed node notices", p.node.Membership.Departure.Removed)
+	poll.Until(t, "the removed node notices", p.node.Membership.Departure.Removed)
 	if err := p.leave(); err != nil {
 		t.Fatal(err)
 	}
@@ -85,7 +87,7 @@ func TestTwoOfThreeLeaveAtOnce(t *testing.T) {
 			peers[0].want(200, "", "POST", "secret/data/k", root, `{"data":{"v":1}}`)
 			for peers[leader] != active(peers) {
 				active(peers).send("PUT", "sys/step-down", root, nil) // which a busy cluster may refuse: the loop asks again
-				eventually(t, "a leader", func() bool { return active(peers) != nil })
+				poll.Until(t, "a leader", func() bool { return active(peers) != nil })
 			}
 		}
 		var both sync.WaitGroup
@@ -97,7 +99,7 @@ func TestTwoOfThreeLeaveAtOnce(t *testing.T) {
 			})
 		}
 		both.Wait()
-		eventually(t, "the last node serves", func() bool { return peers[0].node.State().Active })
+		poll.Until(t, "the last node serves", func() bool { return peers[0].node.State().Active })
 		peers[0].want(200, "", "POST", "secret/data/k", root, `{"data":{"v":2}}`)
 		if n := voters(peers[0], root); n != 1 {
 			t.Errorf("with %s leading, %d voters are left", peers[leader].config.NodeID, n)
@@ -118,14 +120,14 @@ func TestASealedNodeIsLeftBehind(t *testing.T) {
 	peers[0].want(200, "", "POST", "secret/data/k", root, `{"data":{"v":1}}`)
 	peers[0].stop()
 	peers[0].start()
-	eventually(t, "a leader", func() bool { return active(peers) != nil })
+	poll.Until(t, "a leader", func() bool { return active(peers) != nil })
 	for _, p := range peers[1:] {
 		if err := p.leave(); err != nil {
 			t.Fatalf("%s: %v", p.config.NodeID, err)
 		}
 	}
 	peers[0].unseal(shares)
-	eventually(t, "the last node serves", func() bool { return peers[0].node.State().Active })
+	poll.Until(t, "the last node serves", func() bool { return peers[0].node.State().Active })
 	peers[0].want(200, `"v":1`, "GET", "secret/data/k", root, "")
 	if n := voters(peers[0], root); n != 1 {
 		t.Errorf("%d voters are left", n)
@@ -148,12 +150,12 @@ func TestNobodyLeavesAMinorityBehind(t *testing.T) {
 	p.stop()
 	p.start()
 	p.unseal(shares)
-	eventually(t, "a leader", func() bool { return active(peers) != nil })
+	poll.Until(t, "a leader", func() bool { return active(peers) != nil })
 	p.want(200, `"v":1`, "GET", "secret/data/k", root, "")
 	if n := voters(p, root); n != 3 {
 		t.Errorf("%d voters", n)
 	}
-	eventually(t, "the question is forgotten", func() bool { return !p.has("leaving-cluster") })
+	poll.Until(t, "the question is forgotten", func() bool { return !p.has("leaving-cluster") })
 	if p.has("left-cluster") {
 		t.Error("the state of a member was set aside")
 	}
@@ -192,9 +194,9 @@ func TestTheAnswerIsLost(t *testing.T) {
 	}
 	p.stop()
 	p.start()
-	eventually(t, "the invitation", func() bool { return p.node.State().Initialized })
+	poll.Until(t, "the invitation", func() bool { return p.node.State().Initialized })
 	p.unseal(shares)
-	eventually(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
+	poll.Until(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
 }
 
 // A node that does not know what became of its question keeps its state as long as nobody tells: it may be needed.
@@ -211,7 +213,7 @@ func TestAQuestionIsNoRemoval(t *testing.T) {
 	peers[1].start()
 	peers[1].unseal(shares)
 	p.unseal(shares)
-	eventually(t, "a leader", func() bool { return active(peers) != nil })
+	poll.Until(t, "a leader", func() bool { return active(peers) != nil })
 	p.want(200, `"v":1`, "GET", "secret/data/k", root, "") // of two old voters, one was p
 	if p.has("left-cluster") || p.node.Membership.Departure.Removed() {
 		t.Error("the state was set aside without a word of the cluster")

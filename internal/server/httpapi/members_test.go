@@ -13,6 +13,9 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A removed peer is shut out, says so, and comes back as a new node only.
@@ -30,7 +33,7 @@ func TestRemovePeer(t *testing.T) {
 		_, answer := gone.call("GET", "sys/seal-status", "", "")
 		return strings.Contains(answer, `"removed_from_cluster":true`)
 	}
-	eventually(t, "the removed node notices", noticed)
+	poll.Until(t, "the removed node notices", noticed)
 	gone.want(530, `"removed_from_cluster":true`, "GET", "sys/health", "", "")
 	gone.want(299, "", "GET", "sys/health?removedcode=299", "", "")
 	gone.want(503, "was removed from its cluster", "GET", "secret/data/k", root, "")
@@ -45,9 +48,9 @@ func TestRemovePeer(t *testing.T) {
 		t.Fatal(err)
 	}
 	gone.start()
-	eventually(t, "an invitation", func() bool { return gone.node.State().Initialized })
+	poll.Until(t, "an invitation", func() bool { return gone.node.State().Initialized })
 	gone.unseal(shares)
-	eventually(t, "three voters again", func() bool { return voters(peers[0], root) == 3 })
+	poll.Until(t, "three voters again", func() bool { return voters(peers[0], root) == 3 })
 	gone.want(429, "", "GET", "sys/health", "", "")
 }
 
@@ -58,11 +61,11 @@ func TestRemoveActiveNode(t *testing.T) {
 	was := active(peers)
 	was.want(204, "", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"`+was.config.NodeID+`"}`)
 	rest := slices.DeleteFunc(slices.Clone(peers), func(p *peer) bool { return p == was })
-	eventually(t, "another active node", func() bool { return active(rest) != nil })
+	poll.Until(t, "another active node", func() bool { return active(rest) != nil })
 	if n := voters(rest[0], root); n != 2 {
 		t.Errorf("%d voters are left", n)
 	}
-	eventually(t, "the removed node notices", was.node.Membership.Departure.Removed)
+	poll.Until(t, "the removed node notices", was.node.Membership.Departure.Removed)
 	rest[0].want(200, "", "POST", "secret/data/k", root, `{"data":{"v":1}}`)
 }
 
@@ -111,16 +114,16 @@ func TestJoinByAPI(t *testing.T) {
 	}
 	second.want(400, "leader_ca_cert", "POST", path, "", body(map[string]any{"leader_api_addr": secure.URL, "leader_ca_cert": "x"}))
 	second.want(400, "leader_client_key", "POST", path, "", body(map[string]any{"leader_api_addr": secure.URL, "leader_client_cert": "x"}))
-	second.want(400, "failed to join", "POST", path, "", body(map[string]any{"leader_api_addr": "http://" + freePort()}))
+	second.want(400, "failed to join", "POST", path, "", body(map[string]any{"leader_api_addr": "http://" + freeport.Addr(t)}))
 	second.want(400, "certificate", "POST", path, "", body(map[string]any{"leader_api_addr": secure.URL}))
 	second.want(200, `{"joined":true}`, "POST", path, "", body(map[string]any{"leader_api_addr": secure.URL, "leader_ca_cert": ca}))
 	second.unseal(shares)
-	eventually(t, "two voters", func() bool { return voters(first, root) == 2 })
+	poll.Until(t, "two voters", func() bool { return voters(first, root) == 2 })
 	second.want(400, "already belongs to a cluster", "POST", path, "", body(map[string]any{"leader_api_addr": first.api.URL}))
 
 	third.want(200, `{"joined":true}`, "POST", path, "", body(map[string]any{"leader_api_addr": first.api.URL, "non_voter": true}))
 	third.unseal(shares)
-	eventually(t, "autopilot to know three nodes", func() bool {
+	poll.Until(t, "autopilot to know three nodes", func() bool {
 		code, answer := first.call("GET", "sys/storage/raft/autopilot/state", root, "")
 		return code == 200 && strings.Contains(answer, `"non_voters":["n2"]`) && strings.Contains(answer, `"node_type":"non-voter"`)
 	})
@@ -181,13 +184,13 @@ func TestReplaceCA(t *testing.T) {
 	}
 	peers[2].stop()
 	peers[0].want(200, "trusting", "POST", "sys/storage/raft/cluster-ca/rotate", root, "")
-	eventually(t, "the rotation to wait", func() bool {
+	poll.Until(t, "the rotation to wait", func() bool {
 		st := clusterCA(t, peers[0], root)
 		return len(st.Trusted) == 2 && slices.Equal(st.WaitingFor, []string{"n2"}) && st.Issuing == before.Issuing
 	})
 	peers[0].want(400, "already being replaced", "POST", "sys/storage/raft/cluster-ca/rotate", root, "")
 	peers[2].start() // sealed: that is enough
-	eventually(t, "the new CA", func() bool {
+	poll.Until(t, "the new CA", func() bool {
 		st := clusterCA(t, peers[0], root)
 		return st.Phase == "idle" && len(st.Trusted) == 1 && st.Issuing != before.Issuing
 	})
@@ -241,7 +244,7 @@ func TestStepDownUnderLoad(t *testing.T) {
 		was := active(peers)
 		begun := time.Now()
 		was.want(204, "", "PUT", "sys/step-down", root, "")
-		eventually(t, "another active node", func() bool { now := active(peers); return now != nil && now != was })
+		poll.Until(t, "another active node", func() bool { now := active(peers); return now != nil && now != was })
 		t.Logf("handed over in %v", time.Since(begun))
 	}
 	close(stop)
@@ -261,7 +264,7 @@ func TestStepDownPastTheSealedAndTheDead(t *testing.T) {
 	rest[0].want(204, "", "PUT", "sys/seal", root, "")
 	begun := time.Now()
 	was.want(204, "", "PUT", "sys/step-down", root, "")
-	eventually(t, "the unsealed node to be active", rest[1].isActive)
+	poll.Until(t, "the unsealed node to be active", rest[1].isActive)
 	if took := time.Since(begun); took > time.Second {
 		t.Errorf("past a sealed node the handover took %v", took)
 	}

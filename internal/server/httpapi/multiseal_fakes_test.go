@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // keyService is a seal with key versions, whose faults a test controls.
@@ -196,7 +197,7 @@ func foundedNode(t *testing.T, o unseal.Options) *sealedNode {
 	} else {
 		n.keys, n.root = n.initializeAuto()
 	}
-	eventually(t, "an active node", n.isActive)
+	poll.Until(t, "an active node", n.isActive)
 	n.want(204, "", "POST", "sys/mounts/secret", n.root, `{"type":"kv","options":{"version":"2"}}`)
 	n.want(200, "", "POST", "secret/data/k", n.root, `{"data":{"v":"kept"}}`)
 	return n
@@ -217,7 +218,7 @@ func (n *sealedNode) serves() { n.t.Helper(); n.wantRestored(n.backup) }
 
 func (n *sealedNode) awaitLog(text string) {
 	n.t.Helper()
-	eventually(n.t, "the log to say "+text, func() bool { return strings.Contains(n.log.String(), text) })
+	poll.Until(n.t, "the log to say "+text, func() bool { return strings.Contains(n.log.String(), text) })
 }
 
 // opensBy waits until the named seal has unsealed the node.
@@ -252,7 +253,7 @@ func (p *peer) awaitHealth(want string) {
 			p.t.Logf("the health is %q", got)
 		}
 	}()
-	eventually(p.t, "the health "+want, func() bool {
+	poll.Until(p.t, "the health "+want, func() bool {
 		var all []string
 		for _, h := range p.node.Unsealer.Health() {
 			text := h.Name

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 func (p *peer) nodeKeysPath() string { return filepath.Join(p.config.Dir, unseal.NodeKeysFile) }
@@ -105,7 +106,7 @@ func TestNodeKeyFollowsTheEnrollment(t *testing.T) {
 		t.Error("the file has changed, so a node that was down would not open")
 	}
 	n.consent(severalSeals(kms, sharesSeal))
-	eventually(t, "the removed seal's key to be deleted", n.lacksNodeKeys)
+	poll.Until(t, "the removed seal's key to be deleted", n.lacksNodeKeys)
 }
 
 func TestChangeOfSealsWaitsForTheNodeKey(t *testing.T) {

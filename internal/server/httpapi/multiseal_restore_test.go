@@ -9,6 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/cluster/verify"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -115,14 +116,14 @@ func TestRestoreOfOlderSeals(t *testing.T) {
 	n.restore(400, "none of this node's auto seals can decrypt the snapshot, so nothing was changed", "snapshot", n.root, onlyShares)
 	n.restore(200, "the cluster needs 3 of the 5 key shares", "snapshot-force", n.root, onlyShares)
 	n.serves()
-	eventually(t, "the TPM's key to be deleted", n.lacksNodeKeys)
+	poll.Until(t, "the TPM's key to be deleted", n.lacksNodeKeys)
 
 	// The TPM gets a new node key, and then the older one back.
 	n.consent(all)
 	n.awaitHealth("tpm, a, shamir")
 	newer := n.nodeKeys()
 	n.restore(200, seal.ReplacedByRestore, "snapshot-force", n.root, withTPM)
-	eventually(t, "the snapshot's node key", func() bool { return !bytes.Equal(newer, n.nodeKeys()) })
+	poll.Until(t, "the snapshot's node key", func() bool { return !bytes.Equal(newer, n.nodeKeys()) })
 	n.reboot(all)
 	n.opensBy("tpm")
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const rewrapFailed = "cannot rewrap the unseal key with the seal's newest key"
@@ -24,7 +25,7 @@ func TestRotatedKeyIsRewrappedOnlyIfItReadsBack(t *testing.T) {
 		}
 	}
 	a.set(serviceFaults{})
-	eventually(t, "the copy under version 3", func() bool { return n.storedSeal().Copies[0].Sealed[0] == 3 })
+	poll.Until(t, "the copy under version 3", func() bool { return n.storedSeal().Copies[0].Sealed[0] == 3 })
 	n.reboot(n.config.Unseal)
 	n.opensBy("a")
 	n.want(204, "", "PUT", "sys/seal", n.root, "")
@@ -47,7 +48,7 @@ func TestRewrapLosesToARekeyOrAChangeOfSeals(t *testing.T) {
 			a.rotate()
 			a.set(serviceFaults{hangWrap: release})
 			n.start()
-			eventually(t, "the rewrap to start", func() bool { return a.wraps.Load() > wraps })
+			poll.Until(t, "the rewrap to start", func() bool { return a.wraps.Load() > wraps })
 			a.set(serviceFaults{})
 			change(n)
 			changed := n.storedSeal()
@@ -76,7 +77,7 @@ func TestRewrapNeverMovesToAKeyWithoutConsent(t *testing.T) {
 		for range 2 { // a check that starts after the node became active has finished when the next one starts
 			unwraps := other.unwraps.Load()
 			n.node.Unsealer.Reconfigure(n.config.Unseal)
-			eventually(t, "a health check", func() bool { return other.unwraps.Load() > unwraps })
+			poll.Until(t, "a health check", func() bool { return other.unwraps.Load() > unwraps })
 		}
 		if other.wraps.Load() != 0 || !reflect.DeepEqual(n.storedSeal(), before) {
 			t.Errorf("%s: the unseal key went to a key without consent", before.Describe())

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 func TestFaultySealFallsBackToTheNext(t *testing.T) {
@@ -167,12 +168,12 @@ func TestReconfigureClosesReplacedSeals(t *testing.T) {
 	t.Parallel()
 	a, b, next := newKeyService("kms"), newKeyService("kms"), newKeyService("hsm")
 	n := foundedNode(t, severalSeals(a.as("a", "1"), b.as("b", "2")))
-	eventually(t, "renewals", func() bool { return a.renewing.Load() == 1 && b.renewing.Load() == 1 })
+	poll.Until(t, "renewals", func() bool { return a.renewing.Load() == 1 && b.renewing.Load() == 1 })
 	for range 20 {
 		n.node.Unsealer.Reconfigure(severalSeals(a.as("a", "1"), next.as("next", "3")))
 	}
 	n.awaitHealth("a, next pending, b pending (not configured)")
-	eventually(t, "one renewal for each configured seal", func() bool {
+	poll.Until(t, "one renewal for each configured seal", func() bool {
 		return a.renewing.Load() == 1 && b.renewing.Load() == 0 && next.renewing.Load() == 1
 	})
 	if a.closed.Load() != 0 || b.closed.Load() != 1 {
@@ -222,7 +223,7 @@ func TestInitWithSharesBesideAnotherSeal(t *testing.T) {
 		if len(got.Keys) != c.unseal || len(got.Recovery) != c.recovery || !got.AlsoUnseal {
 			t.Errorf("%s: %d unseal keys, %d recovery keys, also unseal: %v", c.body, len(got.Keys), len(got.Recovery), got.AlsoUnseal)
 		}
-		eventually(t, "the node to unseal itself", n.unsealed)
+		poll.Until(t, "the node to unseal itself", n.unsealed)
 	}
 }
 
@@ -250,7 +251,7 @@ func TestJoinWithSeveralSeals(t *testing.T) {
 		}
 	})
 	keys, root := peers[0].initializeAuto()
-	eventually(t, "an active node", peers[0].isActive)
+	poll.Until(t, "an active node", peers[0].isActive)
 	var invitation struct {
 		Data struct {
 			Seal seal.Config `json:"seal_config"`
@@ -265,13 +266,13 @@ func TestJoinWithSeveralSeals(t *testing.T) {
 	}
 	peers[2].unseal(keys)
 	peers[2].nodeKeys() // it exists when the last share's response arrives
-	eventually(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
+	poll.Until(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
 	peers[1].awaitHealth("tpm, a, shamir")
 
 	kms.set(serviceFaults{err: seal.ErrUnreachable})
 	for _, p := range peers[1:] {
 		p.stop()
 		p.start()
-		eventually(t, "the joined node to open by its own TPM", p.unsealed)
+		poll.Until(t, "the joined node to open by its own TPM", p.unsealed)
 	}
 }

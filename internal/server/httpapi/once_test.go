@@ -8,6 +8,7 @@ import (
 
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/observe/audit"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // TestCeremoniesAreRecordedOnce: what concerns key shares is the active node's alone, and so is its record,
@@ -29,7 +30,7 @@ func TestCeremoniesAreRecordedOnce(t *testing.T) {
 		c.Session.Audit = log
 	})
 	leader, other := standby(t, peers)
-	eventually(t, "the standby has heard of the last write", func() bool { return other.node.Member().CatchUp(t.Context()) == nil })
+	poll.Until(t, "the standby has heard of the last write", func() bool { return other.node.Member().CatchUp(t.Context()) == nil })
 	other.want(200, `"started":false`, "GET", "sys/rekey/init", root, "")
 	other.want(200, `"nonce"`, "PUT", "sys/generate-root/attempt", root, "{}")
 	other.want(204, "", "DELETE", "sys/generate-root/attempt", root, "")

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/kube"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // reviews stands for the Kubernetes API: it knows whose each token is.
@@ -88,7 +89,7 @@ func peerCluster(t *testing.T) (peers []*peer, shares []string, root string, api
 	for _, p := range peers {
 		p.unseal(shares)
 	}
-	eventually(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
+	poll.Until(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
 	return peers, shares, root, api, log
 }
 
@@ -101,7 +102,7 @@ func TestPeerUnseal(t *testing.T) {
 	for _, p := range peers {
 		p.stop()
 		p.start()
-		eventually(t, p.config.NodeID+" is unsealed by its peers", func() bool { return !sealed(p) })
+		poll.Until(t, p.config.NodeID+" is unsealed by its peers", func() bool { return !sealed(p) })
 	}
 	if text := log.String(); strings.Count(text, "sending the root key to a peer") < 3 || !strings.Contains(text, "unsealed by a peer") {
 		t.Errorf("the log does not tell:\n%s", text)
@@ -119,8 +120,8 @@ func TestPeerUnseal(t *testing.T) {
 		}
 	}
 	peers[1].unseal(shares)
-	eventually(t, "all are unsealed after one", func() bool { return !sealed(peers[0]) && !sealed(peers[1]) && !sealed(peers[2]) })
-	eventually(t, "the root token works", func() bool { code, _ := peers[2].call("GET", "auth/token/lookup-self", root, ""); return code == 200 })
+	poll.Until(t, "all are unsealed after one", func() bool { return !sealed(peers[0]) && !sealed(peers[1]) && !sealed(peers[2]) })
+	poll.Until(t, "the root token works", func() bool { code, _ := peers[2].call("GET", "auth/token/lookup-self", root, ""); return code == 200 })
 	for _, s := range shares {
 		if strings.Contains(log.String(), s) {
 			t.Error("a share is in the log")
@@ -154,7 +155,7 @@ func TestPeerUnsealRefused(t *testing.T) {
 			victim.config.Unseal.Peers = p
 			before := strings.Count(log.String(), "refusing to unseal a peer")
 			victim.start()
-			eventually(t, "it is refused with the reason", func() bool {
+			poll.Until(t, "it is refused with the reason", func() bool {
 				text := log.String()
 				return strings.Count(text, "refusing to unseal a peer") > before && strings.Contains(text, tc.reason)
 			})
@@ -167,7 +168,7 @@ func TestPeerUnsealRefused(t *testing.T) {
 		})
 	}
 	victim.start()
-	eventually(t, "the right pod is unsealed", func() bool { return !sealed(victim) })
+	poll.Until(t, "the right pod is unsealed", func() bool { return !sealed(victim) })
 }
 
 // TestPeerUnsealOptIn: a peer without the stanza hands nothing over, and a node that somebody sealed stays sealed.
@@ -176,7 +177,7 @@ func TestPeerUnsealOptIn(t *testing.T) {
 	peers, shares, root, _, log := peerCluster(t)
 	victim := peers[2]
 	victim.want(204, "", "PUT", "sys/seal", root, "")
-	eventually(t, "the node says that it does not ask", func() bool { return strings.Contains(log.String(), "this node was sealed on purpose") })
+	poll.Until(t, "the node says that it does not ask", func() bool { return strings.Contains(log.String(), "this node was sealed on purpose") })
 	if !sealed(victim) {
 		t.Fatal("a node that was sealed on purpose is unsealed by its peers")
 	}
@@ -189,7 +190,7 @@ func TestPeerUnsealOptIn(t *testing.T) {
 	}
 	victim.stop()
 	victim.start()
-	eventually(t, "peers without the stanza refuse", func() bool {
+	poll.Until(t, "peers without the stanza refuse", func() bool {
 		return strings.Contains(log.String(), `has no seal \"peer\" stanza`) || strings.Contains(log.String(), `has no seal "peer" stanza`)
 	})
 	if !sealed(victim) {
@@ -216,7 +217,7 @@ func TestPeerUnsealRemoved(t *testing.T) {
 	}
 	down(true)
 	victim.start()
-	eventually(t, "peers say that they cannot determine", func() bool { return strings.Contains(log.String(), "cannot determine whether to unseal a peer") })
+	poll.Until(t, "peers say that they cannot determine", func() bool { return strings.Contains(log.String(), "cannot determine whether to unseal a peer") })
 	if !sealed(victim) {
 		t.Error("it is unsealed without an answer of Kubernetes")
 	}
@@ -225,7 +226,7 @@ func TestPeerUnsealRemoved(t *testing.T) {
 	peers[0].want(204, "", "POST", "sys/storage/raft/remove-peer", root, `{"server_id":"vault-2"}`)
 	handed := strings.Count(log.String(), "sending the root key")
 	victim.start()
-	eventually(t, "it knows that it was removed", victim.node.Membership.Departure.Removed)
+	poll.Until(t, "it knows that it was removed", victim.node.Membership.Departure.Removed)
 	if !sealed(victim) || strings.Count(log.String(), "sending the root key") != handed {
 		t.Error("a removed member was given the root key")
 	}
@@ -239,7 +240,7 @@ func TestPeersDoNotUnsealAnOlderReleaseWithSeveralSeals(t *testing.T) {
 	byPeers := asker.config.Unseal
 	askAsOlderRelease := func(code int, text string) {
 		t.Helper()
-		eventually(t, "a response with "+text, func() bool {
+		poll.Until(t, "a response with "+text, func() bool {
 			m := asker.node.Member()
 			addr := m.Others()[0].Address
 			req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, "https://"+addr+"/cluster/v1/unseal", strings.NewReader(`{"token":"token-of-vault-2"}`))
@@ -265,5 +266,5 @@ func TestPeersDoNotUnsealAnOlderReleaseWithSeveralSeals(t *testing.T) {
 	asker.stop()
 	asker.config.Unseal = byPeers
 	asker.start()
-	eventually(t, "this release to be unsealed by its peers", func() bool { return !sealed(asker) })
+	poll.Until(t, "this release to be unsealed by its peers", func() bool { return !sealed(asker) })
 }

@@ -3,6 +3,8 @@ package httpapi_test
 import (
 	"net/http"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // The questions of a pod's probes, by GET and HEAD: one that the server lives is answered well in every state, one that it is ready only when it serves.
@@ -25,9 +27,9 @@ func TestProbes(t *testing.T) {
 	ask("sealed", peers[0], 204, 503)
 	peers[0].unseal(shares)
 	ask("active", peers[0], 200, 200)
-	eventually(t, "the invitation", func() bool { return peers[1].node.State().Initialized })
+	poll.Until(t, "the invitation", func() bool { return peers[1].node.State().Initialized })
 	ask("about to join", peers[1], 204, 503)
 	peers[1].unseal(shares)
-	eventually(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
+	poll.Until(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
 	ask("standby", peers[1], 200, 200)
 }

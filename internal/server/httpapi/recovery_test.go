@@ -4,6 +4,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // On a cluster that unseals itself the recovery keys are rekeyed, and nothing else:
@@ -83,7 +85,7 @@ func TestRestoreAcrossRekey(t *testing.T) {
 	// The rekey that was under way was of keys that are gone.
 	peers[1].want(400, "no rekey in progress", "PUT", "sys/rekey/update", "", shareBody(res.Keys[2], half.Nonce))
 	away.start()
-	eventually(t, "the leader to be heard", func() bool { _, ok := away.node.Member().Leader(); return ok })
+	poll.Until(t, "the leader to be heard", func() bool { _, ok := away.node.Member().Leader(); return ok })
 	away.unseal(old)
 	for _, p := range peers[:2] {
 		p.stop()
@@ -100,7 +102,7 @@ func TestRestoreAcrossRekey(t *testing.T) {
 		t.Fatal(err)
 	}
 	away.start()
-	eventually(t, "an invitation", func() bool { return away.node.State().Initialized })
+	poll.Until(t, "an invitation", func() bool { return away.node.State().Initialized })
 	away.unseal(old)
 	away.want(200, `"v":"again"`, "GET", "secret/data/k", root, "")
 }
@@ -126,7 +128,7 @@ func TestRestoreWithAutoSeal(t *testing.T) {
 	}
 	peers[1].restore(400, "did not sign the snapshot", "snapshot", root, foreign)
 	peers[1].restore(200, "Unseal the nodes with the keys", "snapshot-force", root, foreign)
-	eventually(t, "every node to serve the other cluster's data", func() bool {
+	poll.Until(t, "every node to serve the other cluster's data", func() bool {
 		for _, p := range peers {
 			if code, answer := p.call("GET", "secret/data/k", otherRoot, ""); code != 200 || !strings.Contains(answer, `"v":"other"`) {
 				return false
@@ -164,10 +166,10 @@ func TestJoinAfterForeignRestore(t *testing.T) {
 	for _, p := range peers[:2] {
 		p.unseal(shares)
 	}
-	eventually(t, "an invitation", func() bool { return late.node.State().Initialized })
+	poll.Until(t, "an invitation", func() bool { return late.node.State().Initialized })
 	late.unseal(shares) // once: people have typed them
-	eventually(t, "three voters", func() bool { return voters(active(peers), root) == 3 })
-	eventually(t, "one CA, which is this cluster's", func() bool {
+	poll.Until(t, "three voters", func() bool { return voters(active(peers), root) == 3 })
+	poll.Until(t, "one CA, which is this cluster's", func() bool {
 		st := clusterCA(t, active(peers), root)
 		return st.Phase == "idle" && len(st.Trusted) == 1
 	})

@@ -6,6 +6,8 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A voter that has lost its disk joins again without a vote until it has caught
@@ -20,13 +22,13 @@ func TestRejoinWithoutDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	lost.start()
-	eventually(t, "the invitation", func() bool { return lost.node.State().Initialized })
+	poll.Until(t, "the invitation", func() bool { return lost.node.State().Initialized })
 	for _, s := range shares[:2] {
 		lost.want(200, "progress", "PUT", "sys/unseal", "", `{"key":"`+s+`"}`)
 	}
 	before := peers[0].node.State().CommittedIndex
 	lost.want(200, `"sealed":false`, "PUT", "sys/unseal", "", `{"key":"`+shares[2]+`"}`)
-	eventually(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
+	poll.Until(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
 	// Its removal, its return without a vote, and its vote are an entry each.
 	if n := peers[0].node.State().CommittedIndex - before; n < 3 {
 		t.Errorf("a voter without its log kept its vote: %d entries", n)
@@ -49,7 +51,7 @@ func TestJoinAsTheLeader(t *testing.T) {
 	double.stop()
 	double.config.NodeID, double.config.ClusterAddr = peers[0].config.NodeID, peers[0].config.ClusterAddr
 	double.start()
-	eventually(t, "the invitation", func() bool { return double.node.State().Initialized })
+	poll.Until(t, "the invitation", func() bool { return double.node.State().Initialized })
 	for i, s := range shares[:3] {
 		code, text := 200, "progress"
 		if i == 2 {

@@ -15,6 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -62,7 +64,7 @@ func (p *peer) awaitStatus(text string) (status string) {
 			p.t.Log(status)
 		}
 	}()
-	eventually(p.t, p.config.NodeID+" reports "+text, func() bool {
+	poll.Until(p.t, p.config.NodeID+" reports "+text, func() bool {
 		_, status = p.call("GET", "sys/seal-status", "", "")
 		return strings.Contains(status, text)
 	})
@@ -119,7 +121,7 @@ func TestRestoreBlockWaitsForEveryPeer(t *testing.T) {
 		p.unseal(keys)
 		p.wantRestored(b)
 	}
-	eventually(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
+	poll.Until(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
 }
 
 // Each empty node is first invited by the nodes that still have their volumes.
@@ -159,11 +161,11 @@ func TestRestoreBlockWithAutoSealNeedsNobody(t *testing.T) {
 	declared := func(c *node.Config) { c.Founding.Declared = plan }
 	first := cluster(t, 1, use(key, nil), declared, restoreBlock(s3), quickElection)[0]
 	allUnsealed(t, []*peer{first})
-	eventually(t, "a token in place of a declared login", func() bool { // it can conflict with the declared mount
+	poll.Until(t, "a token in place of a declared login", func() bool { // it can conflict with the declared mount
 		_, err := session.IssueRoot(t.Context(), first.node.Member().Barrier, "admin")
 		return err == nil
 	})
-	eventually(t, "the first installation", func() bool { code, _ := first.call("GET", "secret/data/k", "admin", ""); return code == 200 })
+	poll.Until(t, "the first installation", func() bool { code, _ := first.call("GET", "secret/data/k", "admin", ""); return code == 200 })
 	first.want(200, "", "POST", "secret/data/k", "admin", `{"data":{"v":"kept"}}`)
 	b := backup{data: first.save("admin"), root: "admin"}
 	store(t, s3, b.data)
@@ -182,7 +184,7 @@ func TestRestoreBlockWithAutoSealNeedsNobody(t *testing.T) {
 		p.awaitStatus(`"initialized":true`)
 		p.awaitStatus(`"sealed":false`)
 	}
-	eventually(t, "three voters", func() bool { return voters(peers[0], b.root) == 3 })
+	poll.Until(t, "three voters", func() bool { return voters(peers[0], b.root) == 3 })
 	peers[2].wantRestored(b)
 	peers[2].want(200, `"current_version":2`, "GET", "secret/metadata/k", b.root, "") // the declared write did not run again
 }
@@ -270,7 +272,7 @@ func TestRestoreBlockCountsEachNodeOnce(t *testing.T) {
 	p.awaitStatus(`"state":"restored"`)
 
 	threeAddresses := func(c *node.Config) {
-		c.Join.Targets = append(c.Join.Targets, join.Target{LeaderAPIAddr: "http://" + freePort()}, join.Target{LeaderAPIAddr: "http://" + freePort()})
+		c.Join.Targets = append(c.Join.Targets, join.Target{LeaderAPIAddr: "http://" + freeport.Addr(t)}, join.Target{LeaderAPIAddr: "http://" + freeport.Addr(t)})
 	}
 	p = cluster(t, 1, threeAddresses, restoreBlock(s3), quickElection)[0]
 	p.wantWaiting("only 1 of 3 nodes")
@@ -285,7 +287,7 @@ func TestInitChecksTheBucketAgain(t *testing.T) {
 	p.awaitStatus(`"state":"no-snapshot"`)
 	store(t, s3, b.data)
 	before, start := len(s3.Requests()), time.Now()
-	eventually(t, "a refusal", func() bool {
+	poll.Until(t, "a refusal", func() bool {
 		_, body := p.call("PUT", "sys/init", "", `{}`) // invalid, so that it founds nothing
 		return strings.Contains(body, "remove the restore block")
 	})

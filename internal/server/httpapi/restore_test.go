@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/server/httpapi"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata/volumes"
 )
 
@@ -40,7 +41,7 @@ func lostCluster(t *testing.T, s seal.Auto, options ...func(*node.Config)) (b ba
 	} else {
 		b.keys, b.root = p.initializeAuto()
 	}
-	eventually(t, "an active node", func() bool { return p.node.State().Active })
+	poll.Until(t, "an active node", func() bool { return p.node.State().Active })
 	p.want(204, "", "POST", "sys/mounts/secret", b.root, `{"type":"kv","options":{"version":"2"}}`)
 	p.want(200, "", "POST", "secret/data/k", b.root, `{"data":{"v":"kept"}}`)
 	b.data = p.save(b.root)
@@ -72,7 +73,7 @@ func (p *peer) wantEmpty() {
 
 func (p *peer) wantRestored(b backup) {
 	p.t.Helper()
-	eventually(p.t, "the restored secret at "+p.config.NodeID, func() bool {
+	poll.Until(p.t, "the restored secret at "+p.config.NodeID, func() bool {
 		code, body := p.call("GET", "secret/data/k", b.root, "")
 		return code == 200 && strings.Contains(body, `"v":"kept"`)
 	})
@@ -105,7 +106,7 @@ func TestRestoreOnEmptyServers(t *testing.T) {
 	p.restore(403, "permission denied", "snapshot-force", "", b.data)
 	peers[0].unseal(b.keys)
 	peers[2].unseal(b.keys)
-	eventually(t, "three voters", func() bool { return voters(p, b.root) == 3 })
+	poll.Until(t, "three voters", func() bool { return voters(p, b.root) == 3 })
 	p.stop()
 	peers[2].wantRestored(b)
 }
@@ -126,7 +127,7 @@ func TestUploadedSnapshotNeedsTheRecoveryKeys(t *testing.T) {
 	}
 	p.give(other.keys, "", 400, "unseal failed")
 	p.give(b.keys, "", 200, `"sealed":false`)
-	eventually(t, "two voters", func() bool { return voters(p, b.root) == 2 })
+	poll.Until(t, "two voters", func() bool { return voters(p, b.root) == 2 })
 	p.stop()
 	p.start()
 	p.wantRestored(b) // from now on it unseals itself
@@ -233,7 +234,7 @@ func TestUploadNeverReplacesData(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.start()
-	eventually(t, "the data from before", func() bool { return p.node.State().Threshold == 3 })
+	poll.Until(t, "the data from before", func() bool { return p.node.State().Threshold == 3 })
 }
 
 func TestUnfinishedUploadDoesNotBlockInit(t *testing.T) {

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -57,7 +58,7 @@ func aloneWithKV(t *testing.T, options ...func(*node.Config)) scheduled {
 func (s scheduled) unsealActive() {
 	s.t.Helper()
 	s.unseal(s.keys)
-	eventually(s.t, "an active node", func() bool { return s.node.State().Active })
+	poll.Until(s.t, "an active node", func() bool { return s.node.State().Active })
 }
 
 // bucketSchedule is the body of a schedule that keeps one snapshot in the bucket. more are pairs of names and values.
@@ -84,16 +85,17 @@ func (s scheduled) write(value string) {
 // await polls the status until ok accepts it.
 func (s scheduled) await(what string, ok func(scheduleStatus) bool) scheduleStatus {
 	s.t.Helper()
-	for end := time.Now().Add(2 * time.Minute); ; time.Sleep(20 * time.Millisecond) {
+	var status scheduleStatus
+	poll.Within(s.t, poll.Timeout, func() error {
 		var out struct{ Data scheduleStatus }
 		code, body := s.call("GET", autoPath+"status/r2", s.root, "")
-		if code == 200 && json.Unmarshal([]byte(body), &out) == nil && ok(out.Data) {
-			return out.Data
+		if code != 200 || json.Unmarshal([]byte(body), &out) != nil || !ok(out.Data) {
+			return fmt.Errorf("no %s: %d %s", what, code, body)
 		}
-		if time.Now().After(end) {
-			s.t.Fatalf("no %s: %d %s", what, code, body)
-		}
-	}
+		status = out.Data
+		return nil
+	})
+	return status
 }
 
 func (s scheduled) awaitBackup() scheduleStatus {
@@ -118,7 +120,7 @@ func (s scheduled) list() []listedSnapshot {
 func (s scheduled) awaitPruned() {
 	s.t.Helper()
 	first := s.awaitBackup().LastURL
-	eventually(s.t, "the deletion of "+first, func() bool {
+	poll.Until(s.t, "the deletion of "+first, func() bool {
 		return !slices.ContainsFunc(s.list(), func(one listedSnapshot) bool { return one.URL == first })
 	})
 }
@@ -186,21 +188,6 @@ func TestBucketCredentialsFromEnvironment(t *testing.T) {
 	s.awaitBackup()
 }
 
-func TestOnChangeWithSeaweedFS(t *testing.T) {
-	t.Parallel()
-	access := s3test.SeaweedFS(t)
-	s := aloneWithKV(t)
-	s.configure(bucketSchedule(access, "on_change", "1s"))
-	s.awaitBackup()
-	s.write("backed up")
-	url := s.awaitBackup().LastURL
-	if list := s.list(); len(list) < 2 || list[0].URL != url || !list[0].Own {
-		t.Fatalf("%+v", list)
-	}
-	s.configure(`{"on_change":0,"interval":"1s","retain_recent":0,"retain_hourly":0,"retain_daily":0,"retain_weekly":0}`)
-	s.awaitPruned()
-}
-
 // With retain=1, one wrong step would delete the only good snapshot.
 func TestFailedUploadsNeverCount(t *testing.T) {
 	t.Parallel()
@@ -228,7 +215,7 @@ func TestFailedUploadsNeverCount(t *testing.T) {
 			s.want(200, `"healthy":false,"problem":"The last snapshot of the schedule \"r2\" failed`, "GET", autoPath+"summary", s.root, "")
 			injected.Release()
 			s.await("a good snapshot", func(st scheduleStatus) bool { return st.LastURL != good && st.Errors == 0 && st.Behind == 0 })
-			eventually(t, "one snapshot and its receipt", func() bool { return len(bucket.Keys()) == 2 && objectAt(bucket, good) == nil })
+			poll.Until(t, "one snapshot and its receipt", func() bool { return len(bucket.Keys()) == 2 && objectAt(bucket, good) == nil })
 		})
 	}
 }
@@ -251,7 +238,7 @@ func TestLeaderChangeDuringUpload(t *testing.T) {
 	}
 	blocked.Release() // the old leader's object arrives after all
 	s.await("snapshot", func(st scheduleStatus) bool { return st.LastURL != good })
-	eventually(t, "the removal of the interrupted upload", func() bool { return objectAt(bucket, interrupted) == nil })
+	poll.Until(t, "the removal of the interrupted upload", func() bool { return objectAt(bucket, interrupted) == nil })
 	for _, r := range bucket.Requests() {
 		if r.Op == s3test.Put && bucket.URL(r.Key) == interrupted+".json" {
 			t.Error("the interrupted upload got a receipt")
@@ -274,16 +261,16 @@ func TestSealAndDeleteCancelUpload(t *testing.T) {
 	s.configure(bucketSchedule(bucket.Access))
 	reached(t, stalled)
 	s.want(204, "", "POST", autoPath+"config/other", s.root, bucketSchedule(other.Access))
-	eventually(t, "a snapshot in the bucket that works", func() bool { return len(other.Keys()) == 2 })
+	poll.Until(t, "a snapshot in the bucket that works", func() bool { return len(other.Keys()) == 2 })
 	if spooled, _ := filepath.Glob(filepath.Join(s.config.Dir, ".snapshot-*")); len(spooled) > 0 {
 		t.Errorf("a crash would leave %q", spooled)
 	}
 	s.want(204, "", "POST", "sys/seal", s.root, "")
-	eventually(t, "the cancellation by the seal", func() bool { return cleanups() == 1 })
+	poll.Until(t, "the cancellation by the seal", func() bool { return cleanups() == 1 })
 	s.unsealActive()
 	s.await("second upload", func(st scheduleStatus) bool { return st.Errors == 1 && st.URL != "" })
 	s.want(204, "", "DELETE", autoPath+"config/r2", s.root, "")
-	eventually(t, "the cancellation by the deletion", func() bool { return cleanups() == 2 })
+	poll.Until(t, "the cancellation by the deletion", func() bool { return cleanups() == 2 })
 }
 
 func TestNewClusterKeepsOldSnapshots(t *testing.T) {

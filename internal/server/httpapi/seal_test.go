@@ -20,6 +20,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // static is a seal "static" of one key.
@@ -100,7 +101,7 @@ func threeAuto(t *testing.T, s seal.Auto) (peers []*peer, recovery []string, roo
 	peers = cluster(t, 3, use(s, nil))
 	recovery, root = peers[0].initializeAuto()
 	peers[0].want(200, `"sealed":false`, "GET", "sys/seal-status", "", "")
-	eventually(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
+	poll.Until(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
 	peers[0].want(204, "", "POST", "sys/mounts/secret", root, `{"type":"kv","options":{"version":"2"}}`)
 	peers[0].want(200, "", "POST", "secret/data/k", root, `{"data":{"v":1}}`)
 	return peers, recovery, root
@@ -110,7 +111,7 @@ func (p *peer) unsealed() bool { return p.serve.Load() != nil && !p.node.State()
 
 func allUnsealed(t *testing.T, peers []*peer) {
 	t.Helper()
-	eventually(t, "all nodes to unseal themselves", func() bool {
+	poll.Until(t, "all nodes to unseal themselves", func() bool {
 		for _, p := range peers {
 			if !p.unsealed() {
 				return false
@@ -161,7 +162,7 @@ func TestAutoUnseal(t *testing.T) {
 		p.start()
 	}
 	before := away.tried.Load()
-	eventually(t, "every node to have tried twice", func() bool { return away.tried.Load() >= before+6 })
+	poll.Until(t, "every node to have tried twice", func() bool { return away.tried.Load() >= before+6 })
 	for _, p := range peers {
 		p.want(503, "", "GET", "sys/health", "", "")
 	}
@@ -175,7 +176,7 @@ func TestAutoUnseal(t *testing.T) {
 		t.Fatal(err)
 	}
 	peers[2].start()
-	eventually(t, "the lost node to be back", func() bool { return peers[2].unsealed() && voters(active(peers), root) == 3 })
+	poll.Until(t, "the lost node to be back", func() bool { return peers[2].unsealed() && voters(active(peers), root) == 3 })
 	peers[2].want(200, `"v":1`, "GET", "secret/data/k", root, "")
 
 	// Sealed by hand it stays sealed, until the recovery keys or a restart.
@@ -194,7 +195,7 @@ func TestAutoUnseal(t *testing.T) {
 	p.want(204, "", "PUT", "sys/seal", root, "")
 	p.stop()
 	p.start()
-	eventually(t, "the restarted node to unseal itself", p.unsealed)
+	poll.Until(t, "the restarted node to unseal itself", p.unsealed)
 }
 
 // Shares and root token that are encrypted for their holders open, decrypted, what plain ones do.
@@ -264,7 +265,7 @@ func TestMigrateShamirToAuto(t *testing.T) {
 		p.want(200, `"type":"shamir"`, "GET", "sys/seal-status", "", "")
 	}
 	peers[0].want(204, "", "PUT", "sys/step-down", root, "")
-	eventually(t, "the migration", func() bool {
+	poll.Until(t, "the migration", func() bool {
 		_, answer := peers[1].call("GET", "sys/seal-status", "", "")
 		return strings.Contains(answer, `"type":"static"`) && strings.Contains(answer, `"migration":false`)
 	})
@@ -290,7 +291,7 @@ func TestMigrateShamirToAuto(t *testing.T) {
 		t.Fatal(err)
 	}
 	peers[1].start()
-	eventually(t, "the lost node to be back", peers[1].unsealed)
+	poll.Until(t, "the lost node to be back", peers[1].unsealed)
 }
 
 func TestMigrateAutoToShamir(t *testing.T) {
@@ -307,14 +308,14 @@ func TestMigrateAutoToShamir(t *testing.T) {
 	wrong[0] ^= 1
 	peers[0].give([]string{recovery[0], recovery[1], hex.EncodeToString(wrong)}, migrating, 400, "unseal failed")
 	peers[0].give(recovery, migrating, 200, `"sealed":false`)
-	eventually(t, "the migration", func() bool { return peers[0].node.State().SealType == "shamir" })
+	poll.Until(t, "the migration", func() bool { return peers[0].node.State().SealType == "shamir" })
 	// The others hear of it and need no -migrate any more; the recovery keys are the unseal keys.
-	eventually(t, "the others to know", func() bool { return !peers[1].node.State().Migration && !peers[2].node.State().Migration })
+	poll.Until(t, "the others to know", func() bool { return !peers[1].node.State().Migration && !peers[2].node.State().Migration })
 	peers[1].unseal(recovery)
 	peers[2].restart(nil, nil)
 	peers[2].unseal(recovery)
 	peers[2].want(200, `"v":1`, "GET", "secret/data/k", root, "")
-	eventually(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
+	poll.Until(t, "three voters", func() bool { return voters(peers[0], root) == 3 })
 }
 
 // Both seals are of one type: which one counts is seen by what opens.
@@ -332,7 +333,7 @@ func TestMigrateAutoToAuto(t *testing.T) {
 
 	p.restart(current, old)
 	p.give(recovery, migrating, 200, `"sealed":false`)
-	eventually(t, "the migration", func() bool { st := p.node.State(); return !st.Migration && st.Active })
+	poll.Until(t, "the migration", func() bool { st := p.node.State(); return !st.Migration && st.Active })
 	p.restart(current, old) // as it is still configured
 	allUnsealed(t, peers)
 	p.restart(current, nil)
@@ -353,10 +354,10 @@ func TestRotateTheSealsKey(t *testing.T) {
 		t.Fatal(err)
 	}
 	both := &watched{Static: rotated}
-	eventually(t, "the unseal key under the new key", func() bool {
+	poll.Until(t, "the unseal key under the new key", func() bool {
 		both.stale.Store(nil)
 		p.restart(both, nil)
-		eventually(t, "the active node to look", func() bool { return both.stale.Load() != nil })
+		poll.Until(t, "the active node to look", func() bool { return both.stale.Load() != nil })
 		return !*both.stale.Load()
 	})
 	p.restart(alone, nil)

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const applyPath, approvePath = "sys/seals/apply", "sys/seals/update"
@@ -45,7 +46,7 @@ func newHolders(t *testing.T, count int, only seal.Named, options ...func(*node.
 			p.unseal(h.shares)
 		}
 	}
-	eventually(t, "every voter", func() bool { return voters(h.peers[0], h.root) == count })
+	poll.Until(t, "every voter", func() bool { return voters(h.peers[0], h.root) == count })
 	allUnsealed(t, h.peers)
 	h.peers[0].want(204, "", "POST", "sys/mounts/secret", h.root, `{"type":"kv","options":{"version":"2"}}`)
 	h.peers[0].want(200, "", "POST", "secret/data/k", h.root, `{"data":{"v":1}}`)
@@ -108,7 +109,7 @@ func (h *holders) stored() seal.Config {
 func (h *holders) read() {
 	h.t.Helper()
 	for _, p := range h.peers {
-		eventually(h.t, "the secret", func() bool {
+		poll.Until(h.t, "the secret", func() bool {
 			_, body := p.call("GET", "secret/data/k", h.root, "")
 			return strings.Contains(body, `"v":1`) && (p.node.State().Active || p.node.Member().CatchUp(h.t.Context()) == nil)
 		})

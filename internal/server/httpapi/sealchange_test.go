@@ -22,6 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/sys"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/storage/seal"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A Shamir cluster of three nodes gets several seals and goes back, while no request fails.
@@ -167,7 +168,7 @@ func TestChangeOfSealsNeverLocksANodeOut(t *testing.T) {
 	leader.want(400, "cannot be checked", "PUT", applyPath, "", "")
 	leader.want(200, `"error":`, "GET", "sys/seals/status", h.root, "")
 	other.start()
-	eventually(t, "the leader to be heard", func() bool { _, ok := other.node.Member().Leader(); return ok })
+	poll.Until(t, "the leader to be heard", func() bool { _, ok := other.node.Member().Leader(); return ok })
 	other.unseal(h.shares)
 
 	// The nodes are asked again at the last share. The earlier holders need not come back.
@@ -301,7 +302,7 @@ func TestSelfInitializedClusterGetsItsFirstRecoveryKeys(t *testing.T) {
 	})}
 	p := h.peers[0]
 	var login api.Secret
-	eventually(t, "a login", func() bool {
+	poll.Until(t, "a login", func() bool {
 		code, body := p.call("POST", "auth/userpass/login/admin", "", `{"password":"admin"}`)
 		return code == 200 && json.Unmarshal([]byte(body), &login) == nil
 	})

@@ -7,6 +7,8 @@ import (
 	"net/http/httptrace"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // keepsConnection reports whether a stock client can reuse its connection after a request.
@@ -63,7 +65,7 @@ func TestSealedNodeClosesConnections(t *testing.T) {
 	p.unseal(shares)
 	check("unsealed", true, ordinary...)
 	p.want(204, "", "PUT", "sys/seal", root, "")
-	eventually(t, "sealed", func() bool { return sealed(p) })
+	poll.Until(t, "sealed", func() bool { return sealed(p) })
 	check("sealed", false, ordinary...)
 	check("sealed", true, setup...)
 	poll, w := httptest.NewRequest("GET", "/v1/sys/seal-status", nil), httptest.NewRecorder()

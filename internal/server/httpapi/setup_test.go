@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/server/httpapi"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A node that cannot join yet keeps its key shares. The client repeats only the last one, as it does by itself.
@@ -31,7 +32,7 @@ func TestSharesOutliveAnOutage(t *testing.T) {
 	peers[0].start()
 	peers[0].unseal(shares)
 	peers[1].want(200, `"sealed":false`, "PUT", "sys/unseal", "", last)
-	eventually(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
+	poll.Until(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
 
 	// A wrong share is an error once there are enough.
 	peers[1].want(204, "", "PUT", "sys/seal", root, "")
@@ -80,7 +81,7 @@ func TestWrongSharesHoldNobodyUp(t *testing.T) {
 	}
 	unseal(peers[0])
 	unseal(peers[1])
-	eventually(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
+	poll.Until(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
 }
 
 // A listener may leave key shares to another one, and says where they go.

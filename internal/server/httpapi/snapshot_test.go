@@ -15,6 +15,7 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // save takes a snapshot, which is checked.
@@ -33,7 +34,7 @@ func (p *peer) save(token string) []byte {
 // restore sends a snapshot, again as long as the leader loses its office meanwhile: on a busy machine it may.
 func (p *peer) restore(code int, text, path, token string, data []byte) {
 	p.t.Helper()
-	eventually(p.t, "a restore that no election interrupts", func() bool {
+	poll.Until(p.t, "a restore that no election interrupts", func() bool {
 		got, _, answer := p.send("POST", "sys/storage/raft/"+path, token, struct{ io.Reader }{bytes.NewReader(data)})
 		if code < 300 && interrupted(string(answer)) {
 			return false
@@ -89,7 +90,7 @@ func TestSnapshotThreeNodes(t *testing.T) {
 	// The cluster goes on as before: another node leads, and everything is there.
 	leader = active(peers)
 	leader.want(204, "", "PUT", "sys/step-down", root, "")
-	eventually(t, "another node to be active", func() bool { a := active(peers); return a != nil && a != leader })
+	poll.Until(t, "another node to be active", func() bool { a := active(peers); return a != nil && a != leader })
 	leader.want(200, `"v":"before"`, "GET", "secret/data/k", root, "")
 	leader.want(200, "", "POST", "secret/data/k", root, `{"data":{"v":"at last"}}`)
 }
@@ -129,7 +130,7 @@ func TestForeignSnapshot(t *testing.T) {
 	}
 	peers[1].restore(200, "Unseal the nodes with the keys", "snapshot-force", root, data)
 	for _, p := range peers {
-		eventually(t, "every node to be sealed", func() bool { return p.node.State().Sealed })
+		poll.Until(t, "every node to be sealed", func() bool { return p.node.State().Sealed })
 		p.want(503, "Vault is sealed", "GET", "secret/data/k", oldRoot, "")
 	}
 	for i, s := range shares[:3] { // the new cluster's shares are worth nothing now
@@ -258,7 +259,7 @@ func TestScheduledSnapshots(t *testing.T) {
 	p.want(400, `\"daily\" uses the same location and file names`, "POST", config+"/hourly", root, `{"storage_type":"local","interval":"1m","retain":9,"path_prefix":"`+dir+`","file_prefix":"sr"}`)
 	p.want(204, "", "POST", config+"/daily", root, `{"interval":"1h"}`)
 	p.want(200, `"interval":3600`, "GET", config+"/daily", root, "")
-	eventually(t, "the first snapshot", func() bool {
+	poll.Until(t, "the first snapshot", func() bool {
 		_, answer := p.call("GET", status+"/daily", root, "")
 		if strings.Contains(answer, `"consecutive_errors":1`) {
 			t.Fatal(answer)
@@ -279,7 +280,7 @@ func TestScheduledSnapshots(t *testing.T) {
 
 	// A folder that cannot be made is an error to see.
 	p.want(204, "", "POST", config+"/bad", root, `{"storage_type":"local","interval":"1h","path_prefix":"`+files[0]+`/below"}`)
-	eventually(t, "the failure", func() bool {
+	poll.Until(t, "the failure", func() bool {
 		_, answer := p.call("GET", status+"/bad", root, "")
 		return !strings.Contains(answer, `"consecutive_errors":0`) && strings.Contains(answer, "not a directory")
 	})
@@ -291,13 +292,13 @@ func TestSnapshotBreaksOff(t *testing.T) {
 	t.Parallel()
 	peers, _, root := three(t)
 	for i := range 16 {
-		eventually(t, "a large write", func() bool { // on a busy machine leadership may move
+		poll.Until(t, "a large write", func() bool { // on a busy machine leadership may move
 			code, _ := peers[0].call("POST", fmt.Sprintf("secret/data/big%d", i), root, `{"data":{"v":"`+noise(700<<10)+`"}}`)
 			return code == 200
 		})
 	}
 	var leader *peer
-	eventually(t, "an active node", func() bool { leader = active(peers); return leader != nil })
+	poll.Until(t, "an active node", func() bool { leader = active(peers); return leader != nil })
 	for _, p := range peers {
 		if p == leader {
 			continue
@@ -373,7 +374,7 @@ func TestSnapshotStockClient(t *testing.T) {
 			t.Fatal(err)
 		}
 		p.want(200, "", "POST", "secret/data/new", root, `{"data":{"v":1}}`)
-		eventually(t, "a restore that no election interrupts", func() bool {
+		poll.Until(t, "a restore that no election interrupts", func() bool {
 			err := client.Sys().RaftSnapshotRestore(bytes.NewReader(b.Bytes()), false)
 			if err != nil && !interrupted(err.Error()) {
 				t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A leader that reaches no majority may have been replaced. It serves no read once its lease has expired, even
@@ -19,7 +20,7 @@ func TestIsolatedLeaderServesNoRead(t *testing.T) {
 	for _, p := range peers {
 		p.unseal(shares)
 	}
-	eventually(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
+	poll.Until(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
 	leader, other := standby(t, peers)
 	leader.want(200, "", "GET", "sys/mounts", root, "")
 	other.stop()

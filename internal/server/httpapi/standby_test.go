@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 func standby(t *testing.T, peers []*peer) (leader, other *peer) {
 	t.Helper()
-	eventually(t, "an active node, and standbys that read", func() bool {
+	poll.Until(t, "an active node, and standbys that read", func() bool {
 		leader = active(peers)
 		for _, p := range peers {
 			if p != leader {
@@ -57,7 +59,7 @@ func notForwarded(t *testing.T, leader, other *peer, reads func()) {
 	t.Helper()
 	var n int64
 	for range 3 {
-		eventually(t, "the standby has heard of the last write", func() bool { return other.node.Member().CatchUp(t.Context()) == nil })
+		poll.Until(t, "the standby has heard of the last write", func() bool { return other.node.Member().CatchUp(t.Context()) == nil })
 		before := leader.forwarded.Load()
 		reads()
 		if n = leader.forwarded.Load() - before; n == 0 {
@@ -143,7 +145,7 @@ func TestLostAnswerOfACountedRead(t *testing.T) {
 	for _, p := range peers {
 		p.unseal(shares)
 	}
-	eventually(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
+	poll.Until(t, "two voters", func() bool { return voters(peers[0], root) == 2 })
 	create := func(body string) string {
 		var made struct {
 			Auth struct {

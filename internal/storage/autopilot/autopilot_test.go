@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // fakeCluster is a cluster whose members are as healthy as the test says.
@@ -98,18 +100,9 @@ func start(t *testing.T, n int) (*fakeCluster, *Pilot) {
 	return f, p
 }
 
-func until(t *testing.T, what string, f func() bool) {
-	t.Helper()
-	for end := time.Now().Add(10 * time.Second); !f(); time.Sleep(5 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("in 10 s not: " + what)
-		}
-	}
-}
-
 func TestDeadServersAreRemoved(t *testing.T) {
 	f, p := start(t, 5)
-	until(t, "healthy", func() bool {
+	poll.Until(t, "healthy", func() bool {
 		st, ok := p.State()
 		return ok && st.Healthy && st.FailureTolerance == 2 && len(st.Voters) == 5
 	})
@@ -121,7 +114,7 @@ func TestDeadServersAreRemoved(t *testing.T) {
 	})
 	gone := []string{<-f.removed, <-f.removed}
 	slices.Sort(gone)
-	until(t, "three voters and one of them sick", func() bool {
+	poll.Until(t, "three voters and one of them sick", func() bool {
 		st, ok := p.State()
 		return ok && len(st.Voters) == 3 && !st.Healthy
 	})
@@ -135,7 +128,7 @@ func TestDeadServersAreRemoved(t *testing.T) {
 func TestNobodyIsRemovedUnasked(t *testing.T) {
 	f, p := start(t, 3)
 	f.set(func() { f.silent["n2"] = time.Now().Add(-25 * time.Hour) })
-	until(t, "one server failed", func() bool { st, ok := p.State(); return ok && st.Servers["n2"].NodeStatus == "failed" && !st.Healthy })
+	poll.Until(t, "one server failed", func() bool { st, ok := p.State(); return ok && st.Servers["n2"].NodeStatus == "failed" && !st.Healthy })
 	select {
 	case id := <-f.removed:
 		t.Errorf("%s was removed", id)
@@ -159,11 +152,11 @@ func TestVotes(t *testing.T) {
 		}
 		return -1
 	}
-	until(t, "a vote for n9", func() bool { return suffrage("n9") == raft.Voter })
+	poll.Until(t, "a vote for n9", func() bool { return suffrage("n9") == raft.Voter })
 	if suffrage("n8") != raft.Nonvoter {
 		t.Error("a node that joined without a vote has one")
 	}
-	until(t, "the state to say so", func() bool {
+	poll.Until(t, "the state to say so", func() bool {
 		st, ok := p.State()
 		return ok && slices.Equal(st.NonVoters, []string{"n8"}) && st.Servers["n8"].NodeType == "non-voter"
 	})
@@ -181,7 +174,7 @@ func TestRemovedIsNotPromoted(t *testing.T) {
 		if err := f.raft.AddNonvoter("n9", "n9", 0, 0).Error(); err != nil {
 			t.Fatal(err)
 		}
-		until(t, "n9 to be healthy", func() bool { st, ok := p.State(); return ok && st.Servers["n9"].Healthy })
+		poll.Until(t, "n9 to be healthy", func() bool { st, ok := p.State(); return ok && st.Servers["n9"].Healthy })
 		removed := make(chan error, 1)
 		f.set(func() {
 			f.never["n9"] = false
@@ -198,7 +191,7 @@ func TestRemovedIsNotPromoted(t *testing.T) {
 		if err := <-removed; err != nil {
 			t.Fatal(err)
 		}
-		until(t, "the state without n9", func() bool { st, ok := p.State(); _, there := st.Servers["n9"]; return ok && !there || has() })
+		poll.Until(t, "the state without n9", func() bool { st, ok := p.State(); _, there := st.Servers["n9"]; return ok && !there || has() })
 		if has() {
 			t.Fatal("n9 is back")
 		}

@@ -2,12 +2,12 @@ package raftstore
 
 import (
 	"errors"
-	"runtime"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // Beyond a bounded crowd of waiting writes, by number and by bytes, the answer
@@ -35,9 +35,7 @@ func TestExhaustiveBusy(t *testing.T) {
 					}
 				})
 			}
-			for s.proposals.waiters.Load() < int64(c.fit) {
-				runtime.Gosched()
-			}
+			poll.Until(t, "all writes to queue", func() bool { return s.proposals.waiters.Load() >= int64(c.fit) })
 			if err := s.Apply(t.Context(), put("late", value)); !errors.Is(err, storage.ErrBusy) {
 				t.Errorf("one more write: %v", err)
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // limit bounds every wait for something that must happen.
@@ -133,20 +134,17 @@ func leader(t *testing.T, nodes []*node) *node {
 func findLeader(ctx context.Context, nodes []*node) (*node, error) {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	poll := time.NewTicker(5 * time.Millisecond)
-	defer poll.Stop()
-	for {
+	var found *node
+	err := poll.Wait(ctx, func(ctx context.Context) error {
 		for _, n := range nodes {
 			if n.Store != nil && n.Barrier(ctx) == nil {
-				return n, nil
+				found = n
+				return nil
 			}
 		}
-		select {
-		case <-poll.C:
-		case <-ctx.Done():
-			return nil, errors.New("no leader")
-		}
-	}
+		return errors.New("no leader")
+	})
+	return found, err
 }
 
 // same waits until all nodes hold what one of them, the leader, does.

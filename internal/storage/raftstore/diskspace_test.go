@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
-	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/hashicorp/go-hclog"
@@ -19,6 +18,7 @@ import (
 	"github.com/hashicorp/raft-wal/metadb"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // gauge is the machine's disk with a free space of the test's choice.
@@ -126,15 +126,16 @@ func TestLogIsBoundBySize(t *testing.T) {
 		}
 	}
 	var size int64
-	for limit := time.Now().Add(20 * time.Second); ; time.Sleep(50 * time.Millisecond) { // it is looked at every two seconds
+	poll.Within(t, poll.Timeout, func() error { // the store checks the size every two seconds
 		if size, err = s.log.(*retryLog).Size(); err != nil {
 			t.Fatal(err)
 		}
-		if size <= most || time.Now().After(limit) {
-			break
+		if size > most {
+			return fmt.Errorf("the log has %d KiB, want at most %d", size>>10, most>>10)
 		}
-	}
-	if size > most || size < most/4 {
+		return nil
+	})
+	if size < most/4 {
 		t.Errorf("the log is of %d KiB, want about %d", size>>10, most>>10)
 	}
 	last, _ := s.log.LastIndex()

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 const testHeartbeat = 20 * time.Millisecond
@@ -199,17 +200,12 @@ func TestNothingRunsAfterClose(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	deadline := time.Now().Add(20 * time.Second)
-	for {
-		left := ours(before)
-		if len(left) == 0 {
-			return
+	poll.Within(t, poll.Timeout, func() error {
+		if left := ours(before); len(left) > 0 {
+			return fmt.Errorf("still running:\n%s", left)
 		}
-		if time.Now().After(deadline) {
-			t.Fatalf("still running:\n%s", left)
-		}
-		runtime.Gosched()
-	}
+		return nil
+	})
 }
 
 // ours are the stacks, by the goroutine's name, of those within this package or

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // link is a transport whose states travel as the test says.
@@ -147,11 +148,7 @@ func TestSlowFollowerNeedsOneState(t *testing.T) {
 	enough := make(chan struct{})
 	l := &link{pace: func(r io.Reader) io.Reader { return slowly{r, enough, &begun} }}
 	leader, follower := pair(t, l)
-	for end := time.Now().Add(limit); l.sent.Load() == 0; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("no state is sent")
-		}
-	}
+	poll.Until(t, "the state transfer to start", func() bool { return l.sent.Load() > 0 })
 	const writes = 8 * logFile / blob // raft-wal drops only whole files
 	for i := range writes {
 		overwrite(t, leader, i)
@@ -258,11 +255,7 @@ func TestCloseWhileSending(t *testing.T) {
 	t.Parallel()
 	l := &link{}
 	leader, _ := pair(t, l)
-	for end := time.Now().Add(limit); l.sent.Load() == 0; time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatal("no state is sent")
-		}
-	}
+	poll.Until(t, "the state transfer to start", func() bool { return l.sent.Load() > 0 })
 	done := make(chan error, 1)
 	go func() { done <- leader.Close() }()
 	select {

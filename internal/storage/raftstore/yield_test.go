@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,6 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // A leader whose volume neither writes nor fails is replaced, and follows once the volume is back.
@@ -92,15 +94,16 @@ func TestADiskThatHangsMovesTheLead(t *testing.T) {
 // awaitLeader returns the first of stores that leads.
 func awaitLeader(ctx context.Context, t *testing.T, stores []*Store) *Store {
 	t.Helper()
-	for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
-		for _, s := range stores {
-			if s.Barrier(ctx) == nil {
-				return s
-			}
+	var i int
+	if err := poll.Wait(ctx, func(ctx context.Context) error {
+		if i = slices.IndexFunc(stores, func(s *Store) bool { return s.Barrier(ctx) == nil }); i < 0 {
+			return errors.New("no leader")
 		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal("nobody takes over")
-	return nil
+	return stores[i]
 }
 
 // awaitError fails the test unless result delivers want before ctx is done.

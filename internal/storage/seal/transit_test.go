@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/seal/sealtest"
 	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/test/helpers/freeport"
 )
 
 // transitServer answers as the transit engine and auth/token/renew-self are documented to, for one key at /v1/transit.
@@ -180,9 +181,8 @@ func TestTransitSlowAndGone(t *testing.T) {
 		t.Errorf("while the server is silent: %v", err)
 	}
 	close(server.hang)
-	gone := httptest.NewServer(http.NotFoundHandler())
-	gone.Close()
-	s, err := seal.NewTransit(seal.TransitConfig{Address: gone.URL, Token: secret.Bytes("hvs.x"), KeyName: "unseal", MountPath: "transit"})
+	gone := "http://" + freeport.Addr(t)
+	s, err := seal.NewTransit(seal.TransitConfig{Address: gone, Token: secret.Bytes("hvs.x"), KeyName: "unseal", MountPath: "transit"})
 	if err != nil {
 		t.Fatal(err)
 	}

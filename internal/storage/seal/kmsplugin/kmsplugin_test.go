@@ -25,6 +25,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/seal/sealtest"
 	"github.com/strongroom/strongroom/internal/storage/secret"
+	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/socketdir"
 )
 
 // TestMain doubles as a plugin: OpenBao's aead wrapper on OpenBao's plugin server, with the fault that a file names.
@@ -109,7 +111,7 @@ func newFixture(t *testing.T) *fixture {
 		t.Fatal(err)
 	}
 	f := &fixture{t: t, dir: t.TempDir(), params: map[string]string{"aead_type": "aes-gcm", "key": base64.StdEncoding.EncodeToString(secret.NewKey()), "key_id": "one", "pin": testPIN}}
-	f.command = pluginhost.Command{Path: self, Args: []string{f.dir}, Env: []string{"PASSWORD=password-in-env"}}
+	f.command = pluginhost.Command{Path: self, Args: []string{f.dir}, Env: []string{"PASSWORD=password-in-env"}, TempDir: socketdir.New(t)}
 	f.Seal = New(Config{Type: "aead", Timeout: time.Minute,
 		Command: func() (pluginhost.Command, error) { return f.command, nil },
 		Params:  func() (map[string]string, error) { return f.params, nil }})
@@ -148,18 +150,9 @@ func (f *fixture) pid() int {
 	return pid
 }
 
-func (f *fixture) await(what string, done func() bool) {
-	f.t.Helper()
-	for end := time.Now().Add(time.Minute); !done(); time.Sleep(time.Millisecond) {
-		if time.Now().After(end) {
-			f.t.Fatal("timed out waiting for " + what)
-		}
-	}
-}
-
 func (f *fixture) awaitExit(pid int) {
 	f.t.Helper()
-	f.await("the plugin's exit", func() bool { return syscall.Kill(pid, 0) != nil })
+	poll.Until(f.t, "the plugin's exit", func() bool { return syscall.Kill(pid, 0) != nil })
 }
 
 func (f *fixture) killPlugin() {
@@ -177,7 +170,6 @@ func TestLifeOfTheProcess(t *testing.T) {
 	t.Setenv("PASSED_ON", "yes")
 	f := newFixture(t)
 	f.command.Env = append(f.command.Env, "PASSED_ON", "NOT_SET")
-	f.command.TempDir = t.TempDir()
 	if f.instance != nil {
 		t.Error("the plugin started before the first call")
 	}
@@ -248,7 +240,7 @@ func TestRejectedPINIsNotSentAgain(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error)
 	go func() { _, err := f.Unwrap(ctx, wrapped); done <- err }()
-	f.await("the call", func() bool { return readFile(f.dir, "calls") == "xx" })
+	poll.Until(t, "the call", func() bool { return readFile(f.dir, "calls") == "xx" })
 	cancel()
 	if err := <-done; !errors.Is(err, context.Canceled) {
 		t.Errorf("a canceled call: %v", err)
@@ -272,9 +264,9 @@ func TestCloseWaitsForTheCallInFlight(t *testing.T) {
 	f.setFault("wait")
 	done := make(chan error, 2)
 	go func() { _, err := f.Unwrap(t.Context(), wrapped); done <- err }()
-	f.await("the call", func() bool { return readFile(f.dir, "calls") == "xx" })
+	poll.Until(t, "the call", func() bool { return readFile(f.dir, "calls") == "xx" })
 	go func() { done <- f.Close() }()
-	f.await("Close", f.closed.Load)
+	poll.Until(t, "Close", f.closed.Load)
 	f.setFault("")
 	if err := errors.Join(<-done, <-done); err != nil {
 		t.Error(err)

@@ -1,3 +1,5 @@
+//go:build integration
+
 package tpm
 
 import (
@@ -5,12 +7,13 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
-	"os"
 	"path/filepath"
 	"sync"
 	"testing"
 
 	"github.com/google/go-tpm/tpm2"
+
+	"github.com/strongroom/strongroom/test/helpers/socketdir"
 )
 
 // interceptor gets each command, and a function that runs one in the TPM. It returns the response; nil disconnects.
@@ -27,19 +30,13 @@ type bus struct {
 
 func newBus(t testing.TB, upstream string) *bus {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "bus")
-	if err != nil {
-		t.Fatal(err)
-	}
+	dir := socketdir.New(t)
 	b := &bus{socket: filepath.Join(dir, "socket"), upstream: upstream}
 	listener, err := net.Listen("unix", b.socket)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		listener.Close()
-		os.RemoveAll(dir)
-	})
+	t.Cleanup(func() { listener.Close() })
 	go func() {
 		for {
 			client, err := listener.Accept()

@@ -1,0 +1,142 @@
+//go:build integration
+
+package database
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/test/helpers/mysqltest"
+)
+
+// mysqlCreation creates two accounts, so that a crash can fall between them.
+const mysqlCreation = `CREATE USER '{{name}}'@'127.0.0.1' IDENTIFIED BY '{{password}}'; CREATE USER '{{name}}'@'10.%' IDENTIFIED BY '{{password}}';
+GRANT SELECT ON app.* TO '{{name}}'@'127.0.0.1';`
+
+// newMySQL starts a server whose user keeper has only the privileges that docs/guides/mysql.md lists.
+func newMySQL(t *testing.T) *mysqltest.Server {
+	db := mysqltest.New(t)
+	db.Query(t, `CREATE USER keeper IDENTIFIED BY 'first'; CREATE USER app IDENTIFIED BY 'first';
+		GRANT CREATE USER ON *.* TO keeper; GRANT SELECT (User, Host) ON mysql.user TO keeper; GRANT SELECT ON app.* TO keeper WITH GRANT OPTION`)
+	return db
+}
+
+func startMySQL(t *testing.T) realDatabase {
+	db := newMySQL(t)
+	return realDatabase{
+		addr: db.Addr(), creation: mysqlCreation, login: db.Login,
+		config: func(addr string) object {
+			return object{"plugin_name": mysqlPlugin, "connection_url": "{{username}}:{{password}}@tcp(" + addr + ")/"}
+		},
+		dynamicUsers: func() []string { return db.Users(t, "v-") },
+	}
+}
+
+// mountMySQL returns an engine with the connection my and the role reader.
+func mountMySQL(t *testing.T, db *mysqltest.Server) *mounted {
+	m := newMount(t)
+	m.Before = func(req *engine.Request) { req.Caller.DisplayName = `token-'; DROP` }
+	m.must(engine.Update, "config/my", object{"plugin_name": mysqlPlugin, "connection_url": db.URL(), "username": "keeper", "password": "first", "allowed_roles": "*"})
+	m.must(engine.Update, "roles/reader", object{"db_name": "my", "creation_statements": mysqlCreation})
+	return m
+}
+
+func TestMySQL(t *testing.T) {
+	db := newMySQL(t)
+	t.Run("dynamic user", func(t *testing.T) { testMySQLDynamicUser(t, db) })
+	t.Run("existing user", func(t *testing.T) { testMySQLExistingUser(t, db) })
+	t.Run("partial rotation", func(t *testing.T) { testMySQLPartialRotation(t, db) })
+	t.Run("rotation", func(t *testing.T) { testMySQLRotation(t, db) }) // last: it changes the password of keeper
+}
+
+func testMySQLDynamicUser(t *testing.T, db *mysqltest.Server) {
+	m := mountMySQL(t, db)
+	for plugin, want := range map[string]string{
+		mysqlPlugin: `^v-token-___D-reader-\w{12}$`, mysqlAuroraPlugin: `^v-read-\w{9}$`, mysqlRDSPlugin: `^v-read-\w{9}$`, mysqlLegacyPlugin: `^v-read-\w{9}$`,
+	} {
+		m.must(engine.Update, "config/my", object{"plugin_name": plugin})
+		resp := m.response(engine.Read, "creds/reader")
+		creds := resp.Data.(Credentials)
+		if err := db.Login(creds.Username, creds.Password); err != nil || !regexp.MustCompile(want).MatchString(creds.Username) {
+			t.Errorf("%s created %q: %v", plugin, creds.Username, err)
+		}
+		if _, err := m.Renew(*resp.Lease); err != nil {
+			t.Error(err)
+		}
+		for range 2 { // the second time, the user is already gone
+			if err := m.Revoke(resp.Lease.Revoke); err != nil || len(db.Users(t, "v-")) > 0 {
+				t.Errorf("after the revocation: %v, users %q", err, db.Users(t, "v-"))
+			}
+		}
+	}
+	// A refusal halfway leaves an account, so the lease must be revoked.
+	m.must(engine.Update, "roles/reader", object{"creation_statements": mysqlCreation + "GRANT NOTHING"})
+	resp, err := m.Do(engine.Read, "creds/reader", nil)
+	if _, nothing := errors.AsType[engine.NothingDone](err); engine.KindOf(err) != engine.Upstream || nothing {
+		t.Fatalf("a wrong statement: %#v", err)
+	}
+	if err := m.Revoke(resp.Lease.Revoke); err != nil || len(db.Users(t, "v-")) > 0 {
+		t.Errorf("after the revocation: %v, users %q", err, db.Users(t, "v-"))
+	}
+}
+
+// A name that is taken, on any host, is neither changed nor dropped: not by the rollback, and not by the lease.
+func testMySQLExistingUser(t *testing.T, db *mysqltest.Server) {
+	m := mountMySQL(t, db)
+	m.must(engine.Update, "config/my", object{"username_template": "app"})
+	m.must(engine.Update, "roles/reader", object{"rollback_statements": "DROP USER '{{name}}'"})
+	for _, c := range []struct{ password, why string }{{"first", "already has a user"}, {"wrong", "username and password"}} {
+		m.must(engine.Update, "config/my", object{"password": c.password, "verify_connection": false})
+		_, err := m.Do(engine.Read, "creds/reader", nil)
+		if _, nothing := errors.AsType[engine.NothingDone](err); !nothing || !strings.Contains(err.Error(), c.why) {
+			t.Errorf("got %#v, want NothingDone with %q", err, c.why)
+		}
+		if hosts := db.Hosts(t, "app"); !slices.Equal(hosts, []string{"%"}) || db.Login("app", "first") != nil {
+			t.Fatalf("the existing user has changed: hosts %q", hosts)
+		}
+	}
+}
+
+// The first statement changes the password, and the second is refused. The new password must not be forgotten.
+func testMySQLPartialRotation(t *testing.T, db *mysqltest.Server) {
+	const partial = "ALTER USER '{{name}}' IDENTIFIED BY '{{password}}'; GRANT NOTHING"
+	db.Query(t, `CREATE USER half IDENTIFIED BY 'first'; GRANT CREATE USER ON *.* TO half; CREATE USER fresh IDENTIFIED BY 'first'`)
+	m := mountMySQL(t, db)
+	m.fails(engine.Update, "static-roles/fresh", object{"db_name": "my", "username": "fresh", "rotation_period": "1h", "rotation_statements": partial}, engine.Upstream, "error 1064")
+	if s := m.static("fresh"); s == nil || db.Login("fresh", s.Pending) != nil {
+		t.Error("the password of a new static role is lost")
+	}
+	m.must(engine.Delete, "static-roles/fresh", nil)
+
+	m.must(engine.Update, "config/my", object{"username": "half", "root_rotation_statements": partial})
+	m.fails(engine.Update, "rotate-root/my", nil, engine.Upstream, "may or may not have changed")
+	m.must(engine.Update, "rotate-root/my", nil)
+	if c := m.connection("my"); c.Root.Pending != "" || db.Login("half", c.Password) != nil {
+		t.Error("the stored password does not log in")
+	}
+}
+
+func testMySQLRotation(t *testing.T, db *mysqltest.Server) {
+	db.Query(t, `CREATE USER app@'127.0.0.1' IDENTIFIED BY 'first'; CREATE USER keeper@'127.0.0.%' IDENTIFIED BY 'first';
+		GRANT ALL ON *.* TO keeper@'127.0.0.%'`)
+	m := mountMySQL(t, db)
+	m.fails(engine.Update, "static-roles/none", object{"db_name": "my", "username": "none", "rotation_period": "1h"}, engine.Upstream, "no user with this name")
+	m.fails(engine.Read, "static-creds/none", nil, engine.Invalid, "unknown role")
+	m.must(engine.Update, "static-roles/app", object{"db_name": "my", "username": "app", "rotation_period": "1h"})
+	m.must(engine.Update, "rotate-root/my", nil)
+	m.must(engine.Update, "rotate-role/app", nil)
+	passwords := map[string]string{"app": fmt.Sprint(m.must(engine.Read, "static-creds/app", nil)["password"]), "keeper": m.connection("my").Password}
+	for _, then := range []string{`DROP USER app@'127.0.0.1', keeper@'127.0.0.%'`, `DO 1`} { // the drop exposes the accounts on %
+		for user, password := range passwords {
+			if err := db.Login(user, password); err != nil || db.Login(user, "first") == nil {
+				t.Errorf("%s on %q: only the new password must log in: %v", user, db.Hosts(t, user), err)
+			}
+		}
+		db.Query(t, then)
+	}
+}
