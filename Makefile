@@ -33,8 +33,10 @@ MANUAL := -tags integration,manual
 # $(call packages,PATTERN,PATHS) lists the packages with a file that matches.
 packages = $(sort $(addprefix ./,$(dir $(shell git grep --untracked -lE '$(1)' -- $(2)))))
 # The race detector slows tests five times, so it runs only on product packages whose code or tests start goroutines.
-CONCURRENT  = $(call packages,^\s*go [a-z]|\.Go\W,'*.go' :!test :!build)
-INTEGRATION = $(filter-out $(CONCURRENT),$(call packages,^//go:build integration,'*_test.go'))
+RACED       = $(filter-out $(HTTPAPI),$(call packages,^\s*go [a-z]|\.Go\W,'*.go' :!test :!build))
+INTEGRATION = $(filter-out $(RACED),$(call packages,^//go:build integration,'*_test.go'))
+# This package starts hundreds of clusters, so only its most concurrent tests run with the detector.
+HTTPAPI := ./internal/server/httpapi/
 # The arithmetic of bcrypt, RSA, elliptic curves and ML-KEM shares no memory. Instrumented, a login takes a second instead of 50 ms.
 UNRACED := golang.org/x/crypto/blowfish $(addprefix crypto/internal/fips140/,bigmod nistec nistec/fiat edwards25519 edwards25519/field mlkem)
 # Kubernetes' clients compile faster without inlining. The tag pebblegozstd selects the zstd of releases, not the C library.
@@ -99,10 +101,10 @@ test-rest: need-root
 	@node=$$(.ci/tools) && PATH=$${node:+$$node:}$$PATH $(MAKE) --no-print-directory --keep-going lint generated test-race test-integration
 
 # Go's test cache does not see services, system packages or what a browser reads, so these two never use it.
-# make test has run the tests that repeat one step thousands of times, and all of httpapi.
+# The detector leaves out the tests that repeat one step thousands of times. make test has run them.
 test-race:
-	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=50 $(GOTEST) -count=1 $(RACE) -skip '^Test(ScaleOf|Exhaustive)' $(filter-out %/httpapi/,$(CONCURRENT))
-	@CGO_ENABLED=1 $(GOTEST) -count=1 $(RACE) -run '^Test(ThreeNodes|Event|Subscri|Forward|Wrap|Rekey)' ./internal/server/httpapi
+	@CGO_ENABLED=1 GORACE=atexit_sleep_ms=50 $(GOTEST) -count=1 $(RACE) -skip '^Test(ScaleOf|Exhaustive)' $(RACED)
+	@CGO_ENABLED=1 $(GOTEST) -count=1 $(RACE) -run '^Test(ThreeNodes|Event|Subscri|Forward|Wrap|Rekey)' $(HTTPAPI)
 
 test-integration: ui/node_modules/.package-lock.json
 	@$(GOTEST) -count=1 -tags integration $(INTEGRATION)

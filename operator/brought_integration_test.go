@@ -68,7 +68,7 @@ func testStaticRolesRestartOnlyOnRotation(t *testing.T, w *world, r *realServer,
 func awaitCountdown(t *testing.T, r *realServer) {
 	t.Helper()
 	first := r.field(t, "db/static-creds/app", "ttl")
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if r.field(t, "db/static-creds/app", "ttl") == first {
 			return errors.New("ttl stays " + first)
 		}

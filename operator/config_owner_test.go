@@ -89,7 +89,7 @@ func (w configWorld) testBlockedDeletion(t *testing.T) {
 	w.leave(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained")
 	w.status(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained", "PermissionDenied", "deletion of this resource is waiting until sys/policies/acl/blocked-retained is deleted", `"delete"`, "it lacks the delete capability.")
 	w.patch(t, &v1beta1.VaultPolicy{}, platform, "blocked-retained", map[string]any{"deletionPolicy": "Retain"})
-	poll.Within(t, poll.Timeout, func() error { return asError(w.left(&v1beta1.VaultPolicy{}, platform, "blocked-retained")) })
+	poll.Within(t, limit, func() error { return asError(w.left(&v1beta1.VaultPolicy{}, platform, "blocked-retained")) })
 	w.wantField(t, "sys/policies/acl/blocked-retained", "policy", rule("a"))
 
 	w.server.write(t, "sys/policies/acl/no-delete", map[string]any{"policy": `path "sys/policies/acl/blocked-*" { capabilities = ["read", "delete"] }`})

@@ -88,7 +88,7 @@ func (w configWorld) wantField(t *testing.T, path, name, want string) {
 
 func (w configWorld) awaitField(t *testing.T, path, name, want string) {
 	t.Helper()
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if got := w.field(t, path, name); got != want {
 			return fmt.Errorf("%s of %s is %q, want %q", name, path, got, want)
 		}
@@ -98,7 +98,7 @@ func (w configWorld) awaitField(t *testing.T, path, name, want string) {
 
 func (w configWorld) awaitEvent(t *testing.T, name, reason, text string) {
 	t.Helper()
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		var events eventsv1.EventList
 		if err := w.kube.List(t.Context(), &events, client.InNamespace(platform)); err != nil {
 			return err
@@ -213,7 +213,7 @@ func (w configWorld) testSecretFields(t *testing.T) {
 	w.server.write(t, "sys/auth/people", map[string]any{"type": "userpass"})
 	awaitLogin := func(user, password string) {
 		t.Helper()
-		poll.Within(t, poll.Timeout, func() error {
+		poll.Within(t, limit, func() error {
 			if _, err := w.server.root.Logical().WriteWithContext(t.Context(), "auth/people/login/"+user, map[string]any{"password": password}); err != nil {
 				return err
 			}

@@ -50,7 +50,7 @@ func testConsumers(t *testing.T, w *world, root *vault.Client, count int) {
 		return told
 	}
 	team := root.WithNamespace("team")
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, 2*limit, func() error {
 		for what, want := range map[string]string{
 			"VaultSecret many":         "Valid", // of a folder and a secret
 			"VaultSecret quiet":        "Valid  secret/data/quiet/q",
@@ -76,7 +76,7 @@ func testConsumers(t *testing.T, w *world, root *vault.Client, count int) {
 		return nil
 	})
 	w.remove(t, &v1beta1.VaultSecret{}, "app", "brief", "missing")
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if left := len(found(root, "app/brief")) + len(found(root, "app/missing")); left > 0 {
 			return fmt.Errorf("%d are told of after their end", left)
 		}

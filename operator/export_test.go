@@ -127,7 +127,7 @@ func (l *exportLab) reads(t *testing.T, server *realServer) map[string]string {
 func (l *exportLab) applyAll(t *testing.T, namespace, manifests string) {
 	t.Helper()
 	l.kubectl(t, manifests, "apply", "--validate=strict", "-f", "-")
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, 2*limit, func() error {
 		var wrong string
 		for _, kind := range []string{"VaultPolicy", "VaultAuthRole", "VaultConfig"} {
 			list := &unstructured.UnstructuredList{}

@@ -144,7 +144,7 @@ func (l *generateLab) testOnce(t *testing.T) {
 	l.holds(t, generateNamespace, "once", map[string]string{"password": password})
 	l.wantPlugin(t, 0, "password of secret/least/once is generated only once", "explain", "once", "--login")
 	l.wantPlugin(t, 0, "same", "diff", "once")
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if out := l.kubectl(t, "", "get", "events", "-n", generateNamespace); !strings.Contains(out, "generated password in secret/least/once") {
 			return errors.New("no event Generated:\n" + out)
 		}

@@ -83,7 +83,7 @@ spec: {templates: {hers: {text: her-text}}}
 	w.kubectl(t, "", "create", "rolebinding", "edit", "-n", "mallory", "--clusterrole=edit", "--user=mallory")
 	w.kubectl(t, "", "create", "role", "kinds", "-n", "mallory", "--verb=*", "--resource=*.secrets.hashicorp.com")
 	w.kubectl(t, "", "create", "rolebinding", "kinds", "-n", "mallory", "--role=kinds", "--user=mallory")
-	poll.Within(t, poll.Timeout, func() error { // the API server hears of rights a moment later
+	poll.Within(t, limit, func() error { // the API server hears of rights a moment later
 		out, _ := w.try("", "auth", "can-i", "create", "vaultauths.secrets.hashicorp.com", "-n", "mallory", "--as=mallory")
 		return asError(strings.TrimPrefix(strings.TrimSpace(out), "yes"))
 	})

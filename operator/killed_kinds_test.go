@@ -36,7 +36,7 @@ func newDealt(t *testing.T, p *plane, namespace string) *dealt {
 	d.vault.Engines.SetLeases(time.Hour, true)
 	d.withAuth(t, namespace, "db/creds/dealt", "sys/leases/*")
 	d.make(t, 0)
-	poll.Within(t, poll.Timeout, func() error { return asError(d.holds(0)) })
+	poll.Within(t, limit, func() error { return asError(d.holds(0)) })
 	return d
 }
 
@@ -149,7 +149,7 @@ func testDealtMade(t *testing.T, p *plane) {
 	d := newDealt(t, p, "dealt-made")
 	d.kill(t, victim{settled: d.holds, sound: d.whole, least: 10, change: func(n int) { d.make(t, n) }, prepare: func(n int) {
 		d.end(t)
-		poll.Within(t, poll.Timeout, func() error { return asError(d.ended(n)) })
+		poll.Within(t, limit, func() error { return asError(d.ended(n)) })
 	}})
 }
 
@@ -157,7 +157,7 @@ func testDealtEnded(t *testing.T, p *plane) {
 	d := newDealt(t, p, "dealt-ended")
 	d.kill(t, victim{settled: d.ended, least: 4, change: func(int) { d.end(t) }, prepare: func(n int) {
 		d.make(t, n)
-		poll.Within(t, poll.Timeout, func() error { return asError(d.holds(n)) })
+		poll.Within(t, limit, func() error { return asError(d.holds(n)) })
 	}})
 }
 
@@ -176,7 +176,7 @@ func newIssued(t *testing.T, p *plane, namespace string) *issued {
 	i.world, i.s = newMortal(t, p, namespace, vaulttest.New())
 	i.withAuth(t, namespace, "pki/*")
 	i.make(t, 0)
-	poll.Within(t, poll.Timeout, func() error { return asError(i.holds(0)) })
+	poll.Within(t, limit, func() error { return asError(i.holds(0)) })
 	return i
 }
 
@@ -259,7 +259,7 @@ func testIssuedMade(t *testing.T, p *plane) {
 	i := newIssued(t, p, "issued-made")
 	i.kill(t, victim{settled: i.holds, sound: i.whole, least: 8, change: func(n int) { i.make(t, n) }, prepare: func(n int) {
 		i.end(t)
-		poll.Within(t, poll.Timeout, func() error { return asError(i.ended(n)) })
+		poll.Within(t, limit, func() error { return asError(i.ended(n)) })
 	}})
 }
 
@@ -267,7 +267,7 @@ func testIssuedEnded(t *testing.T, p *plane) {
 	i := newIssued(t, p, "issued-ended")
 	i.kill(t, victim{settled: i.ended, least: 4, change: func(int) { i.end(t) }, prepare: func(n int) {
 		i.make(t, n)
-		poll.Within(t, poll.Timeout, func() error { return asError(i.holds(n)) })
+		poll.Within(t, limit, func() error { return asError(i.holds(n)) })
 	}})
 }
 

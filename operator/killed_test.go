@@ -145,7 +145,7 @@ func (w *world) reap(t *testing.T, s *scythe, v victim) {
 			}
 			s.set(step, after)
 			v.change(n)
-			poll.Within(t, poll.Timeout, func() error {
+			poll.Within(t, limit, func() error {
 				missing := v.settled(n)
 				struck, dead := s.state()
 				if done = missing == "" && !struck; done || dead {
@@ -165,7 +165,7 @@ func (w *world) reap(t *testing.T, s *scythe, v victim) {
 			}
 			s.set(0, false)
 			w.start(t)
-			poll.Within(t, poll.Timeout, func() error {
+			poll.Within(t, limit, func() error {
 				if missing := v.settled(n); missing != "" {
 					return errors.New(at + ": " + missing)
 				}

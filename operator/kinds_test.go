@@ -142,7 +142,7 @@ func testDynamic(t *testing.T, w *world) {
 	if w.vault.Engines.Asked("db/creds/app") != `{"p":"v"}` || vds.Status.SecretLease.ID == "" || vds.Status.MadeLease != "" {
 		t.Errorf("asked %s, lease %+v", w.vault.Engines.Asked("db/creds/app"), vds.Status)
 	}
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if w.vault.Engines.Renewals() < 2 {
 			return errors.New("the lease is not renewed")
 		}
@@ -173,7 +173,7 @@ func testDynamic(t *testing.T, w *world) {
 	w.kubectl(t, "", "delete", "vaultdynamicsecret", "target", "-n", "dynamic", "--wait=false")
 	w.status(t, vds, "dynamic", "target", "ServerUnreachable", "deletion of this resource is waiting until its credentials are revoked")
 	w.setDown(false)
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if leases := w.vault.Engines.Leases(); len(leases) != 0 {
 			return fmt.Errorf("leases live: %v", leases)
 		}
@@ -240,7 +240,7 @@ func testPKI(t *testing.T, w *world) {
 		}
 		return ""
 	})
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if secret, err := w.secret("pki", "cert"); err != nil || w.status(t, pki, "pki", "cert", "Valid") == "" || pki.Status.SerialNumber != string(secret.Data["serial_number"]) {
 			return fmt.Errorf("the status tells of certificate %s (%v)", pki.Status.SerialNumber, err)
 		}
@@ -250,7 +250,7 @@ func testPKI(t *testing.T, w *world) {
 	w.vault.Engines.SetLeases(3*time.Second, true)
 	w.apply(t, resource("VaultPKISecret", "pki", "cert", "{vaultAuthRef: auth, mount: pki, role: web, commonName: app.example, expiryOffset: 1s, revoke: true, destination: {name: cert, create: true, type: kubernetes.io/tls}}"))
 	for range 2 { // by the new spec, and then because it ends
-		poll.Within(t, poll.Timeout, func() error {
+		poll.Within(t, limit, func() error {
 			if w.status(t, pki, "pki", "cert", "Valid"); pki.Status.SerialNumber == serial {
 				return errors.New("the certificate is not replaced")
 			}
@@ -259,7 +259,7 @@ func testPKI(t *testing.T, w *world) {
 		serial = pki.Status.SerialNumber
 	}
 	w.vault.Engines.SetLeases(time.Hour, true)
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if w.status(t, pki, "pki", "cert", "Valid"); pki.Status.Expiration < time.Now().Add(time.Minute).Unix() {
 			return errors.New("no long certificate yet")
 		}
@@ -357,9 +357,9 @@ func testTargets(t *testing.T, w *world) {
 			return nil
 		}
 	}
-	poll.Within(t, poll.Timeout, look("plain"))
+	poll.Within(t, limit, look("plain"))
 	w.edit(t, &corev1.ConfigMap{}, "targets", "map", `{"data":{"A":"edited"}}`)
-	poll.Within(t, poll.Timeout, look("plain"))
+	poll.Within(t, limit, look("plain"))
 
 	w.apply(t, manifest("targets", "fixed", "secret/targets", inline("targets"), "immutable: true"))
 	fixed := w.holds(t, "targets", "fixed", map[string]string{"A": "plain"})
@@ -376,7 +376,7 @@ func testTargets(t *testing.T, w *world) {
 	if replaced.UID == fixed.UID {
 		t.Error("an immutable Secret changed")
 	}
-	poll.Within(t, poll.Timeout, look("next"))
+	poll.Within(t, limit, look("next"))
 	w.holds(t, "targets", "left", map[string]string{"A": "next"})
 	w.remove(t, &v1beta1.VaultSecret{}, "targets", "left", "fixed", "map")
 	w.gone(t, "targets", "fixed")
@@ -420,7 +420,7 @@ func testWorkloads(t *testing.T, w *world) {
 		t.Error("what nobody watches, or a repair, restarted a workload")
 	}
 	w.vault.KV.Put("secret/workloads", map[string]any{"A": canary + "2", "B": "2"})
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if at("one") == "" || at("two") == "" {
 			return errors.New("no restart yet")
 		}
@@ -444,14 +444,14 @@ func testWorkloads(t *testing.T, w *world) {
 	}
 	// What was reached is not restarted again and again for what cannot be: not by a look in another second.
 	reached := at("one")
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if second, err := time.Parse(time.RFC3339, reached); err != nil || time.Since(second) < time.Second {
 			return fmt.Errorf("it is the second of %s (%v)", reached, err)
 		}
 		return nil
 	})
 	w.edit(t, &v1beta1.VaultStaticSecret{}, "workloads", "target", `{"metadata":{"annotations":{"`+v1beta1.SyncNowAnnotation+`":"again"}}}`)
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if w.status(t, vss, "workloads", "target", "RestartFailed"); vss.Status.LastSyncRequest != "again" {
 			return errors.New("not looked at again")
 		}
@@ -474,7 +474,7 @@ func testWorkloads(t *testing.T, w *world) {
 		w.vault.KV.Put("secret/workloads", map[string]any{"A": fmt.Sprint(canary, "put off ", i), "B": "2"})
 		w.edit(t, &v1beta1.VaultStaticSecret{}, "workloads", "target", fmt.Sprintf(`{"metadata":{"annotations":{"look":"%d"}}}`, i))
 		w.status(t, vss, "workloads", "target", "Valid", fmt.Sprint("holds version ", 5+i))
-		poll.Within(t, poll.Timeout, func() error {
+		poll.Within(t, limit, func() error {
 			if at("one") == last {
 				return errors.New("no restart since " + last)
 			}

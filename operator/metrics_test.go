@@ -32,7 +32,7 @@ func testMetrics(t *testing.T, w *world) {
 		"strongroom_operator_syncs_total": all, "strongroom_operator_resources": all, "strongroom_operator_oldest_success_seconds": all,
 		"strongroom_operator_sync_seconds": carry,
 	} {
-		poll.Within(t, poll.Timeout, func() error {
+		poll.Within(t, limit, func() error {
 			has := measuredKinds(t, name)
 			for _, kind := range kinds {
 				if !has[kind] {

@@ -80,7 +80,7 @@ func testMigrate(t *testing.T, w *world) {
 	}
 	// What may not be listed is named, and the rest is carried over all the same.
 	w.kubectl(t, "", "patch", "clusterrole", "porter", "--type=json", "-p", `[{"op":"replace","path":"/rules","value":[{"apiGroups":["external-secrets.io"],"resources":["secretstores"],"verbs":["list"]}]}]`)
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if code, out, errs := migrate("-n", namespace); code != 0 || !strings.Contains(errs, "skipped: list sealedsecrets: ") || !strings.Contains(errs, `"system:serviceaccount:shop:porter"`) || !strings.Contains(out, "kind: VaultConnection") {
 			return fmt.Errorf("exit code %d, %s", code, errs)
 		}

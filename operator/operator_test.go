@@ -144,7 +144,7 @@ func testGuide(t *testing.T, w *world) {
 		{"get secret r2-longhorn-secret -n longhorn-system", `Opaque +3 `},
 	} {
 		pattern := regexp.MustCompile(test.want)
-		poll.Within(t, poll.Timeout, func() error {
+		poll.Within(t, limit, func() error {
 			if out := w.kubectl(t, "", strings.Fields(test.args)...); !pattern.MatchString(out) {
 				return errors.New("kubectl " + test.args + " prints\n" + out + "want " + test.want)
 			}
@@ -242,7 +242,7 @@ func testRepair(t *testing.T, w *world) {
 		{"the owner", `{"metadata":{"ownerReferences":null}}`},
 	} {
 		w.edit(t, &corev1.Secret{}, "repair", "target", edit.patch)
-		poll.Within(t, poll.Timeout, func() error {
+		poll.Within(t, limit, func() error {
 			secret, err := w.secret("repair", "target")
 			switch {
 			case err != nil:
@@ -266,7 +266,7 @@ func testRepair(t *testing.T, w *world) {
 	if third := w.holds(t, "repair", "target", want); third.Labels["foreign"] != "kept" {
 		t.Errorf("a foreign label is lost: %v", third.Labels)
 	}
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		out := w.kubectl(t, "", "describe", "vaultsecret", "target", "-n", "repair")
 		for _, text := range []string{"Secret target was edited and has been restored", "Secret target was deleted and has been recreated"} {
 			if !strings.Contains(out, text) {
@@ -391,7 +391,7 @@ func testShape(t *testing.T, w *world) {
 	}
 	w.apply(t, shape(`{labels: {l: m}, stringData: {x: '{{ .USER }}'}}`))
 	w.apply(t, shape(`{stringData: {x: '{{ .USER }}'}}`))
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if secret, err := w.secret("shape", "target"); err != nil || secret.Labels["l"] != "" {
 			return errors.New("a label that left the template stays")
 		}

@@ -55,7 +55,7 @@ func newPushed(t *testing.T, p *plane, r *realServer, namespace string) *pushed 
 		resource("VaultAuth", namespace, "push", "{vaultConnectionRef: push, kubernetes: {role: "+namespace+"}}"))
 	k.plain(t, namespace, "killed", map[string]string{"left": text(0), "right": text(0)})
 	k.push(t)
-	poll.Within(t, poll.Timeout, func() error { return asError(k.holds(0)) })
+	poll.Within(t, limit, func() error { return asError(k.holds(0)) })
 	return k
 }
 
@@ -164,7 +164,7 @@ func testPushedMoved(t *testing.T, k *pushed) {
 		k.push(t)
 	}, prepare: func(n int) {
 		k.write(t, n)
-		poll.Within(t, poll.Timeout, func() error { return asError(k.holds(n)) })
+		poll.Within(t, limit, func() error { return asError(k.holds(n)) })
 	}, settled: func(n int) string {
 		if wrong := k.holds(n); wrong != "" {
 			return wrong
@@ -190,7 +190,7 @@ func (k *pushed) killMaking(t *testing.T, between func(int)) {
 	t.Helper()
 	k.kill(t, victim{settled: k.holdsLast, sound: k.whole, least: 10, change: func(int) { k.push(t) }, between: between, prepare: func(n int) {
 		k.end(t)
-		poll.Within(t, poll.Timeout, func() error { return asError(k.ended(n)) })
+		poll.Within(t, limit, func() error { return asError(k.ended(n)) })
 		k.path = fmt.Sprintf("push/%s-%d", k.namespace, n)
 	}})
 }
@@ -199,7 +199,7 @@ func (k *pushed) killMaking(t *testing.T, between func(int)) {
 func testPushedReport(t *testing.T, k *pushed) {
 	k.policy = "Report"
 	k.push(t)
-	poll.Within(t, poll.Timeout, func() error { return asError(k.holds(k.last)) })
+	poll.Within(t, limit, func() error { return asError(k.holds(k.last)) })
 	change := func(int) { k.write(t, k.last+1) }
 	k.kill(t, victim{settled: k.holdsLast, sound: k.whole, least: 6, change: change, between: change})
 }
@@ -208,6 +208,6 @@ func testPushedEnded(t *testing.T, k *pushed) {
 	k.kill(t, victim{settled: k.ended, least: 6, change: func(int) { k.end(t) }, prepare: func(n int) {
 		k.path = fmt.Sprintf("push/%s-%d", k.namespace, n)
 		k.push(t)
-		poll.Within(t, poll.Timeout, func() error { return asError(k.holds(k.last)) })
+		poll.Within(t, limit, func() error { return asError(k.holds(k.last)) })
 	}})
 }

@@ -34,7 +34,7 @@ spec:
 func onServer(t *testing.T, root *vault.Client, mount, path string, data map[string]string) int {
 	t.Helper()
 	version := 0
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		secret, err := root.KVv2(mount).Get(t.Context(), path)
 		if err != nil {
 			return err

@@ -48,7 +48,7 @@ func testRealDatabase(t *testing.T, w *world, write func(string, map[string]any)
 	vds := &v1beta1.VaultDynamicSecret{}
 	w.status(t, vds, "engines", "user", v1beta1.ReasonValid, "credentials of db/creds/app")
 	made := vds.Status.LastRenewalTime
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		w.status(t, vds, "engines", "user", v1beta1.ReasonValid)
 		if vds.Status.LastRenewalTime == made {
 			return errors.New("the lease is not renewed")
@@ -68,7 +68,7 @@ func testRealDatabase(t *testing.T, w *world, write func(string, map[string]any)
 		t.Error("the database has none of the users")
 	}
 	w.remove(t, &v1beta1.VaultDynamicSecret{}, "engines", "user", "static")
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if left := users(); len(left) > 0 {
 			return fmt.Errorf("the database still has %v", left)
 		}

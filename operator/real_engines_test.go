@@ -85,7 +85,7 @@ func testRealPKI(t *testing.T, w *world, root *vault.Client, write func(string, 
 	}
 	w.apply(t, spec("ttl: 2h"))
 	third := holds(second)
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if third = holds(nil); time.Until(third.NotAfter) < time.Hour {
 			return errors.New("it is still a short one")
 		}

@@ -41,7 +41,7 @@ func testRealMariaDB(t *testing.T, w *world, write func(string, map[string]any))
 		})
 	}
 	w.remove(t, &v1beta1.VaultDynamicSecret{}, "engines", "maria")
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if left := db.Users(t, "v-"); len(left) > 0 {
 			return fmt.Errorf("MariaDB still has %v", left)
 		}

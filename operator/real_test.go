@@ -105,7 +105,7 @@ func testRealServer(t *testing.T, p *plane) {
 	w.apply(t, resource("VaultSecret", "app", "quiet", "{refreshAfter: 1s, "+inline("app")+", sources: [{path: secret/data/quiet/q}], target: {name: quiet}}"))
 	for i := range count {
 		vs := w.secretStatus(t, "app", fmt.Sprintf("s%d", i), "Valid")
-		poll.Within(t, poll.Timeout, func() error {
+		poll.Within(t, 2*limit, func() error {
 			vs = w.secretStatus(t, "app", fmt.Sprintf("s%d", i), "Valid")
 			if vs.Status.Updates != v1beta1.UpdatesEvents {
 				return fmt.Errorf("s%d learns of changes by %q", i, vs.Status.Updates)
@@ -178,7 +178,7 @@ func testUninstall(t *testing.T, w *world, root *vault.Client) {
 	former := accessors(t, root)
 	w.start(t)
 	held := 0
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		for accessor := range accessors(t, root) {
 			if !former[accessor] {
 				held++

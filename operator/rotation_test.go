@@ -64,7 +64,7 @@ func testManualRotation(t *testing.T, shared *world, r *realServer) {
 		"{vaultAuthRef: manual, mount: manual, path: static-creds/app, allowStaticCreds: true, refreshAfter: 12h, destination: {name: manual, create: true}}"))
 	updates := func(want string) {
 		t.Helper()
-		poll.Within(t, poll.Timeout, func() error {
+		poll.Within(t, 2*limit, func() error {
 			vds := &v1beta1.VaultDynamicSecret{}
 			if w.status(t, vds, namespace, name, v1beta1.ReasonValid); vds.Status.Updates != want {
 				return errors.New("status.updates is " + vds.Status.Updates)

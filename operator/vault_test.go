@@ -30,7 +30,7 @@ func newServerOrVault(t *testing.T, p *plane) *realServer {
 		t.Fatal(err)
 	}
 	r.root.SetToken("root")
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, 3*limit, func() error {
 		if _, err := r.root.Logical().ReadWithContext(t.Context(), "sys/mounts/secret"); err != nil {
 			return err
 		}

@@ -28,7 +28,7 @@ func (p *plane) setOldFinalizer(t *testing.T, kind, name, more string) {
 // awaitFinalizers waits until a resource has these finalizers, or is "gone".
 func (p *plane) awaitFinalizers(t *testing.T, kind, name, want string) {
 	t.Helper()
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		object, got := ofKind(kind), "gone"
 		if err := p.kube.Get(t.Context(), client.ObjectKey{Namespace: broughtNamespace, Name: name}, object); err == nil {
 			got = strings.Join(object.GetFinalizers(), " ")
@@ -70,7 +70,7 @@ func testOldFinalizers(t *testing.T, w *world) {
 
 	// An old operator that still runs adds its finalizer again. That is reported, and does not block a deletion.
 	w.setOldFinalizer(t, "VaultAuth", "kept", "")
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, limit, func() error {
 		if out := w.kubectl(t, "", "get", "events", "-n", broughtNamespace, "--field-selector=reason=OldOperatorRunning"); !strings.Contains(out, "stop the Vault Secrets Operator") {
 			return errors.New("no event: " + out)
 		}

@@ -98,9 +98,6 @@ func writeLines(t testing.TB, path string, lines []string) {
 	}
 }
 
-// FreePort is [freeport.Port].
-func FreePort(t testing.TB) int { return freeport.Port(t) }
-
 // Start starts a stopped server, and waits until it accepts logins.
 func (s *Server) Start(t testing.TB) {
 	t.Helper()

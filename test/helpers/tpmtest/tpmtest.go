@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/apt"
 	"github.com/strongroom/strongroom/test/helpers/child"
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/socketdir"
 )
 
 // TPM is one machine's TPM. Its state survives PowerOff. Its methods are not for concurrent use.
@@ -42,15 +43,9 @@ func NewWithFlags(t testing.TB, flags ...string) *TPM {
 			t.Fatal(err)
 		}
 	}
-	dir, err := os.MkdirTemp("", "swtpm") // t.TempDir can be too long for a socket's path
-	if err != nil {
-		t.Fatal(err)
-	}
+	dir := socketdir.New(t)
 	m := &TPM{Socket: filepath.Join(dir, "socket"), t: t, dir: dir, flags: flags}
-	t.Cleanup(func() {
-		m.PowerOff()
-		os.RemoveAll(dir)
-	})
+	t.Cleanup(m.PowerOff)
 	m.PowerOn()
 	return m
 }

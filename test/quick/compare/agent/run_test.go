@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/child"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/freeport"
+	"github.com/strongroom/strongroom/test/helpers/socketdir"
 )
 
 // timeout is how long something that happens at once may take on a busy machine.
@@ -75,9 +76,7 @@ type run struct {
 
 func newRun(t *testing.T, root *api.Client, c testCase, binary string, want outcome) *run {
 	r := &run{testCase: c, t: t, root: root, binary: binary, expected: want, written: files{}, noted: map[string]string{}}
-	base, err := os.MkdirTemp("", "agent") // t.TempDir is too long for a socket
-	r.check(err)
-	t.Cleanup(func() { os.RemoveAll(base) })
+	base := socketdir.New(t)
 	r.dir = filepath.Join(base, "work")
 	r.check(os.Mkdir(r.dir, 0o755))
 	r.log, err = os.Create(filepath.Join(base, "log"))
