@@ -77,6 +77,7 @@ type run struct {
 func newRun(t *testing.T, root *api.Client, c testCase, binary string, want outcome) *run {
 	r := &run{testCase: c, t: t, root: root, binary: binary, expected: want, written: files{}, noted: map[string]string{}}
 	base := socketdir.New(t)
+	var err error
 	r.dir = filepath.Join(base, "work")
 	r.check(os.Mkdir(r.dir, 0o755))
 	r.log, err = os.Create(filepath.Join(base, "log"))
