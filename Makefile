@@ -2,7 +2,7 @@
 
 .DEFAULT_GOAL := help
 .PHONY: help build pkcs11 ui licences ui-types demo check test test-all test-rest test-race test-integration need-root fuzz e2e \
-	vet lint lint-go lint-ui generated fmt generate bench chaos soak image package terraform takeover compare plugins clean
+	vet lint lint-go lint-ui generated fmt generate bench chaos soak image package terraform takeover compare plugins kubelogin clean
 
 VERSION ?= 0.1.0-dev
 ARCH    ?= amd64,arm64
@@ -31,7 +31,7 @@ GOTEST := go tool -modfile=tools/go.mod gotestsum --format pkgname-and-test-fail
 MANUAL := -tags integration,manual
 
 # $(call packages,PATTERN,PATHS) lists the packages with a file that matches.
-packages = $(sort $(addprefix ./,$(dir $(shell git grep --untracked -lE '$(1)' -- $(2)))))
+packages = $(or $(sort $(addprefix ./,$(dir $(shell git grep --untracked --no-color -lE '$(1)' -- $(2))))),$(error git grep found no packages))
 # The race detector slows tests five times, so it runs only on product packages whose code or tests start goroutines.
 RACED       = $(filter-out $(HTTPAPI),$(call packages,^\s*go [a-z]|\.Go\W,'*.go' :!test :!build))
 INTEGRATION = $(filter-out $(RACED),$(call packages,^//go:build integration,'*_test.go'))
@@ -170,6 +170,9 @@ compare: ## send the same requests and commands to Strongroom and to Vault, and 
 # The first run builds the plugins from the module proxy. VAULT=FILE runs the same steps on that Vault.
 plugins: ## run the documented first steps of unmodified plugins: Redis, Kubernetes and JWT
 	VAULT="$(abspath $(VAULT))" go test $(MANUAL) -count=1 -timeout 60m -v -run Proof ./test/integration/plugins
+
+kubelogin: ## log in with kubelogin, built from the module proxy
+	go test $(MANUAL) -count=1 -timeout 30m -run TestKubelogin ./test/integration/compat
 
 # ARCH=amd64 builds for one. busybox and the CA certificates are Debian's packages, so it wants apt-get; the Dockerfile brings its own.
 image: ui ## dist/: container images of both programs as OCI archives, and what is in them; no Docker needed

@@ -26,6 +26,7 @@ import (
 	"github.com/strongroom/strongroom/operator"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 	"github.com/strongroom/strongroom/operator/vaulttest"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
 const (
@@ -37,6 +38,7 @@ const (
 
 // TestMain has more tests run side by side than there are cores, as go test would: most of them wait most of the time.
 func TestMain(m *testing.M) {
+	testenv.Reset()
 	flag.Parse()
 	chosen := false
 	flag.Visit(func(f *flag.Flag) { chosen = chosen || f.Name == "test.parallel" })

@@ -6,7 +6,11 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 func TestFlags(t *testing.T) {
 	s, err := parse([]string{"--watch-namespaces=a, b", "--watch-namespaces", "c", "--leader-elect", "--leader-election-id=x", "--kube-client-qps=2.5", "--kube-client-burst=7", "--resolve", "vault.vault:8200=127.0.0.1:9"}, &bytes.Buffer{})

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
 // fakePlugin records the users that it creates and deletes. test/integration/plugins runs real plugins, but cannot make the store fail.
@@ -71,14 +72,18 @@ func TestFailingFirstRotationOfPlugin(t *testing.T) {
 		for range 2 { // Vault's client retries
 			s.Fails(engine.Upstream, "no such user", s.Root, engine.Update, "db/static-roles/s", `{"db_name":"c","username":"typo","rotation_period":"1h"}`)
 		}
-		for p.updates.Load() < 16 {
-			time.Sleep(time.Second)
+		waitForUpdates := func(n int) {
+			poll.Within(t, 24*time.Hour, func() error { // of the fake clock
+				if got := int(p.updates.Load()); got < n {
+					return fmt.Errorf("%d of %d updates", got, n)
+				}
+				return nil
+			})
 		}
+		waitForUpdates(16)
 		activetest.Settle()
 		before := p.opened.Load()
-		for p.updates.Load() < 24 {
-			time.Sleep(time.Second)
-		}
+		waitForUpdates(24)
 		if logins := p.opened.Load() - before; logins > 8 { // each retry may reopen the idle pool
 			t.Errorf("8 retries opened %d instances", logins)
 		}

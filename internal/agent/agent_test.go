@@ -18,16 +18,10 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/socketdir"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
-func TestMain(m *testing.M) {
-	for _, entry := range os.Environ() {
-		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, "VAULT_") {
-			os.Unsetenv(name)
-		}
-	}
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // testEnv is a real server. It has some secrets and an AppRole role that can read them.
 type testEnv struct {

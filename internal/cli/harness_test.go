@@ -7,21 +7,15 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
-func TestMain(m *testing.M) {
-	for _, entry := range os.Environ() { // the client library looks at the process's environment
-		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, "VAULT_") {
-			os.Unsetenv(name)
-		}
-	}
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // fakeServer answers requests with canned JSON and remembers what it was asked.
 type fakeServer struct {

@@ -17,7 +17,10 @@ import (
 	"github.com/strongroom/strongroom/operator/consumers"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 	"github.com/strongroom/strongroom/operator/vaulttest"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 const report = "sys/kubernetes/report"
 

@@ -24,7 +24,10 @@ import (
 	"github.com/strongroom/strongroom/operator/vaultclient"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // soon is how long what happens at once may take on a busy machine.
 const soon = 20 * time.Second

@@ -17,7 +17,10 @@ import (
 
 	"github.com/strongroom/strongroom/operator/serverconfig"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // specs has a path of every method and engine, with values that the server normalizes. CERT stands for a certificate.
 const specs = `

@@ -33,7 +33,10 @@ import (
 	"github.com/strongroom/strongroom/operator/vaultdynamicsecret"
 	"github.com/strongroom/strongroom/operator/vaultpkisecret"
 	"github.com/strongroom/strongroom/operator/vaulttest"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // rig runs one resource that restarts a Deployment, in synctest's time.
 type rig struct {

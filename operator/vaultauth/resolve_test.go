@@ -19,7 +19,10 @@ import (
 	"github.com/strongroom/strongroom/operator/vaultauth"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 	"github.com/strongroom/strongroom/operator/vaultconnection"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // objects is a reader of what is in it.
 type objects struct {

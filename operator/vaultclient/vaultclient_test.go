@@ -22,7 +22,10 @@ import (
 	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 	"github.com/strongroom/strongroom/operator/vaulttest"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 func token(_ context.Context, login vaultclient.Login) (string, error) {
 	return vaulttest.Token(login.ServiceAccount.Namespace, login.ServiceAccount.Name), nil

@@ -19,7 +19,10 @@ import (
 	"github.com/strongroom/strongroom/operator/transform"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 	"github.com/strongroom/strongroom/operator/vaulttest"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // dealer is a kind with a server whose role app may use the paths.
 func dealer(t *testing.T, paths ...string) (*Kind, *vaulttest.Server, vaultclient.Login, *events.FakeRecorder) {

@@ -10,7 +10,10 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/condition"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 func TestRequest(t *testing.T) {
 	spec := &v1beta1.VaultPKISecretSpec{

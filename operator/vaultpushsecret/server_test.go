@@ -15,7 +15,10 @@ import (
 	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 	"github.com/strongroom/strongroom/operator/vaulttest"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // pusher is a resource that pushes to secret/app.
 type pusher struct {

@@ -16,7 +16,10 @@ import (
 	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/operator/source"
 	"github.com/strongroom/strongroom/operator/target"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 func vaultSecret(template *v1beta1.SecretTemplate) *v1beta1.VaultSecret {
 	vs := &v1beta1.VaultSecret{}

@@ -6,7 +6,11 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // The proxy retries a request only if the node certainly did not serve that request.
 func TestPatient(t *testing.T) {

@@ -10,16 +10,10 @@ import (
 
 	"github.com/strongroom/strongroom/internal/agent/files"
 	"github.com/strongroom/strongroom/settings"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
-func TestMain(m *testing.M) {
-	for _, entry := range os.Environ() {
-		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, "VAULT_") {
-			os.Unsetenv(name)
-		}
-	}
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 func load(t *testing.T, text string, flags map[string]string) (*Config, []string, error) {
 	t.Helper()

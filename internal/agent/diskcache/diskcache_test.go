@@ -10,7 +10,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // newPersistConfig creates a temporary directory and a token file, and returns a configuration that uses them.
 func newPersistConfig(t *testing.T) *config.Persist {

@@ -5,7 +5,10 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 func TestTimeout(t *testing.T) {
 	for text, want := range map[string]time.Duration{"": requestTimeout, "9s": 9 * time.Second} {

@@ -6,7 +6,11 @@ import (
 	"text/template"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // Existing templates may use fields of api.Secret that Consul Template's Secret type lacks, such as MountType.
 func TestTemplatesSeeEveryFieldOfAResponse(t *testing.T) {

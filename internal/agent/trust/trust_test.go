@@ -10,7 +10,11 @@ import (
 	"testing"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // A CA file is accepted in every common encoding, whether a flag or the environment names it.
 func TestCAFiles(t *testing.T) {

@@ -9,7 +9,10 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/engine/takeover"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // When a secret is deleted on the old server, the new server's copy is deleted too. A secret that was created or modified on the
 // new server is kept.

@@ -5,8 +5,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 	"github.com/strongroom/strongroom/usertext"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // test/quick/compare/scenarios/pki.cli runs the checks against real servers.
 

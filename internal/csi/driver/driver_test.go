@@ -14,7 +14,10 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/csi/volume"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // listFiles returns the name, content and mode of each file that an application sees in dir.
 func listFiles(t *testing.T, dir string) (all []string) {

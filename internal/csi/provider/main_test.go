@@ -1,16 +1,9 @@
 package provider
 
 import (
-	"os"
-	"strings"
 	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
-func TestMain(m *testing.M) {
-	for _, entry := range os.Environ() { // the user's own settings must not reach the code under test
-		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, "VAULT_") {
-			os.Unsetenv(name)
-		}
-	}
-	os.Exit(m.Run())
-}
+func TestMain(m *testing.M) { testenv.Main(m) }

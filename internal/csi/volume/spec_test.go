@@ -12,7 +12,10 @@ import (
 	"github.com/hashicorp/vault/api"
 
 	"github.com/strongroom/strongroom/internal/agent/config"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 var defaults = Spec{Server: config.Server{Address: "https://here", CACert: "/ca"}, Mount: "auth/kubernetes"}
 

@@ -23,7 +23,10 @@ import (
 	"github.com/strongroom/strongroom/internal/server"
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 func enterTempDir(t *testing.T) {
 	t.Chdir(t.TempDir())

@@ -11,7 +11,10 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/stage"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // What scale rests on, in small and without a clock: one login a role, and at the start one read a resource, which says
 // at once that its changes are told. Were it to poll until it knew, each would be read twice.

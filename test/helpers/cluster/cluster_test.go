@@ -14,7 +14,10 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // TestFailover kills the leader of three; a survivor serves what was written,
 // and the dead one comes back sealed, at its own address, and catches up.

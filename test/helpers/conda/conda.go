@@ -38,6 +38,11 @@ func Install(ctx context.Context, progress io.Writer, packages ...string) (binDi
 	root, names := filepath.Join(cache, "strongroom", "conda"), strings.Join(packages, ", ")
 	key := sha256.Sum256([]byte(runtime.GOARCH + " " + names))
 	prefix := filepath.Join(root, "envs", fmt.Sprintf("%x", key[:6]))
+	// An environment contains its own path, so it cannot be renamed into place. This file marks it as complete.
+	complete := filepath.Join(prefix, "strongroom-complete")
+	if _, err := os.Stat(complete); err == nil {
+		return filepath.Join(prefix, "bin"), nil
+	}
 	if err := os.MkdirAll(root, 0o755); err != nil {
 		return "", err
 	}
@@ -48,9 +53,7 @@ func Install(ctx context.Context, progress io.Writer, packages ...string) (binDi
 		return "", err
 	}
 	defer unlock()
-	// An environment contains its own path, so it cannot be renamed into place. This file marks it as complete.
-	complete := filepath.Join(prefix, "strongroom-complete")
-	if _, err := os.Stat(complete); err == nil {
+	if _, err := os.Stat(complete); err == nil { // another process was first
 		return filepath.Join(prefix, "bin"), nil
 	}
 	if err := os.RemoveAll(prefix); err != nil {

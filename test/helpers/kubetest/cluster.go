@@ -46,15 +46,15 @@ type Cluster struct {
 
 // StartCluster starts a cluster of up to nine nodes. It keeps its files in dir
 // as [Start] does, and the nodes' disks in /var/cache. It needs root, and
-// installs the Debian packages that nodes are made of when they are missing,
-// saying so on standard error. Several clusters may run on one machine.
+// installs the Debian packages that nodes are made of when they are missing.
+// Several clusters may run on one machine.
 //
 // It returns when the nodes are ready and the cluster has its DNS.
 func StartCluster(ctx context.Context, dir string, nodes int) (*Cluster, error) {
 	if nodes < 1 || nodes > maxNodes {
 		return nil, fmt.Errorf("kubetest: a cluster has 1 to %d nodes, not %d", maxNodes, nodes)
 	}
-	if err := installPackages(ctx, os.Stderr); err != nil {
+	if err := installPackages(); err != nil {
 		return nil, fmt.Errorf("kubetest: %w", err)
 	}
 	binDir, err := Install(ctx, os.Stderr)

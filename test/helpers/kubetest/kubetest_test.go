@@ -154,7 +154,7 @@ func TestStartShowsWhyAComponentEnded(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := Start(t.Context(), dir)
-	if err == nil || !strings.Contains(err.Error(), "etcd ended") || !strings.Contains(err.Error(), "not a directory") {
+	if err == nil || !strings.Contains(err.Error(), "etcd ended") || !strings.Contains(err.Error(), "error listing data dir") && !strings.Contains(err.Error(), "not a directory") {
 		t.Errorf("error is %v, want etcd's own words", err)
 	}
 	if _, err := Start(t.Context(), dir); err == nil || !strings.Contains(err.Error(), "name a new directory") {

@@ -1,14 +1,12 @@
 package kubetest
 
 import (
-	"context"
 	"errors"
-	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"slices"
-	"strings"
+
+	"github.com/strongroom/strongroom/test/helpers/apt"
 )
 
 // cniDir is where Debian has the network plugins.
@@ -27,35 +25,16 @@ var needs = []struct{ program, pkg string }{
 	{"mount", "mount"},
 }
 
-// installPackages installs what is missing of what nodes are made of, on Debian
-// and its kin, saying so on progress.
-func installPackages(ctx context.Context, progress io.Writer) error {
+// installPackages installs the Debian packages that nodes need.
+func installPackages() error {
 	if os.Getuid() != 0 {
-		return errors.New("a cluster with nodes needs root: its nodes have namespaces, mounts and network devices of their own; " +
-			"run this as root, or use a control plane alone (kubetest.Start, kubeup up), which does not")
+		return errors.New("a cluster with nodes needs root, for its namespaces, mounts and network devices; " +
+			"run this as root, or use a control plane alone (kubetest.Start, kubeup up)")
 	}
-	missing := missingPackages()
-	if len(missing) == 0 {
-		return nil
-	}
-	names := strings.Join(missing, " ")
-	if _, err := exec.LookPath("apt-get"); err != nil {
-		return fmt.Errorf("nodes need what Debian has in the packages %s, and there is no apt-get here; install their like", names)
-	}
-	fmt.Fprintf(progress, "nodes need %s: installing with apt-get\n", names)
-	const wait = "DPkg::Lock::Timeout=300"
-	for _, args := range [][]string{
-		{"-q", "-o", wait, "update"},
-		append([]string{"-qy", "-o", wait, "install", "--no-install-recommends"}, missing...),
-	} {
-		cmd := exec.CommandContext(ctx, "apt-get", args...)
-		cmd.Env = append(os.Environ(), "DEBIAN_FRONTEND=noninteractive")
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("install %s: apt-get %s: %w\n%s", names, strings.Join(args, " "), err, tail(out))
+	for _, need := range needs {
+		if err := apt.Install(need.pkg, "", func() bool { return !slices.Contains(missingPackages(), need.pkg) }); err != nil {
+			return err
 		}
-	}
-	if missing := missingPackages(); len(missing) > 0 {
-		return fmt.Errorf("apt-get installed %s, but their programs are not on the PATH", strings.Join(missing, " "))
 	}
 	return nil
 }

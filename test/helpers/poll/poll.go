@@ -33,7 +33,7 @@ func Wait(ctx context.Context, check func(context.Context) error) error {
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
-			return fmt.Errorf("%w after %v: %w", context.Cause(ctx), time.Since(start).Round(time.Millisecond), last)
+			return fmt.Errorf("gave up after %v: %w\nlast check: %w", time.Since(start).Round(time.Millisecond), context.Cause(ctx), last)
 		}
 	}
 }

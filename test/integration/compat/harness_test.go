@@ -23,6 +23,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/nometadata"
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
 // binDir is a folder with the program in it, as vault.
@@ -36,11 +37,7 @@ func TestMain(m *testing.M) {
 		}
 		os.Exit(0)
 	}
-	for _, entry := range os.Environ() { // neither the client library nor a child may see the developer's own server
-		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, "VAULT_") {
-			os.Unsetenv(name)
-		}
-	}
+	testenv.Reset()
 	var err error
 	if binDir, err = cluster.Build(context.Background(), os.Stderr); err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/freeport"
 	"github.com/strongroom/strongroom/test/helpers/poll"
@@ -32,7 +33,11 @@ func TestKubelogin(t *testing.T) {
 		return nil
 	})
 	browses(t, s.addr, token, callback)
-	<-login.Exited()
+	select {
+	case <-login.Exited():
+	case <-time.After(poll.Timeout):
+		t.Fatalf("kubelogin does not exit: %s", said())
+	}
 	if !regexp.MustCompile(`"kind":"ExecCredential".*"token":"ey[^"]+"`).MatchString(said()) {
 		t.Errorf("kubelogin says\n%s", said())
 	}

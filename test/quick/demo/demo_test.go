@@ -14,7 +14,10 @@ import (
 
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // TestDemo runs the demo in a cluster that is given, to its end, and sees that
 // nothing of it stays there.

@@ -13,7 +13,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 	"github.com/strongroom/strongroom/test/helpers/mototest"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 const (
 	region    = mototest.Region

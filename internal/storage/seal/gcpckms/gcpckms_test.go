@@ -10,7 +10,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal/sealtest"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 	"github.com/strongroom/strongroom/test/helpers/cloudtest"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 func start(t *testing.T) *cloudtest.Cloud {
 	cloud := cloudtest.New(t)

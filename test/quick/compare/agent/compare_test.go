@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
 // testCase is one scenario. In its strings, KV is a directory of its own in a KV version 2 mount, and KVID its name. KV/app is a secret.
@@ -54,11 +55,7 @@ const (
 
 func TestMain(m *testing.M) {
 	syscall.Umask(0o022)
-	for _, entry := range os.Environ() {
-		if name, _, _ := strings.Cut(entry, "="); strings.HasPrefix(name, "VAULT_") {
-			os.Unsetenv(name)
-		}
-	}
+	testenv.Reset()
 	os.Exit(m.Run())
 }
 
