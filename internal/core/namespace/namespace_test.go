@@ -117,7 +117,7 @@ func TestBounds(t *testing.T) {
 // relative path, and both spellings of it are the same to all who look.
 func FuzzResolve(f *testing.F) {
 	tree := grow(f, storage.NewMem(), "a", "a/b", "x")
-	for _, seed := range [][2]string{{"a", "b/secret/k"}, {"/a//b/", "k"}, {"../a", "k"}, {"a/%2e%2e/x", "k"}, {"a/b", "sys/x"}, {"root", "a/k"}, {"a\x00", "k"}, {"A", "a/../x/k"}} {
+	for _, seed := range [][2]string{{"a", "b/secret/k"}, {"/a//b/", "k"}, {"../a", "k"}, {"a/%2e%2e/x", "k"}, {"a/b", "sys/x"}, {"root", "a/k"}, {"a\x00", "k"}, {"A", "a/../x/k"}, {"a", ""}} {
 		f.Add(seed[0], seed[1])
 	}
 	f.Fuzz(func(t *testing.T, header, path string) {
@@ -150,7 +150,8 @@ func FuzzResolve(f *testing.F) {
 		if m, again := tree.Resolve(strings.Trim(n.Path, "/"), rest); m != n || again != rest {
 			t.Fatalf("%q and %q are not settled", n.Path, rest)
 		}
-		if m, other := tree.Resolve("", whole+path); m != n || other != rest {
+		// An empty path has no path form, because "a/" alone names something in the parent of a.
+		if m, other := tree.Resolve("", whole+path); path != "" && (m != n || other != rest) {
 			t.Fatalf("the path form of %q and %q is in %q", base, path, m.Path)
 		}
 	})

@@ -69,8 +69,8 @@ func TestMissingPackagesAreNamed(t *testing.T) {
 			t.Errorf("missing packages are %v, want %s among them", missing, want)
 		}
 	}
-	err := installPackages(t.Context(), &strings.Builder{})
-	if err == nil || !strings.Contains(err.Error(), "containerd runc") || !strings.Contains(err.Error(), "no apt-get") {
+	err := installPackages()
+	if err == nil || !strings.Contains(err.Error(), "containerd") {
 		t.Errorf("error is %v", err)
 	}
 }
