@@ -25,12 +25,8 @@ import (
 var ErrNoMicromamba = errors.New("micromamba is not on the PATH")
 
 // Install returns the bin directory of an environment with the given packages, such as "etcd" or "kubernetes-server=1.34".
-// It creates the environment on first use. Concurrent calls wait for one installation.
+// It creates the environment on first use, and needs micromamba only then. Concurrent calls wait for one installation.
 func Install(ctx context.Context, progress io.Writer, packages ...string) (binDir string, err error) {
-	micromamba, err := exec.LookPath("micromamba")
-	if err != nil {
-		return "", ErrNoMicromamba
-	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", fmt.Errorf("find the cache directory: %w; set HOME or XDG_CACHE_HOME", err)
@@ -42,6 +38,10 @@ func Install(ctx context.Context, progress io.Writer, packages ...string) (binDi
 	complete := filepath.Join(prefix, "strongroom-complete")
 	if _, err := os.Stat(complete); err == nil {
 		return filepath.Join(prefix, "bin"), nil
+	}
+	micromamba, err := exec.LookPath("micromamba")
+	if err != nil {
+		return "", ErrNoMicromamba
 	}
 	if err := os.MkdirAll(root, 0o755); err != nil {
 		return "", err
