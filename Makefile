@@ -25,8 +25,10 @@ unexport $(filter VAULT_%,$(.VARIABLES))
 # A module of its own version, run from source: golangci-lint would bring several hundred modules for the same findings.
 STATICCHECK := honnef.co/go/tools/cmd/staticcheck@v0.8.2
 
-# Prints each package's result as it finishes. The vet target has run go vet.
-GOTEST := go tool -modfile=tools/go.mod gotestsum --format pkgname-and-test-fails --format-hide-empty-pkg --format-icons text -- -vet=off -timeout 30m
+# Prints each package's result as it finishes. The vet target has run go vet. One more package than cores runs at a time,
+# because many tests wait for timers.
+GOTEST := go tool -modfile=tools/go.mod gotestsum --format pkgname-and-test-fails --format-hide-empty-pkg --format-icons text -- \
+	-vet=off -timeout 30m -p $(shell expr $$(nproc 2>/dev/null || echo 2) + 1)
 # Tests tagged manual run only in a target of their own.
 MANUAL := -tags integration,manual
 

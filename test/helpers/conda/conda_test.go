@@ -49,7 +49,10 @@ func TestInstall(t *testing.T) {
 		t.Errorf("want two calls, for conda-forge only: %v\n%s", err, calls)
 	}
 	t.Setenv("PATH", t.TempDir())
-	if _, err := Install(t.Context(), io.Discard, "etcd"); !errors.Is(err, ErrNoMicromamba) {
+	if _, err := Install(t.Context(), io.Discard, "etcd"); err != nil {
+		t.Errorf("an installed environment needs micromamba: %v", err)
+	}
+	if _, err := Install(t.Context(), io.Discard, "helm"); !errors.Is(err, ErrNoMicromamba) {
 		t.Errorf("without micromamba: %v", err)
 	}
 }
