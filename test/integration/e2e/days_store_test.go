@@ -4,6 +4,7 @@ package e2e_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -101,7 +102,8 @@ func (p *pods) storeDaemons(t *testing.T, manifest, program string) string {
 	return string(text)
 }
 
-// registers tells the kubelet of a node of the driver, until the test is over.
+// registers registers the driver with a node's kubelet until the test ends. After a reboot, the kubelet may ask before
+// the driver runs. Kubernetes 1.34 then asks again only for a new socket, so the registrar restarts, as the real one does.
 func (p *pods) registers(t *testing.T, node string) {
 	t.Helper()
 	kubelet, err := p.cluster.KubeletDir(node)
@@ -109,17 +111,30 @@ func (p *pods) registers(t *testing.T, node string) {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	registrar := &driver.Registrar{
-		Name: "secrets-store.csi.k8s.io", Endpoint: "/var/lib/kubelet/plugins/csi-secrets-store/csi.sock", Logger: hclog.NewNullLogger(),
-		Failed: func(err error) { fmt.Fprintln(t.Output(), node, err) }, // the kubelet asks again
+	serve := func() error {
+		ctx, restart := context.WithCancel(ctx)
+		defer restart()
+		registrar := &driver.Registrar{
+			Name: "secrets-store.csi.k8s.io", Endpoint: "/var/lib/kubelet/plugins/csi-secrets-store/csi.sock", Logger: hclog.NewNullLogger(),
+			Failed: func(err error) {
+				fmt.Fprintln(t.Output(), node, err)
+				restart()
+			},
+		}
+		return socket.Serve(ctx, filepath.Join(kubelet, "plugins_registry", "store.sock"), func(s *grpc.Server) { registration.RegisterRegistrationServer(s, registrar) })
 	}
 	ended := make(chan error, 1)
 	go func() {
-		ended <- socket.Serve(ctx, filepath.Join(kubelet, "plugins_registry", "store.sock"), func(s *grpc.Server) { registration.RegisterRegistrationServer(s, registrar) })
+		for {
+			if err := serve(); err != nil || ctx.Err() != nil {
+				ended <- err
+				return
+			}
+		}
 	}()
 	t.Cleanup(func() {
 		cancel()
-		if err := <-ended; err != nil {
+		if err := <-ended; err != nil && !errors.Is(err, grpc.ErrServerStopped) {
 			t.Errorf("register the driver on %s: %v", node, err)
 		}
 	})
