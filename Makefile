@@ -128,8 +128,8 @@ lint: lint-go lint-ui ## gofmt, go vet and staticcheck on all tiers; types, Biom
 lint-go: vet
 	go vet $(MANUAL) ./...
 	GOGC=400 go run $(STATICCHECK) $(MANUAL) ./...
-	CGO_ENABLED=1 go vet $(MANUAL) $(PKCS11)
-	go run -exec 'env CGO_ENABLED=1' $(STATICCHECK) $(MANUAL) $(PKCS11)
+	CGO_ENABLED=1 go vet $(PKCS11)
+	go run -exec 'env CGO_ENABLED=1' $(STATICCHECK) $(PKCS11)
 
 lint-ui: ui/node_modules/.package-lock.json
 	cd ui && npm run --silent check && npm run --silent lint && npm test --silent -- --reporter=dot
