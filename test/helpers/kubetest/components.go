@@ -42,6 +42,8 @@ func (s site) apiServerArgs() []string {
 		"--service-account-issuer=" + issuer, "--service-account-key-file=pki/service-account.pub",
 		"--service-account-signing-key-file=pki/service-account.key",
 		"--service-account-extend-token-expiration=false", // a token lives as long as asked for, not a year
+		// Streaming lists need progress notifications, which conda-forge's etcd lacks. Without this, some watches fail.
+		"--feature-gates=WatchList=false",
 	}
 	if !s.nodes {
 		return append(args, "--endpoint-reconciler-type=none") // a loopback address is not a valid endpoint

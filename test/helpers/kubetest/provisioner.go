@@ -97,8 +97,7 @@ func watch[T any](ctx context.Context, p *provisioner, path string, act func(con
 }
 
 func watchOnce[T any](ctx context.Context, p *provisioner, path string, act func(context.Context, T) error) error {
-	// Without a version, the API server needs progress notifications from etcd, which conda-forge's etcd lacks.
-	resp, err := p.do(ctx, http.MethodGet, path+"?watch=true&resourceVersion=0", nil)
+	resp, err := p.do(ctx, http.MethodGet, path+"?watch=true", nil)
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/watch"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
@@ -17,9 +16,7 @@ type Watch struct{ stream watch.Interface }
 
 // WatchSecrets begins with what there is.
 func (s *Stage) WatchSecrets(ctx context.Context) (*Watch, error) {
-	// Without a version, the API server needs progress notifications from etcd, which conda-forge's etcd lacks.
-	fromCache := &client.ListOptions{Raw: &metav1.ListOptions{ResourceVersion: "0"}}
-	stream, err := s.Kube.Watch(ctx, &corev1.SecretList{}, fromCache, client.MatchingLabels{"app.kubernetes.io/managed-by": "strongroom-operator"})
+	stream, err := s.Kube.Watch(ctx, &corev1.SecretList{}, client.MatchingLabels{"app.kubernetes.io/managed-by": "strongroom-operator"})
 	if err != nil {
 		return nil, err
 	}

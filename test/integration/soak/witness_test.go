@@ -33,7 +33,7 @@ func (s *witness) watch(ctx context.Context, w *world) {
 		s.err = err
 		return
 	}
-	revision := "0" // all that there is, to begin with
+	revision := "" // all that there is, to begin with
 	for ctx.Err() == nil {
 		stream, err := kube.CoreV1().Secrets("").Watch(ctx, metav1.ListOptions{
 			LabelSelector: "app.kubernetes.io/managed-by=strongroom-operator", ResourceVersion: revision, AllowWatchBookmarks: true,
@@ -68,7 +68,7 @@ func (s *witness) resume(err error, revision string) string {
 		return revision
 	}
 	s.gaps++
-	return "0"
+	return ""
 }
 
 func (s *witness) look(kind watch.EventType, secret *corev1.Secret) {
