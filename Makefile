@@ -34,8 +34,8 @@ MANUAL := -tags integration,manual
 
 # $(call packages,PATTERN,PATHS) lists the packages with a file that matches.
 packages = $(or $(sort $(addprefix ./,$(dir $(shell git grep --untracked --no-color -lE '$(1)' -- $(2))))),$(error git grep found no packages))
-# The race detector slows tests five times, so it runs only on product packages whose code or tests start goroutines.
-RACED       = $(filter-out $(HTTPAPI),$(call packages,^\s*go [a-z]|\.Go\W,'*.go' :!test :!build))
+# The race detector slows tests five times, so it runs only on product packages whose code or tests start goroutines or timers.
+RACED       = $(filter-out $(HTTPAPI),$(call packages,^\s*go [a-z]|\.(Go|AfterFunc)\W,'*.go' :!test :!build))
 INTEGRATION = $(filter-out $(RACED),$(call packages,^//go:build integration,'*_test.go'))
 # This package starts hundreds of clusters, so only its most concurrent tests run with the detector.
 HTTPAPI := ./internal/server/httpapi/

@@ -95,7 +95,9 @@ func (d *dealt) whole(int) string {
 		return fmt.Sprintf("the Secret holds %s of %d keys", secret.Data["username"], len(secret.Data))
 	}
 	// A restarted operator replaces the lease, and may be between issuing one and storing it.
-	_ = poll.Wait(context.Background(), func(context.Context) error { // the check below reports a timeout
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	_ = poll.Wait(ctx, func(context.Context) error { // the check below reports a timeout
 		if len(d.unknown()) <= d.unnoted {
 			return nil
 		}

@@ -11,7 +11,10 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/test/helpers/githubtest"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 func TestLogin(t *testing.T) {
 	f := acme(t)

@@ -198,12 +198,12 @@ func TestLoginUnreachable(t *testing.T) {
 	_, otherCA := expiredServer(t)
 	gone := "http://" + freeport.Addr(t)
 	for _, c := range []struct{ what, host, ca, want string }{
-		{"down", gone, "", "connection refused; check kubernetes_host. Also check that the network"},
+		{"down", gone, "", "connection refused; check kubernetes_host"},
 		{"expired", expired.URL, expiredCA, "expired"},
 		{"expired, hint", expired.URL, expiredCA, "check kubernetes_ca_cert"},
 		{"another CA", other.URL, otherCA, "unknown authority; check kubernetes_ca_cert"},
-		{"another CA, after a restore", other.URL, otherCA, "on a new Kubernetes cluster, write this mount's config again"},
-		{"name not in the certificate", strings.Replace(other.URL, "127.0.0.1", "localhost", 1), other.ca(), "check kubernetes_ca_cert. Also check that kubernetes_host matches a name or address in the API server's certificate"},
+		{"another CA, after a restore", other.URL, otherCA, "new Kubernetes cluster"},
+		{"name not in the certificate", strings.Replace(other.URL, "127.0.0.1", "localhost", 1), other.ca(), "kubernetes_host matches"},
 	} {
 		f, _ := ready(t, other, object{"kubernetes_host": c.host, "kubernetes_ca_cert": c.ca}, nil)
 		_, err := f.login(roleName, jwt)

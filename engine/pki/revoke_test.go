@@ -373,13 +373,14 @@ func TestTidy(t *testing.T) {
 		}
 		time.Sleep(3 * time.Hour)
 		run := func() (steps int) {
-			for {
+			for ; steps < 1000; steps++ {
 				time.Sleep(time.Second)
 				if n := m.Expire(time.Now()); n == 0 {
 					return steps
 				}
-				steps++
 			}
+			t.Fatal("the tidy does not finish")
+			return steps
 		}
 		must(t, m, "PUT tidy", with("tidy_cert_store", true, "tidy_revoked_certs", true)) // within the safety buffer
 		run()

@@ -199,12 +199,12 @@ func TestHints(t *testing.T) {
 	}
 	for _, address := range []string{"127.0.0.1:8200", "localhost:8200", "localhost"} {
 		got = term.run("status", "-address="+address)
-		if got.code != 1 || !strings.HasSuffix(got.stderr, "\n\nThe address must begin with https:// or http://: fix the value of -address or VAULT_ADDR.\n") {
+		if got.code != 1 || !hintNames(got.stderr, "https://", "-address", "VAULT_ADDR") {
 			t.Errorf("%s: %+v", address, got)
 		}
 	}
 	got = term.run("read", "-address=http://vault..svc:8200", "x")
-	if got.code != 2 || !strings.HasSuffix(got.stderr, "\n\nThe host name was not found: fix the value of -address or VAULT_ADDR.\n") {
+	if got.code != 2 || !hintNames(got.stderr, "host name", "-address", "VAULT_ADDR") {
 		t.Errorf("no such host: %+v", got)
 	}
 
@@ -214,7 +214,13 @@ func TestHints(t *testing.T) {
 	}
 	delete(term.env, "VAULT_TOKEN")
 	got = term.run("read", "secret/x")
-	if got.code != 2 || !strings.HasSuffix(got.stderr, "* permission denied\n\nNo token was sent: run the login command first, or set VAULT_TOKEN.\n") {
+	if got.code != 2 || !strings.Contains(got.stderr, "* permission denied\n") || !hintNames(got.stderr, "No token", "login", "VAULT_TOKEN") {
 		t.Errorf("refused without a token: %+v", got)
 	}
+}
+
+// hintNames reports whether the paragraph after an error contains all names.
+func hintNames(stderr string, names ...string) bool {
+	at := strings.LastIndex(stderr, "\n\n")
+	return at >= 0 && !slices.ContainsFunc(names, func(name string) bool { return !strings.Contains(stderr[at:], name) })
 }

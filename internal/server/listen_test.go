@@ -274,7 +274,12 @@ func TestAServerFollowsItsFiles(t *testing.T) {
 		t.Fatal("the first certificate is not shown")
 	}
 	certificates(t, dir)
-	poll.Until(t, "the new certificate", shown)
+	poll.Within(t, 10*time.Second, func() error { // the files are checked every two seconds
+		if !shown() {
+			return errors.New("the listener has the old certificate")
+		}
+		return nil
+	})
 	if err := os.WriteFile(filepath.Join(dir, devCertFile), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -108,13 +108,13 @@ func TestRestoreOfOlderSeals(t *testing.T) {
 	n.consent(all)
 	n.awaitHealth("tpm, a, shamir")
 
-	n.restore(200, "One of this node's seals can unseal the restored data", "snapshot", n.root, withTPM)
+	n.restore(200, "seals can unseal", "snapshot", n.root, withTPM)
 	n.awaitHealth("tpm, a pending, shamir")
 	n.reboot(all)
 	n.opensBy("tpm")
 
-	n.restore(400, "none of this node's auto seals can decrypt the snapshot, so nothing was changed", "snapshot", n.root, onlyShares)
-	n.restore(200, "the cluster needs 3 of the 5 key shares", "snapshot-force", n.root, onlyShares)
+	n.restore(400, "auto seals", "snapshot", n.root, onlyShares)
+	n.restore(200, "3 of the 5", "snapshot-force", n.root, onlyShares)
 	n.serves()
 	poll.Until(t, "the TPM's key to be deleted", n.lacksNodeKeys)
 

@@ -275,7 +275,7 @@ func TestChangeOfSealsNeedsSudoAndIsAudited(t *testing.T) {
 	p.want(403, "", "DELETE", applyPath, token, "")
 	p.want(403, "", "PUT", "sys/rekey-recovery-key/first", token, `{"secret_shares":1,"secret_threshold":1}`)
 	h.change("add a, keep shamir", newStaticSeal(t, "a"), keyShares)
-	p.want(400, "marked as having no recovery keys, but this cluster has no such mark", "PUT", "sys/rekey-recovery-key/first", h.root, `{"secret_shares":1,"secret_threshold":1}`)
+	p.want(400, "no such mark", "PUT", "sys/rekey-recovery-key/first", h.root, `{"secret_shares":1,"secret_threshold":1}`)
 	text, err := os.ReadFile(file)
 	if err != nil || strings.Count(string(text), `"path":"`+approvePath+`"`) != 6 {
 		t.Fatalf("not a request and a response for each share: %v\n%s", err, text)

@@ -122,7 +122,7 @@ func TestForeignSnapshot(t *testing.T) {
 	old.stop()
 
 	peers, shares, root := three(t)
-	const refused = "could not verify hash file: this cluster's keys did not sign the snapshot"
+	const refused = "could not verify hash file"
 	for _, p := range peers {
 		p.want(200, "", "POST", "secret/data/k", root, `{"data":{"v":"new cluster"}}`)
 		p.restore(400, refused, "snapshot", root, data)

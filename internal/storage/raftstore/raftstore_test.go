@@ -200,7 +200,7 @@ func TestNothingRunsAfterClose(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	poll.Within(t, poll.Timeout, func() error {
+	poll.Within(t, 20*time.Second, func() error { // shorter than the timeouts that would stop a leaked goroutine
 		if left := ours(before); len(left) > 0 {
 			return fmt.Errorf("still running:\n%s", left)
 		}

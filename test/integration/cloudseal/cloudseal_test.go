@@ -18,7 +18,10 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/cloudtest"
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // site is one server and its cloud.
 type site struct {

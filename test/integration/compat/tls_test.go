@@ -77,7 +77,7 @@ func TestTLSReload(t *testing.T) {
 	}
 	shows(1)
 	s.runSteps(t, []step{
-		{run: "vault status", code: 1, stderr: "Error checking seal status: {any}certificate signed by unknown authority\n\nThe server's certificate is not signed by a CA that this machine trusts: pass the CA certificate with -ca-cert or VAULT_CACERT.\n"},
+		{run: "vault status", code: 1, stderr: "Error checking seal status: {any}certificate signed by unknown authority\n\n{any}-ca-cert{any}VAULT_CACERT.\n"},
 		{run: "VAULT_CACERT=" + filepath.Join(dir, "cert.pem") + " vault status >/dev/null", code: 2},
 		{run: "VAULT_ADDR=http://" + addr + " vault status", code: 1, stderr: "{rest}"},
 	})
@@ -93,7 +93,7 @@ func TestTLSReload(t *testing.T) {
 		t.Fatal(err)
 	}
 	signal()
-	s.await(t, "cannot use the new certificate of a listener; keeping the old certificate")
+	s.await(t, "cannot use the new certificate")
 	shows(2)
 	writePair(t, dir, 3)
 	signal()

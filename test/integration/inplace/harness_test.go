@@ -17,8 +17,11 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata/volumes"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // site is a cluster of servers on Vault's volumes.
 type site struct {

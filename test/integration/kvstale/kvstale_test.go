@@ -3,12 +3,14 @@
 package kvstale
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"filippo.io/age"
 
@@ -59,8 +61,11 @@ func (f fixture) vault(n *cluster.Node, args string, env ...string) string {
 
 func (f fixture) awaitLastRead(name string) {
 	f.t.Helper()
-	poll.Until(f.t, "the last_read of secret/"+name, func() bool {
-		return strings.Contains(f.vault(f.leader(), "kv metadata get secret/"+name), "last_read")
+	poll.Within(f.t, 20*time.Second, func() error { // the guide promises about five seconds
+		if !strings.Contains(f.vault(f.leader(), "kv metadata get secret/"+name), "last_read") {
+			return errors.New("secret/" + name + " has no last_read")
+		}
+		return nil
 	})
 }
 

@@ -46,7 +46,7 @@ func TestStandbyForwardsAndTakesOver(t *testing.T) {
 	refused(t, finish(), 0, "")
 	leader, err = s.Leader(t.Context())
 	must(t, err)
-	poll.Until(t, "the new leader rolls the user back", func() bool { return slices.Equal(p.users(t), []string{secret.Data["username"].(string)}) })
+	awaitRollback(t, func() bool { return slices.Equal(p.users(t), []string{secret.Data["username"].(string)}) })
 	equal(t, "users created", p.count(t, "create"), 2)
 
 	awaitMount(t, standby, m)

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
@@ -63,8 +64,19 @@ func (c crash) rollBack(t *testing.T) {
 	t.Helper()
 	c.reload(t, c.root)
 	pid := pidOf(t, c.root, c.path)
-	poll.Until(t, "the new process has rolled back", func() bool {
+	awaitRollback(t, func() bool {
 		return slices.ContainsFunc(c.events(t, "done rollback"), func(e event) bool { return e.PID == pid })
+	})
+}
+
+// awaitRollback waits for less than a minute, so that the periodic rollback cannot pass for an immediate one.
+func awaitRollback(t *testing.T, done func() bool) {
+	t.Helper()
+	poll.Within(t, 45*time.Second, func() error {
+		if !done() {
+			return errors.New("the plugin has not rolled back")
+		}
+		return nil
 	})
 }
 

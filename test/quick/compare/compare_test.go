@@ -9,7 +9,10 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
+	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
+
+func TestMain(m *testing.M) { testenv.Main(m) }
 
 // TestRecorded checks Strongroom against what Vault returned when the scenarios were recorded. It needs no Vault.
 func TestRecorded(t *testing.T) {
