@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/request/gateway"
+	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
 
@@ -156,11 +157,16 @@ func TestLeasesFollowTheirVaultTokens(t *testing.T) {
 		wantLive := func(when string, live ...string) {
 			t.Helper()
 			activetest.Settle()
-			for name, l := range v.Leases {
-				cert := activetest.Data(t, v.s.Must(v.s.Root, engine.Read, "pki/cert/"+l.Serial, ""))
-				if revoked := cert["revocation_time"] != 0.0; revoked == slices.Contains(live, name) {
-					t.Errorf("%s: the certificate of the lease %q: revoked is %v", when, name, revoked)
+			// Revocations in one PKI mount can conflict, and a failed one is retried after a pause. The clock is fake.
+			poll.Within(t, time.Minute, func() error {
+				for name, l := range v.Leases {
+					cert := activetest.Data(t, v.s.Must(v.s.Root, engine.Read, "pki/cert/"+l.Serial, ""))
+					if revoked := cert["revocation_time"] != 0.0; revoked == slices.Contains(live, name) {
+						return fmt.Errorf("%s: the certificate of the lease %q: revoked is %v", when, name, revoked)
+					}
 				}
+				return nil
+			})
 			}
 		}
 		for name, l := range v.Leases {
