@@ -36,7 +36,7 @@ MANUAL := -tags integration,manual
 packages = $(or $(sort $(addprefix ./,$(dir $(shell git grep --untracked --no-color -lE '$(1)' -- $(2))))),$(error git grep found no packages))
 # The race detector slows tests five times, so it runs only on product packages whose code or tests start goroutines or timers.
 RACED       = $(filter-out $(HTTPAPI),$(call packages,^\s*go [a-z]|\.(Go|AfterFunc)\W,'*.go' :!test :!build))
-INTEGRATION = $(filter-out $(RACED),$(call packages,^//go:build integration,'*_test.go'))
+INTEGRATION = $(filter-out $(RACED),$(call packages,^//go:build.*integration,'*_test.go'))
 # This package starts hundreds of clusters, so only its most concurrent tests run with the detector.
 HTTPAPI := ./internal/server/httpapi/
 # The arithmetic of bcrypt, RSA, elliptic curves and ML-KEM shares no memory. Instrumented, a login takes a second instead of 50 ms.
