@@ -167,7 +167,6 @@ func TestLeasesFollowTheirVaultTokens(t *testing.T) {
 				}
 				return nil
 			})
-			}
 		}
 		for name, l := range v.Leases {
 			if _, err := v.s.Do(l.Token, engine.Read, "auth/token/lookup-self", ""); (err == nil) != slices.Contains([]string{"live", "batch", "irrevocable"}, name) {
