@@ -337,9 +337,8 @@ func TestOneUnsealedServes(t *testing.T) {
 	}
 	peers[2].unseal(shares)
 	peers[2].want(200, `"v":1`, "GET", "secret/data/k", root, "")
-	if !peers[2].node.State().Active {
-		t.Error("the only unsealed node is not active")
-	}
+	// It serves that read as a standby if a sealed node has won the election, and takes over afterwards.
+	poll.Until(t, "the only unsealed node to be active", peers[2].isActive)
 	// Sealing it hands nothing to anyone: all are sealed, none lies about it.
 	peers[2].want(204, "", "PUT", "sys/seal", root, "")
 	peers[2].want(503, "Vault is sealed", "GET", "secret/data/k", root, "")
