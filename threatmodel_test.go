@@ -107,7 +107,6 @@ func TestLessonSecretsAreComparedInConstantTime(t *testing.T) {
 		"internal/cluster/ceremony/rewrite.go":       "a stored record, encrypted, with itself",
 		"internal/cluster/unseal/health.go":          "wrapped keys, which are stored outside the barrier",
 		"internal/cluster/unseal/monitor.go":         "wrapped keys, which are stored outside the barrier",
-		"internal/cluster/unseal/restored.go":        "wrapped keys, which are stored outside the barrier",
 		"internal/cluster/unseal/rewrap.go":          "wrapped keys, which are stored outside the barrier",
 		"internal/core/policy/inspect.go":            "rules of two versions of a policy",
 		"internal/observe/audit/listings.go":         "answers to LIST, both made by the server",

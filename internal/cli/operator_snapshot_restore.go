@@ -8,7 +8,6 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"github.com/hashicorp/vault/api"
@@ -29,8 +28,8 @@ restores that snapshot. The command downloads the snapshot to TMPDIR, checks it,
 To restore on a server that was never initialized, you need no token and no -force. Afterwards, unseal the server
 with the unseal or recovery keys of the cluster that took the snapshot.
 
-A running cluster accepts only its own snapshots. With -force, it also accepts a snapshot of another cluster. Every
-node is then sealed, and can be unsealed only with the keys or the auto seal of that other cluster.`
+A running cluster accepts its own snapshots, and keeps its current keys and seals. With -force, it also accepts a
+snapshot of another cluster. Every node is then sealed, and needs the keys or the auto seal of that other cluster.`
 
 func snapshotRestoreCommand() *command {
 	return &command{
@@ -88,9 +87,7 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 	}
 	status, err := fetchStatus(ctx, client) // the restore is done, whatever this returns
 	for _, warning := range warnings {
-		if err != nil || status.Restore != nil || strings.HasPrefix(warning, sealsReplacedWarning) {
-			fmt.Fprintf(c.Stderr, "%s\n\n", wrap(warning, 100))
-		}
+		fmt.Fprintf(c.Stderr, "%s\n\n", wrap(warning, 100))
 	}
 	switch {
 	case err != nil:

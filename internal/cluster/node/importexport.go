@@ -53,10 +53,10 @@ func (s *Snapshots) importExport(ctx context.Context, session Session, r io.Read
 func (s *Snapshots) tempFile() (*os.File, error) {
 	file, err := os.CreateTemp(s.files.Path(), ".import-*") // mode 0600
 	if err != nil {
-		return nil, fmt.Errorf("node: receive an export: %w", err)
+		return nil, fmt.Errorf("node: create a temporary file: %w", err)
 	}
 	if err := os.Remove(file.Name()); err != nil {
-		return nil, fmt.Errorf("node: receive an export: %w", errors.Join(err, file.Close()))
+		return nil, fmt.Errorf("node: create a temporary file: %w", errors.Join(err, file.Close()))
 	}
 	return file, nil
 }

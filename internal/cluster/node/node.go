@@ -120,8 +120,8 @@ func New(config Config) *Node {
 	n.Unsealer = unseal.New(unseal.Config{Options: config.Unseal, NodeID: config.NodeID, Files: files, Node: n, Joiner: n.Joiner, Removed: n.Membership.Departure.Removed,
 		Restore: pending, Lock: lock, Logger: n.logger})
 	n.Ceremonies = ceremony.New(n.ctx, ceremonyNode{n}, n.Active, n.logger)
-	n.Snapshots = &Snapshots{node: n, seals: n.Unsealer, lock: lock, logger: n.logger, files: files, version: config.Session.Version, types: config.Session.Types, ctx: n.ctx}
-	n.founder = &founder{Founding: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, volume: config.Volume, lock: lock, targets: len(config.Join.Targets), logger: n.logger}
+	n.Snapshots = &Snapshots{node: n, lock: lock, logger: n.logger, files: files, version: config.Session.Version, types: config.Session.Types, ctx: n.ctx}
+	n.founder = &founder{Founding: config.Founding, node: n, joiner: n.Joiner, unsealer: n.Unsealer, files: files, volume: config.Volume, lock: lock, logger: n.logger}
 	n.Restorer = newRestorer(n, pending)
 	n.founder.restorer = n.Restorer
 	n.InPlace = &InPlace{node: n, volume: config.Volume, lock: lock}

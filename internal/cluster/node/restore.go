@@ -31,7 +31,7 @@ func (t restoreTarget) Found(ctx context.Context, open func() (io.Reader, error)
 			t.founder.abandon(made)
 		}
 	}()
-	if err := made.Store.Restore(ctx, open, keep); err != nil {
+	if err := made.Store.Restore(ctx, open, isMembership); err != nil {
 		return fmt.Errorf("node: restore: %w", err)
 	}
 	if err := accept(made.Member); err != nil {

@@ -9,7 +9,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
 	"github.com/strongroom/strongroom/internal/cluster/verify"
 	"github.com/strongroom/strongroom/internal/storage/seal"
-	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
@@ -95,48 +94,4 @@ func TestRestoreBlockWithSeveralSeals(t *testing.T) {
 	n = emptyNode(t, severalSeals(newTPM, newKeyService("kms").as("a", "1")), restoreBlock(s3))
 	n.awaitLog("To decrypt the snapshot with key shares, add seal")
 	n.want(200, `"initialized":false`, "GET", "sys/seal-status", "", "")
-}
-
-func TestRestoreOfOlderSeals(t *testing.T) {
-	t.Parallel()
-	tpm, kms := newKeyService("tpm").as("tpm", "device"), newKeyService("kms").as("a", "1")
-	n := foundedNode(t, unseal.Options{})
-	onlyShares := n.save(n.root)
-	n.consent(severalSeals(tpm, sharesSeal))
-	withTPM := n.save(n.root)
-	all := severalSeals(tpm, kms, sharesSeal)
-	n.consent(all)
-	n.awaitHealth("tpm, a, shamir")
-
-	n.restore(200, "seals can unseal", "snapshot", n.root, withTPM)
-	n.awaitHealth("tpm, a pending, shamir")
-	n.reboot(all)
-	n.opensBy("tpm")
-
-	n.restore(400, "auto seals", "snapshot", n.root, onlyShares)
-	n.restore(200, "3 of the 5", "snapshot-force", n.root, onlyShares)
-	n.serves()
-	poll.Until(t, "the TPM's key to be deleted", n.lacksNodeKeys)
-
-	// The TPM gets a new node key, and then the older one back.
-	n.consent(all)
-	n.awaitHealth("tpm, a, shamir")
-	newer := n.nodeKeys()
-	n.restore(200, seal.ReplacedByRestore, "snapshot-force", n.root, withTPM)
-	poll.Until(t, "the snapshot's node key", func() bool { return !bytes.Equal(newer, n.nodeKeys()) })
-	n.reboot(all)
-	n.opensBy("tpm")
-}
-
-func TestRestoreWarnsThatItUndoesARekey(t *testing.T) {
-	t.Parallel()
-	n := foundedNode(t, severalSeals(newKeyService("tpm").as("tpm", "device"), sharesSeal))
-	before, olderKeys := n.save(n.root), n.keys
-	n.restore(204, "", "snapshot", n.root, before)
-	n.serves()
-	n.rekey()
-	n.restore(200, "only the key shares that were valid when the snapshot was taken", "snapshot", n.root, before)
-	n.keys = olderKeys
-	n.reboot(unseal.Options{})
-	n.opensByShares()
 }

@@ -63,8 +63,7 @@ func TestRekeyRecoveryKeys(t *testing.T) {
 	}
 }
 
-// A snapshot of before a rekey is this cluster's own still: it is restored without force and
-// seals nobody, and the shares of its day count again.
+// A rollback to before a rekey needs no force, seals no node, and keeps the current shares.
 func TestRestoreAcrossRekey(t *testing.T) {
 	t.Parallel()
 	peers, old, root := three(t)
@@ -82,28 +81,28 @@ func TestRestoreAcrossRekey(t *testing.T) {
 	for _, p := range peers[:2] {
 		p.want(200, `"v":"before"`, "GET", "secret/data/k", root, "")
 	}
-	// The rekey that was under way was of keys that are gone.
+	// A restore cancels a rekey that is in progress.
 	peers[1].want(400, "no rekey in progress", "PUT", "sys/rekey/update", "", shareBody(res.Keys[2], half.Nonce))
 	away.start()
 	poll.Until(t, "the leader to be heard", func() bool { _, ok := away.node.Member().Leader(); return ok })
-	away.unseal(old)
+	away.unseal(res.Keys)
 	for _, p := range peers[:2] {
 		p.stop()
 		p.start()
-		p.give(res.Keys, "", 400, "unseal failed")
-		p.unseal(old)
+		p.give(old, "", 400, "unseal failed")
+		p.unseal(res.Keys)
 	}
 	for _, p := range peers {
 		p.want(200, "", "POST", "secret/data/k", root, `{"data":{"v":"again"}}`)
 	}
-	// And with the old shares, nodes join again.
+	// The current shares also let a node join.
 	away.stop()
 	if err := os.RemoveAll(away.config.Dir); err != nil {
 		t.Fatal(err)
 	}
 	away.start()
 	poll.Until(t, "an invitation", func() bool { return away.node.State().Initialized })
-	away.unseal(old)
+	away.unseal(res.Keys)
 	away.want(200, `"v":"again"`, "GET", "secret/data/k", root, "")
 }
 
@@ -127,7 +126,7 @@ func TestRestoreWithAutoSeal(t *testing.T) {
 		p.want(200, `"v":1`, "GET", "secret/data/k", root, "")
 	}
 	peers[1].restore(400, "did not sign the snapshot", "snapshot", root, foreign)
-	peers[1].restore(200, "Unseal the nodes with the keys", "snapshot-force", root, foreign)
+	peers[1].restore(200, `the seal \"static\", with the key and recovery keys that cluster`, "snapshot-force", root, foreign)
 	poll.Until(t, "every node to serve the other cluster's data", func() bool {
 		for _, p := range peers {
 			if code, answer := p.call("GET", "secret/data/k", otherRoot, ""); code != 200 || !strings.Contains(answer, `"v":"other"`) {
@@ -161,7 +160,7 @@ func TestJoinAfterForeignRestore(t *testing.T) {
 	if err := os.RemoveAll(late.config.Dir); err != nil {
 		t.Fatal(err)
 	}
-	peers[0].restore(200, "Unseal the nodes with the keys", "snapshot-force", newRoot, foreign)
+	peers[0].restore(200, "sealed every node", "snapshot-force", newRoot, foreign)
 	late.start()
 	for _, p := range peers[:2] {
 		p.unseal(shares)

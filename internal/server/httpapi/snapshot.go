@@ -102,15 +102,12 @@ func (s *snapshots) restore(x *exchange, session node.Session) error {
 	if err := authorize(x, session); err != nil {
 		return err
 	}
-	res, err := s.node.Snapshots.Restore(x.ctx, x.r.Body, x.path == snapshotForcePath)
+	warning, err := s.node.Snapshots.Restore(x.ctx, x.r.Body, x.path == snapshotForcePath)
 	switch {
 	case err != nil:
 		return err
-	case res.Sealed:
-		writeJSON(x.w, http.StatusOK, sys.Restored{RequestID: x.id, Warnings: []string{
-			"The snapshot was restored. Its keys differ from this cluster's previous keys, so every node is now sealed. Unseal the nodes with the keys of the cluster that took the snapshot, and use that cluster's tokens."}})
-	case res.SealWarning != "":
-		writeJSON(x.w, http.StatusOK, sys.Restored{RequestID: x.id, Warnings: []string{res.SealWarning}})
+	case warning != "":
+		writeJSON(x.w, http.StatusOK, sys.Restored{RequestID: x.id, Warnings: []string{warning}})
 	default:
 		x.w.WriteHeader(http.StatusNoContent)
 	}

@@ -126,9 +126,10 @@ func TestForeignSnapshot(t *testing.T) {
 	for _, p := range peers {
 		p.want(200, "", "POST", "secret/data/k", root, `{"data":{"v":"new cluster"}}`)
 		p.restore(400, refused, "snapshot", root, data)
+		p.restore(400, "3 of the 5 key shares that cluster", "snapshot", root, data)
 		p.want(200, "new cluster", "GET", "secret/data/k", root, "")
 	}
-	peers[1].restore(200, "Unseal the nodes with the keys", "snapshot-force", root, data)
+	peers[1].restore(200, "3 of the 5 key shares that cluster", "snapshot-force", root, data)
 	for _, p := range peers {
 		poll.Until(t, "every node to be sealed", func() bool { return p.node.State().Sealed })
 		p.want(503, "Vault is sealed", "GET", "secret/data/k", oldRoot, "")

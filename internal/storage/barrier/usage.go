@@ -11,7 +11,7 @@ import (
 
 // Inside the barrier.
 const (
-	usagePath  = "core/key-usage"     // usage
+	UsagePath  = "core/key-usage"     // usage
 	policyPath = "core/rotate-config" // RotatePolicy
 )
 
@@ -87,7 +87,7 @@ func (b *Barrier) Encryptions(ctx context.Context) (uint64, error) {
 // readUsage is the stored count of the active key of r.
 func readUsage(ctx context.Context, from storage.Reader, r *ring) (usage, error) {
 	var u usage
-	if _, err := storage.GetJSON(ctx, from, usagePath, &u); err != nil {
+	if _, err := storage.GetJSON(ctx, from, UsagePath, &u); err != nil {
 		return u, err
 	}
 	if u.Term != r.active {
@@ -135,7 +135,7 @@ func storeUsage(ctx context.Context, in storage.Store, r *ring) error {
 	}
 	n := r.uses.Load()
 	u.Count, u.Written = u.Count+n, time.Now().UTC()
-	if err := storage.PutJSON(tx, usagePath, u); err != nil {
+	if err := storage.PutJSON(tx, UsagePath, u); err != nil {
 		return err
 	}
 	if err := tx.Commit(ctx); err != nil {

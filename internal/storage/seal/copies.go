@@ -61,9 +61,6 @@ func (c Config) Describe() string {
 	return strings.Join(names, ", ")
 }
 
-// ReplacedByRestore starts the warning that a restored snapshot has other seals than the cluster had.
-const ReplacedByRestore = "The restore has replaced the cluster's seals"
-
 // Error is the failure of one of several seals.
 type Error struct {
 	Name string

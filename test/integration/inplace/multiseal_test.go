@@ -56,6 +56,7 @@ func TestImportWithSeveralSealsConfigured(t *testing.T) {
 	s.succeeds(n, verify+"-config="+n.Config+" "+snapshot, seals)
 	s.fails(n, verify+"-config="+otherKey+" "+snapshot, `Error opening the snapshot's seal "file"`, "leave out -config, and give 3 of the 5 unseal keys")
 
-	s.fails(n, "operator raft snapshot restore "+before, "none of this node's auto seals can decrypt the snapshot")
-	s.succeeds(n, "operator raft snapshot restore -force "+before, "The restore has replaced the cluster's seals")
+	s.succeeds(n, "operator raft snapshot restore "+before)
+	s.succeeds(n, "operator raft snapshot save "+snapshot)
+	s.succeeds(n, verify+"-config="+n.Config+" "+snapshot, seals) // the rollback has kept the new seals
 }
