@@ -29,7 +29,7 @@ server.
 
 -status changes nothing. It exits with 0 if the server is initialized, 2 if it is not, and 1 on an error.`,
 		setup: func(f *flag.FlagSet) action {
-			request := api.InitRequest{}
+			var request initRequest
 			var keys, recoveryKeys list
 			var status bool
 			f.IntVar(&request.SecretShares, "key-shares", 5, "Number of unseal keys to generate. The short form is -n.")
@@ -41,6 +41,7 @@ server.
 			f.IntVar(&request.RecoveryShares, "recovery-shares", 5, "With an auto seal, the number of recovery keys to generate.")
 			f.IntVar(&request.RecoveryThreshold, "recovery-threshold", 3, "Number of recovery keys needed to approve an operation, such as a rekey.")
 			f.Var(&recoveryKeys, "recovery-pgp-keys", "Comma-separated files with PGP public keys, one per recovery key. Each PGP key encrypts one recovery key.")
+			f.BoolVar(&request.Force, "force", false, "Create a separate cluster even if a node in retry_join already has data.")
 			f.BoolVar(&status, "status", false, "Only print whether the server is initialized.")
 			f.Int("stored-shares", 0, "") // it has no effect in Vault either, and old scripts still pass it
 			const noConsul = "Consul discovery is not supported. Set the server's address with -address"
@@ -76,7 +77,7 @@ server.
 
 // fitToSeal leaves in request the shares its kind of seal has. A server that unseals itself has no unseal
 // keys to share, and one that does not has no recovery keys.
-func fitToSeal(ctx context.Context, c *call, client *api.Client, request *api.InitRequest) error {
+func fitToSeal(ctx context.Context, c *call, client *api.Client, request *initRequest) error {
 	if c.options.curl || c.options.policy {
 		request.RecoveryShares, request.RecoveryThreshold = 0, 0
 		return nil
@@ -139,13 +140,19 @@ type initResult struct {
 	KeysAlsoUnseal    bool     `json:"keys_also_unseal,omitempty"`
 }
 
+// initRequest is the body of sys/init, with the field that the client library lacks.
+type initRequest struct {
+	api.InitRequest
+	Force bool `json:"force,omitempty"`
+}
+
 // initResponse is the response of sys/init, with the field that the client library lacks.
 type initResponse struct {
 	api.InitResponse
 	KeysAlsoUnseal bool `json:"keys_also_unseal"`
 }
 
-func postInit(ctx context.Context, client *api.Client, request *api.InitRequest) (out initResponse, err error) {
+func postInit(ctx context.Context, client *api.Client, request *initRequest) (out initResponse, err error) {
 	req := client.NewRequest(http.MethodPut, "/v1/sys/init")
 	if err := req.SetJSONBody(request); err != nil {
 		return out, err
@@ -164,7 +171,7 @@ func postInit(ctx context.Context, client *api.Client, request *api.InitRequest)
 	return out, resp.DecodeJSON(&out)
 }
 
-func initializeServer(ctx context.Context, c *call, client *api.Client, request *api.InitRequest) error {
+func initializeServer(ctx context.Context, c *call, client *api.Client, request *initRequest) error {
 	answer, err := postInit(ctx, client, request)
 	if err != nil {
 		return apiError("Error initializing", err)
@@ -246,7 +253,7 @@ Next, run "vault login".`
 const decryptCommand = "echo VALUE | base64 -d | gpg -dq"
 
 // encryptedNote says which of the printed values must be decrypted before use.
-func encryptedNote(request *api.InitRequest) string {
+func encryptedNote(request *initRequest) string {
 	var what []string
 	if len(request.PGPKeys)+len(request.RecoveryPGPKeys) > 0 {
 		what = append(what, "the shares")

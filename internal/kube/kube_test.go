@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -125,7 +126,7 @@ func TestErrorsSayWhatToMend(t *testing.T) {
 	}
 }
 
-// Pages are read to the end; pods that do not run or are about to go are left out.
+// Pages are read to the end; pods that do not run or are about to go have no address.
 func TestPods(t *testing.T) {
 	var asked []string
 	_, pod := apiServer(t, func(w http.ResponseWriter, r *http.Request) {
@@ -146,7 +147,7 @@ func TestPods(t *testing.T) {
 		t.Fatal(err)
 	}
 	found, err := c.Pods(t.Context(), "a/b", "x=y", "z=1")
-	if err != nil || len(found) != 2 || found[0] != (Found{"a", "10.1.0.1", "10.0.0.9"}) || found[1].Name != "b" {
+	if err != nil || !slices.Equal(found, []Found{{"a", "10.1.0.1", "10.0.0.9"}, {Name: "pending"}, {Name: "going"}, {Name: "no-address"}, {"b", "10.1.0.1", "10.0.0.9"}}) {
 		t.Errorf("%v, %v", found, err)
 	}
 	if len(asked) != 2 || asked[1] != "/api/v1/namespaces/a/b/pods x=y z=1" {

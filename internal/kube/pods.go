@@ -14,7 +14,7 @@ const (
 	maxPages  = 1000
 )
 
-// Found is a running pod.
+// Found is a pod. It has addresses only while it runs.
 type Found struct {
 	Name   string
 	IP     string // its own
@@ -40,9 +40,8 @@ type podList struct {
 	} `json:"items"`
 }
 
-// Pods are the running pods of namespace ("": of all) that the selectors match
-// ("": whatever they are), ready or not: a sealed server is not ready. It needs
-// the verb list on pods.
+// Pods lists the pods that match the selectors, except those that have completed. An empty namespace or selector matches all.
+// It ignores readiness, because a sealed server is not ready.
 func (c *Client) Pods(ctx context.Context, namespace, labelSelector, fieldSelector string) ([]Found, error) {
 	q := question{method: http.MethodGet, path: "/api/v1/pods", limit: maxPage, what: "list pods",
 		role: "give this server's service account a ClusterRole that allows listing pods"}
@@ -69,6 +68,8 @@ func (c *Client) Pods(ctx context.Context, namespace, labelSelector, fieldSelect
 		for _, p := range list.Items {
 			if p.Status.Phase == "Running" && p.Status.PodIP != "" && p.Metadata.DeletionTimestamp == "" {
 				found = append(found, Found{Name: p.Metadata.Name, IP: p.Status.PodIP, HostIP: p.Status.HostIP})
+			} else if p.Status.Phase != "Succeeded" {
+				found = append(found, Found{Name: p.Metadata.Name})
 			}
 		}
 		if list.Metadata.Continue == "" {

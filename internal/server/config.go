@@ -44,6 +44,8 @@ type Config struct {
 	Plugins     catalog.Catalog
 	PIDFile     string // empty: none
 
+	EmergencyTokenFile string // empty: none
+
 	Declared     *declare.Plan        // nil: nothing
 	Restore      *restore.Source      // nil: none
 	Registration *ServiceRegistration // nil: none

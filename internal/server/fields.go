@@ -35,6 +35,7 @@ func (d *decoder) root(c *Config) settings.Setters {
 		"ui":                              settings.Boolean(&c.UI),
 		"telemetry":                       d.Nested(telemetry.Settings(&d.Decoder, &c.Telemetry, "/v1/sys/metrics")),
 		"pid_file":                        settings.Text(&c.PIDFile),
+		"emergency_token_file":            settings.Text(&c.EmergencyTokenFile),
 		"disable_mlock":                   settings.Boolean(&c.DisableMlock),
 		"enable_unauthenticated_access":   d.unauthenticatedAccess(),
 		"max_memory":                      settings.Count(&c.MaxMemory, 256<<20, math.MaxInt64),

@@ -89,7 +89,7 @@ func sealed(address string) error {
 
 func uninitialised(address string) error {
 	return condition.Problemf(v1beta1.ReasonServerSealed,
-		"%s is not initialised: run `vault operator init`, then unseal it", address)
+		"%s is not initialised: check `vault status` on every node. Initialize one only if none has data", address)
 }
 
 func unreachable(address, why string) error {

@@ -292,7 +292,7 @@ func TestProblems(t *testing.T) {
 		reason, says string
 	}{
 		{"sealed", "auth/kubernetes/login", 503, `{"errors":["Vault is sealed"]}`, v1beta1.ReasonServerSealed, "unseal every node"},
-		{"not initialised", "auth/kubernetes/login", 503, `{"errors":["server is not yet initialized"]}`, v1beta1.ReasonServerSealed, "vault operator init"},
+		{"not initialised", "auth/kubernetes/login", 503, `{"errors":["server is not yet initialized"]}`, v1beta1.ReasonServerSealed, "vault status"},
 		{"no leader", "auth/kubernetes/login", 500, `{"errors":["local node not active but active cluster node not found"]}`, v1beta1.ReasonServerUnreachable, "HTTP 500: local node not active"},
 		{"unavailable", "auth/kubernetes/login", 503, `{"errors":["overloaded"]}`, v1beta1.ReasonServerUnreachable, "HTTP 503: overloaded"},
 		{"limited", "auth/kubernetes/login", 429, `{"errors":["too many"]}`, v1beta1.ReasonServerUnreachable, "HTTP 429"},

@@ -318,6 +318,14 @@ httpGet:
 {{- $probe = merge (dict "path" "/v1/sys/health?standbyok=true&haunhealthycode=200") $probe -}}
 {{- end -}}
 {{- end -}}
+{{- /* The first server initializes itself only after most servers have reported that they are empty, so it must not keep them from starting. */ -}}
+{{- if and (eq .Values.server.podManagementPolicy "OrderedReady") (gt (int (include "vault.replicas" .)) 1) (include "vault.config.selfInitializing" .) -}}
+{{- if $command -}}
+{{- $command = list "/bin/sh" "-ec" "vault status -tls-skip-verify || vault operator init -status -tls-skip-verify | grep -q 'not initialized'" -}}
+{{- else if not (contains "uninitcode=" $probe.path) -}}
+{{- $probe = merge (dict "path" (printf "%s%suninitcode=204" $probe.path (ternary "&" "?" (contains "?" $probe.path)))) $probe -}}
+{{- end -}}
+{{- end -}}
 {{- include "vault.probe" (dict "probe" $probe "command" $command "root" .) -}}
 {{- end -}}
 

@@ -9,9 +9,9 @@ import (
 	"github.com/strongroom/strongroom/internal/request/sys"
 )
 
-// lacksHolders reports whether the cluster has recorded that nobody received its current recovery key.
+// LacksHolders reports whether the cluster has recorded that nobody received its current recovery key.
 // The record is that key's verifier, so it is void after any rekey, also one by a release that does not know it.
-func lacksHolders(ctx context.Context, m *member.Member) (bool, error) {
+func LacksHolders(ctx context.Context, m *member.Member) (bool, error) {
 	discarded, err := m.Barrier.Get(ctx, member.NoRecoveryKeyPath)
 	if err != nil || !discarded.Exists() {
 		return false, err
@@ -22,7 +22,7 @@ func lacksHolders(ctx context.Context, m *member.Member) (bool, error) {
 
 // requireHolders refuses to start a ceremony that nobody could approve.
 func requireHolders(ctx context.Context, m *member.Member) error {
-	none, err := lacksHolders(ctx, m)
+	none, err := LacksHolders(ctx, m)
 	if none {
 		return engine.Invalidf("this cluster initialized itself and has no recovery keys, so nobody can approve this operation: create recovery keys first, with \"vault operator rekey -init -first -target=recovery\"")
 	}
@@ -45,7 +45,7 @@ func (k *Rekey) First(ctx context.Context, req RekeyRequest) (*sys.RekeyResult, 
 	if r.proven, err = m.Store.Version(ctx, member.SealPath); err != nil {
 		return nil, err
 	}
-	switch none, err := lacksHolders(ctx, m); {
+	switch none, err := LacksHolders(ctx, m); {
 	case err != nil:
 		return nil, err
 	case !none:

@@ -71,7 +71,9 @@ func Discover(spec, scheme string, port int, t *tls.Config) (Target, error) {
 			if p.hostNetwork {
 				ip = pod.HostIP
 			}
-			if ip != "" {
+			if ip == "" {
+				found = append(found, Target{LeaderAPIAddr: "pod " + pod.Name, Err: errors.New("the pod is not running")})
+			} else {
 				found = append(found, Target{LeaderAPIAddr: scheme + "://" + net.JoinHostPort(ip, strconv.Itoa(port)), TLS: t})
 			}
 		}

@@ -5,6 +5,7 @@ package join
 
 import (
 	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -38,6 +39,8 @@ type Target struct {
 	TLS           *tls.Config // nil: the system's roots
 	// Resolve, if set, finds the targets that this one stands for; see Discover.
 	Resolve func(ctx context.Context) ([]Target, error)
+	// Err is set by Resolve for a node that cannot be asked, such as a pod that is not running. Such a node may have data.
+	Err error
 }
 
 // Options say which cluster a new node joins, and as what.
@@ -72,6 +75,9 @@ type Joiner struct {
 	lock   member.Lock
 	config Config
 
+	emptyID  string // see EmptyHeader
+	surveyed atomic.Pointer[Survey]
+
 	pending atomic.Pointer[invitation]
 	order   atomic.Pointer[Order]  // what sys/storage/raft/join has asked for
 	looked  atomic.Int64           // when no target invited this node, Unix nanoseconds
@@ -82,7 +88,7 @@ type Joiner struct {
 
 // New makes the Joiner of node.
 func New(node Node, lock member.Lock, c Config) *Joiner {
-	return &Joiner{node: node, lock: lock, config: c}
+	return &Joiner{node: node, lock: lock, config: c, emptyID: rand.Text()}
 }
 
 // Invitation is the seal of the cluster that has invited this node; false if none has.
@@ -191,6 +197,7 @@ func (j *Joiner) resolve(ctx context.Context, named []Target) []Target {
 			targets = append(targets, found...)
 			continue
 		}
+		targets = append(targets, Target{LeaderAPIAddr: "auto_join", Err: err})
 		text := err.Error()
 		if last := j.failed.Swap(&text); ctx.Err() == nil && (last == nil || *last != text) { // once, not every time
 			j.config.Logger.Warn("cannot find nodes to join; trying again", "error", err)
@@ -210,6 +217,7 @@ func (j *Joiner) Seek(ctx context.Context) {
 	tick := time.NewTicker(2 * time.Second)
 	defer tick.Stop()
 	for j.node.Member() == nil && !j.Look(ctx) {
+		j.Survey(ctx) // for NextStep
 		select {
 		case <-ctx.Done():
 			return
@@ -245,7 +253,7 @@ func (j *Joiner) Look(ctx context.Context) bool {
 	asked := 0
 	var waiting atomic.Pointer[string]
 	for _, t := range targets {
-		if strings.TrimSuffix(t.LeaderAPIAddr, "/") == strings.TrimSuffix(j.config.APIAddr, "/") {
+		if j.isSelf(t) {
 			continue
 		}
 		asked++
@@ -271,8 +279,15 @@ func (j *Joiner) Look(ctx context.Context) bool {
 	return false
 }
 
+func (j *Joiner) isSelf(t Target) bool {
+	return strings.TrimSuffix(t.LeaderAPIAddr, "/") == strings.TrimSuffix(j.config.APIAddr, "/")
+}
+
 // ask asks one node for an invitation.
 func (j *Joiner) ask(ctx context.Context, t Target) (*invitation, error) {
+	if t.Err != nil {
+		return nil, t.Err
+	}
 	inv := &invitation{target: t}
 	if err := callAPI(ctx, t, "sys/storage/raft/bootstrap/challenge", map[string]string{"server_id": j.config.Files.NodeID}, &inv.Challenge); err != nil {
 		return nil, err

@@ -3,7 +3,9 @@ package join
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 
@@ -14,31 +16,74 @@ import (
 // node with two addresses is counted once.
 const EmptyHeader = "X-Strongroom-Empty"
 
-// PeerStatus is what one address of retry_join reports.
-type PeerStatus struct {
-	Address     string
-	Initialized bool   // it has data, sealed or not, or a cluster has invited it
-	EmptyID     string // the value of EmptyHeader
-	Err         error  // why it is unknown whether the node has data
+// Survey is what the nodes of retry_join report about their data.
+type Survey struct {
+	Empty    int      // different nodes without data, this one included
+	WithData []string // addresses of nodes that have data, sealed or not, or that a cluster has invited
+	Unknown  []string // the other addresses, each with its error
 }
+
+// EmptyID is this process's value of EmptyHeader.
+func (j *Joiner) EmptyID() string { return j.emptyID }
 
 // Survey asks every node of retry_join whether it has data. This node may be among them. It never asks an address that
 // a request has named: a stranger's server could pose as an empty peer.
-func (j *Joiner) Survey(ctx context.Context) []PeerStatus {
-	targets := j.resolve(ctx, j.config.Targets)
-	statuses := make([]PeerStatus, len(targets))
+func (j *Joiner) Survey(ctx context.Context) Survey {
+	var s Survey
+	var mu sync.Mutex
 	var all sync.WaitGroup
-	for i, t := range targets {
+	empty, asked := map[string]bool{j.emptyID: true}, map[string]bool{}
+	for _, t := range j.resolve(ctx, j.config.Targets) {
+		address := strings.TrimSuffix(t.LeaderAPIAddr, "/")
+		if asked[address] || j.isSelf(t) {
+			continue
+		}
+		asked[address] = true
 		all.Go(func() {
-			statuses[i].Address = t.LeaderAPIAddr
-			statuses[i].Initialized, statuses[i].EmptyID, statuses[i].Err = askInitialized(ctx, t)
+			initialized, id, err := askInitialized(ctx, t)
+			mu.Lock()
+			defer mu.Unlock()
+			switch {
+			case initialized:
+				s.WithData = append(s.WithData, address)
+			case err != nil:
+				s.Unknown = append(s.Unknown, fmt.Sprintf("%s: %v", address, err))
+			default:
+				empty[id] = true
+			}
 		})
 	}
 	all.Wait()
-	return statuses
+	s.Empty = len(empty)
+	slices.Sort(s.WithData)
+	slices.Sort(s.Unknown)
+	if ctx.Err() == nil {
+		j.surveyed.Store(&s)
+	}
+	return s
+}
+
+// PeerHasData reports whether a node of retry_join had data at the last survey.
+func (j *Joiner) PeerHasData() bool {
+	s := j.surveyed.Load()
+	return s != nil && len(s.WithData) > 0
+}
+
+// NextStep tells anyone who asks an uninitialized node what to do. It advises "operator init" only if no peer may have data.
+func (j *Joiner) NextStep() string {
+	if j.PeerHasData() {
+		return "a node in retry_join already has data, and this node is waiting to join its cluster. Start and unseal that cluster's nodes first"
+	}
+	if s := j.surveyed.Load(); len(j.targets()) > 0 && (s == nil || len(s.Unknown) > 0 || j.order.Load() != nil) {
+		return "this node is waiting for its peers, which may already have data. Start them, and check that this node can reach their API addresses"
+	}
+	return "run \"vault operator init\" on one node of the cluster. Every other node needs a retry_join block that names that node"
 }
 
 func askInitialized(ctx context.Context, t Target) (initialized bool, emptyID string, err error) {
+	if t.Err != nil {
+		return false, "", t.Err
+	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimSuffix(t.LeaderAPIAddr, "/")+"/v1/sys/init", nil)
 	if err != nil {
 		return false, "", err

@@ -21,7 +21,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/restore"
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
-	"github.com/strongroom/strongroom/internal/cluster/wait"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/storage/seal"
@@ -37,6 +36,8 @@ type Founding struct {
 	Declared *declare.Plan
 	Founder  bool
 	Restore  *restore.Source // where an empty cluster restores itself from; nil: nowhere
+
+	EmergencyTokenFile string // see emergencyToken; "" for none
 }
 
 // founder makes a new cluster of this one node.
@@ -49,7 +50,6 @@ type founder struct {
 	files    member.Files
 	volume   *inplace.Volume // may be nil
 	lock     member.Lock
-	targets  int // nodes of retry_join
 	logger   hclog.Logger
 }
 
@@ -96,11 +96,8 @@ func (f *founder) initialize(ctx context.Context, r InitRequest) (*InitResult, e
 	if f.node.Member() != nil {
 		return nil, engine.Invalidf("Vault is already initialized")
 	}
-	if _, invited := f.joiner.Invitation(); invited || f.joiner.Look(ctx) {
-		return nil, engine.Invalidf("Vault is already initialized: a node in retry_join belongs to a cluster; unseal this node to join that cluster")
-	}
-	if address := f.joiner.VaultDataAt(); address != "" {
-		return nil, engine.Invalidf("Vault is already initialized: the node at %s is waiting for an import because it has Vault's data. Run \"vault operator import -in-place\" there, then unseal this node", address)
+	if err := f.checkPeers(ctx, r); err != nil {
+		return nil, err
 	}
 	if err := f.volume.Prepare(f.files.NodeID); err != nil {
 		return nil, err
@@ -294,41 +291,4 @@ func (f *founder) name() member.Name {
 		name.Name = "vault-cluster-" + hex.EncodeToString(b[:])
 	}
 	return name
-}
-
-// foundAfter is for how long a node that may found its cluster alone looks for
-// one that exists, where retry_join names other nodes.
-const foundAfter = 10 * time.Second
-
-// alone initializes a new cluster that declares what is in it and needs
-// nobody to unseal it. No root token is made, and the recovery key is
-// forgotten: who may do what is for the declared requests to say.
-func (f *founder) alone(ctx context.Context) {
-	if !f.Founder {
-		if f.node.Member() == nil {
-			f.logger.Info("initialize stanzas: waiting for the first node in retry_join to create the cluster; retry_join must start with the same node in every node's configuration")
-		}
-		return
-	}
-	for since := time.Now(); ; {
-		_, invited := f.joiner.Invitation()
-		if f.node.Member() != nil || invited {
-			return
-		}
-		if !f.restorer.Expected() && (f.targets < 2 || time.Since(since) > foundAfter) {
-			res, err := f.Init(ctx, InitRequest{RecoveryShares: 1, RecoveryThreshold: 1, alone: true})
-			if err == nil {
-				for _, share := range res.Shares {
-					secret.Bytes(share).Zero()
-				}
-				return
-			}
-			if ctx.Err() == nil && f.node.Member() == nil {
-				f.logger.Error("cannot initialize this cluster automatically; trying again", "error", err)
-			}
-		}
-		if !wait.Pause(ctx, time.Second, nil) {
-			return
-		}
-	}
 }

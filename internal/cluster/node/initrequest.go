@@ -18,6 +18,7 @@ type InitRequest struct {
 	RecoveryShares, RecoveryThreshold int
 	PGPKeys, RecoveryPGPKeys          []string // one a share, or none
 	RootTokenPGPKey                   string   // "" for none
+	Force                             bool     // create a cluster even beside a peer that has data
 
 	alone bool // nobody asked: no root token is made, and nobody learns the recovery key
 }

@@ -174,7 +174,10 @@ func (n *Node) Start(forwarded http.Handler) error {
 		n.Go(n.Restorer.Run)
 	}
 	if n.founder.expected() && !waits {
-		n.Go(n.founder.alone)
+		n.Go(n.founder.selfInitialize)
+	}
+	if n.config.Founding.EmergencyTokenFile != "" {
+		n.Go(emergencyToken{n}.run)
 	}
 	n.Go(n.run)
 	n.Go(func(ctx context.Context) { n.config.Session.Reads.Run(ctx, n.logger) })
@@ -276,6 +279,7 @@ func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 		n.Unsealer.Serve(mux)
 		n.Ceremonies.Seals.Serve(mux)
 		mux.Handle("POST "+kvReadsPath, kvReads{n})
+		mux.Handle("POST "+emergencyPath, emergencyToken{n})
 		if n.config.History != nil {
 			mux.Handle("GET "+historyPath, clusterHistory{n})
 		}

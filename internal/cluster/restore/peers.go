@@ -8,39 +8,16 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/join"
 )
 
-// survey is what the nodes of retry_join report.
-type survey struct {
-	empty    int      // different nodes without data, this one included
-	withData []string // addresses
-	unknown  []string // addresses, each with its error
-}
-
-func (r *Restorer) survey(ctx context.Context) survey {
-	var s survey
-	empty := map[string]bool{r.id: true}
-	for _, peer := range r.config.Joiner.Survey(ctx) {
-		switch {
-		case peer.Initialized:
-			s.withData = append(s.withData, peer.Address)
-		case peer.Err != nil:
-			s.unknown = append(s.unknown, fmt.Sprintf("%s: %v", peer.Address, peer.Err))
-		default:
-			empty[peer.EmptyID] = true
-		}
-	}
-	s.empty = len(empty)
-	return s
-}
-
 // checkNoData refuses to found a second cluster beside a node that is known to have data.
-func (s survey) checkNoData() error {
-	if len(s.withData) == 0 {
+func checkNoData(s join.Survey) error {
+	if len(s.WithData) == 0 {
 		return nil
 	}
 	return engine.Invalidf("the node at %s is already initialized, so a restore here would start a second cluster; nothing was changed. "+
-		"Unseal the existing cluster, and this node will join it. To discard that cluster's data, delete the data of every node and restart the nodes", strings.Join(s.withData, " and "))
+		"Unseal the existing cluster, and this node will join it. To discard that cluster's data, delete the data of every node and restart the nodes", strings.Join(s.WithData, " and "))
 }
 
 var errPeers = errors.New("a peer may have data")
@@ -52,17 +29,17 @@ func (r *Restorer) checkPeers(ctx context.Context) error {
 	want := cmp.Or(r.config.Source.Nodes, addresses)
 	var reason string
 	var details error
-	switch s := r.survey(ctx); {
+	switch s := r.config.Joiner.Survey(ctx); {
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case len(s.withData) > 0:
+	case len(s.WithData) > 0:
 		reason = "another node has data. Unseal that node first, then unseal this node to join that node's cluster"
-		details = fmt.Errorf("%w: %s is initialized. If that node's cluster has lost its quorum permanently, either recover the quorum, or delete the data of every node and restart the nodes", errPeers, strings.Join(s.withData, " and "))
+		details = fmt.Errorf("%w: %s is initialized. If that node's cluster has lost its quorum permanently, either recover the quorum, or delete the data of every node and restart the nodes", errPeers, strings.Join(s.WithData, " and "))
 	case want == 0 && !known:
 		reason, details = "with auto_join, the restore block must set the nodes parameter", errPeers
-	case s.empty < want:
-		reason = fmt.Sprintf("only %d of %d nodes have confirmed that they are empty", s.empty, want)
-		details = fmt.Errorf("%w. Start every node, and list each node in a retry_join block. If the cluster has fewer nodes now, lower the nodes parameter in the restore block. Unconfirmed: [%s]", errPeers, strings.Join(s.unknown, "; "))
+	case s.Empty < want:
+		reason = fmt.Sprintf("only %d of %d nodes have confirmed that they are empty", s.Empty, want)
+		details = fmt.Errorf("%w. Start every node, and list each node in a retry_join block. If the cluster has fewer nodes now, lower the nodes parameter in the restore block. Unconfirmed: [%s]", errPeers, strings.Join(s.Unknown, "; "))
 	default:
 		return nil
 	}

@@ -3,7 +3,6 @@ package restore
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -60,14 +59,13 @@ type Config struct {
 type Restorer struct {
 	config    Config
 	ctx       context.Context // canceled when the node stops
-	id        string          // see join.EmptyHeader
 	uploading sync.Mutex
 	progress  *progress
 }
 
 // New returns the Restorer of a node that runs until ctx is canceled.
 func New(ctx context.Context, c Config) *Restorer {
-	return &Restorer{config: c, ctx: ctx, id: rand.Text(), progress: newProgress(c.Founder, c.Logger)}
+	return &Restorer{config: c, ctx: ctx, progress: newProgress(c.Founder, c.Logger)}
 }
 
 // Resume runs at startup, before the node opens its data.
@@ -78,7 +76,7 @@ func (r *Restorer) EmptyID() string {
 	if r.checkEmpty() != nil {
 		return ""
 	}
-	return r.id
+	return r.config.Joiner.EmptyID()
 }
 
 // checkEmpty refuses a restore on a node that has data of any kind, or is about to join a cluster.
@@ -119,14 +117,14 @@ func (r *Restorer) Upload(ctx context.Context, body io.Reader) (warnings []strin
 		return nil, err
 	}
 	defer a.file.Close()
-	var peers survey
-	if err := r.install(ctx, a, fromUpload, func() error { peers = r.survey(ctx); return peers.checkNoData() }); err != nil {
+	var peers join.Survey
+	if err := r.install(ctx, a, fromUpload, func() error { peers = r.config.Joiner.Survey(ctx); return checkNoData(peers) }); err != nil {
 		return nil, err
 	}
 	if status := r.Status(); status != nil {
 		warnings = append(warnings, status.Text)
 	}
-	if n := len(peers.unknown); n > 0 {
+	if n := len(peers.Unknown); n > 0 {
 		warnings = append(warnings, fmt.Sprintf("%d of the nodes in retry_join did not confirm that they are empty. If a node still has data, it will not join this cluster, and its data may be newer than the snapshot.", n))
 	}
 	return warnings, nil
@@ -143,7 +141,7 @@ func (r *Restorer) admitUpload(ctx context.Context) error {
 	if r.config.SelfInitializes { // or a stranger's own snapshot would own the cluster
 		return engine.Invalidf("this cluster is set up by the initialize blocks in its configuration, so it does not accept unauthenticated snapshot uploads. Specify the snapshot in a restore block, or remove the initialize blocks")
 	}
-	return r.survey(ctx).checkNoData()
+	return checkNoData(r.config.Joiner.Survey(ctx))
 }
 
 // whileEmpty is a reader that fails once the node is a member. An upload holds no lock, so sys/init can overtake it.

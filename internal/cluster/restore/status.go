@@ -46,6 +46,9 @@ func (r *Restorer) blockStatus() *Status {
 		return nil
 	}
 	empty, reason, _ := r.progress.get()
+	if empty && r.config.Joiner.PeerHasData() {
+		return nil
+	}
 	if empty {
 		return &Status{State: NoSnapshot, Text: "No snapshot was found in the restore block's bucket, so you can initialize this cluster. If you expected a snapshot, check the url setting in that block first."}
 	}

@@ -40,6 +40,8 @@ type Joiner interface {
 	Invitation() (seal.Config, bool)
 	// Look asks for a fresh invitation, and reports whether it got one.
 	Look(context.Context) bool
+	// NextStep tells the owner of an uninitialized node what to do.
+	NextStep() string
 	// Opens says whether the key is that cluster's.
 	Opens(seal.Key) bool
 	// Enter joins it with the unseal key.
@@ -152,7 +154,7 @@ func (u *Unsealer) Unseal(ctx context.Context, share []byte, source string, migr
 func (u *Unsealer) takeShare(ctx context.Context, share []byte, source string, migrate bool) (*member.Member, error) {
 	m := u.node.Member()
 	if m == nil && !u.joiner.Invited(ctx) {
-		return nil, engine.Invalidf("Vault is not initialized: run \"vault operator init\" on one node. If you run it on a node other than this one, add that node to this node's retry_join")
+		return nil, engine.Invalidf("Vault is not initialized: %s", u.joiner.NextStep())
 	}
 	if m != nil && !m.Barrier.Sealed() {
 		return nil, nil

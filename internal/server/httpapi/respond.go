@@ -28,9 +28,8 @@ var statusCodes = map[engine.Kind]int{
 }
 
 const (
-	sealedText        = "Vault is sealed"
-	removedText       = "Vault is sealed: this node was removed from its cluster; to let it join again, " + member.RejoinSteps
-	uninitializedText = "Vault is not initialized: run \"vault operator init\" on one node of the cluster"
+	sealedText  = "Vault is sealed"
+	removedText = "Vault is sealed: this node was removed from its cluster; to let it join again, " + member.RejoinSteps
 )
 
 // responder answers clients and logs what they are not told.
@@ -131,7 +130,7 @@ func (r *responder) refuse(x *exchange) bool {
 	case st.Notice != nil && x.path == "sys/storage/raft/bootstrap/challenge": // an empty node that asks must not found a cluster of its own
 		writeErrors(x.w, http.StatusConflict, st.Notice.Text)
 	case !st.Initialized:
-		writeErrors(x.w, http.StatusServiceUnavailable, uninitializedText)
+		writeErrors(x.w, http.StatusServiceUnavailable, "Vault is not initialized: "+r.node.Joiner.NextStep())
 	case st.Sealed:
 		writeErrors(x.w, http.StatusServiceUnavailable, r.whySealed())
 	case x.forwarded:

@@ -259,14 +259,21 @@ func TestCeremoniesWithSharesAmongSeveralSeals(t *testing.T) {
 	h.opensWith(keyShares)
 }
 
-func TestChangeOfSealsNeedsSudoAndIsAudited(t *testing.T) {
-	t.Parallel()
+// auditFile opens an audit device, and returns its file.
+func auditFile(t *testing.T) (string, *audit.Log) {
+	t.Helper()
 	file := filepath.Join(t.TempDir(), "audit.log")
 	log, err := audit.Open([]audit.Spec{{Path: "file", Type: "file", Options: map[string]string{"file_path": file}}}, audit.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { log.Close() })
+	return file, log
+}
+
+func TestChangeOfSealsNeedsSudoAndIsAudited(t *testing.T) {
+	t.Parallel()
+	file, log := auditFile(t)
 	h := newHolders(t, 1, keyShares, func(c *node.Config) { c.Session.Audit = log })
 	p := h.peers[0]
 	token := p.token(h.root, "seals", `path "sys/*" { capabilities = ["create", "read", "update", "delete"] }`)

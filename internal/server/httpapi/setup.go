@@ -35,6 +35,7 @@ type initRequest struct {
 	PGPKeys           []string `json:"pgp_keys"`
 	RecoveryPGPKeys   []string `json:"recovery_pgp_keys"`
 	RootTokenPGPKey   string   `json:"root_token_pgp_key"`
+	Force             bool     `json:"force"`
 }
 
 func (s setup) init(w http.ResponseWriter, r *http.Request) {
@@ -55,7 +56,7 @@ func (s setup) init(w http.ResponseWriter, r *http.Request) {
 	}
 	res, err := s.node.Init(r.Context(), node.InitRequest{Shares: req.SecretShares, Threshold: req.SecretThreshold,
 		RecoveryShares: req.RecoveryShares, RecoveryThreshold: req.RecoveryThreshold,
-		PGPKeys: req.PGPKeys, RecoveryPGPKeys: req.RecoveryPGPKeys, RootTokenPGPKey: req.RootTokenPGPKey})
+		PGPKeys: req.PGPKeys, RecoveryPGPKeys: req.RecoveryPGPKeys, RootTokenPGPKey: req.RootTokenPGPKey, Force: req.Force})
 	if err != nil {
 		s.respondError(w, "init", err)
 		return

@@ -28,6 +28,8 @@ func (s nodeStatus) writeSeal(w http.ResponseWriter, warnings ...string) {
 		StorageType: st.StorageType, Removed: s.node.Membership.Departure.Removed()}
 	if st.Notice != nil {
 		out.VaultData, out.Warnings = st.Notice.State, []string{st.Notice.Text}
+	} else if !st.Initialized && s.node.Joiner.PeerHasData() && s.node.Restorer.Status() == nil {
+		out.Warnings = []string{"Do not initialize this node: " + s.node.Joiner.NextStep() + "."}
 	}
 	out.Warnings = append(out.Warnings, warnings...)
 	addRestoreStatus(&out, s.node.Restorer.Status())

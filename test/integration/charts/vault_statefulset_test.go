@@ -261,6 +261,9 @@ func TestVaultPod(t *testing.T) {
 		statefulSet("ready by a request with TLS", []string{"server.readinessProbe.path=/v1/sys/health", "global.tlsDisable=false"}, map[string]string{
 			probe("readiness") + ".httpGet.scheme": "HTTPS",
 		}),
+		statefulSet("an empty server lets the next one start", with(raft, "server.podManagementPolicy=OrderedReady", `server.initialize=initialize "a" {}`, `server.ha.raft.config=seal "static" {}`), map[string]string{
+			probe("readiness") + ".httpGet.path": "/v1/sys/health?standbyok=true&haunhealthycode=200&uninitcode=204",
+		}),
 		statefulSet("always ready", []string{"server.readinessProbe.enabled=false"}, map[string]string{probe("readiness"): ""}),
 		statefulSet("ready, times", []string{"server.readinessProbe.failureThreshold=100", "server.readinessProbe.initialDelaySeconds=0"}, map[string]string{
 			probe("readiness") + ".failureThreshold": "100", probe("readiness") + ".initialDelaySeconds": "0",

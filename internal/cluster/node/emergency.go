@@ -1,0 +1,164 @@
+package node
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/atomicfile"
+	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/cluster/active"
+	"github.com/strongroom/strongroom/internal/cluster/ceremony"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/request/gateway"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/secret"
+)
+
+const (
+	emergencyPath    = "/cluster/v1/emergency-token"
+	emergencyTTL     = time.Hour
+	emergencyTimeout = 10 * time.Second
+)
+
+var errHasKeyHolders = errors.New("this cluster has key holders, or an earlier release created it without recording that it has none. Remove the setting, and use \"vault operator generate-root\"")
+
+// emergencyToken lets the owner of a cluster without key holders back in. A node that starts with emergency_token_file,
+// and whose own seal opens the cluster, writes a short-lived root token to that file.
+type emergencyToken struct{ node *Node }
+
+// run writes the token once, as soon as the node is unsealed and the cluster has an active node.
+func (e emergencyToken) run(ctx context.Context) {
+	file, logger := e.node.config.Founding.EmergencyTokenFile, e.node.logger
+	logger.Warn("emergency_token_file is set: this node will write a root token at every start, until you remove the setting", "file", file)
+	var logged string
+	for wait.Pause(ctx, time.Second, nil) {
+		m := e.node.Member()
+		if m == nil || m.Barrier.Sealed() {
+			continue
+		}
+		err := e.write(ctx, m, file)
+		switch {
+		case err == nil:
+			logger.Warn("wrote an emergency root token. Use it to repair your login, then revoke it and remove emergency_token_file", "file", file, "ttl", emergencyTTL)
+			return
+		case errors.Is(err, errHasKeyHolders):
+			logger.Error("emergency_token_file is refused", "error", err)
+			return
+		case ctx.Err() == nil && err.Error() != logged:
+			logged = err.Error()
+			logger.Error("cannot write the emergency token; trying again", "error", err)
+		}
+	}
+}
+
+func (e emergencyToken) write(ctx context.Context, m *member.Member, file string) error {
+	if err := refuseWithKeyHolders(ctx, m); err != nil {
+		return err
+	}
+	// Being unsealed is not enough: a peer may have unsealed this node.
+	c, _, err := m.Seal()
+	if err != nil {
+		return err
+	}
+	key, err := e.node.Unsealer.UnsealKey(ctx, c)
+	clear(key)
+	if err != nil {
+		return fmt.Errorf("this node's own seal must be able to unseal the cluster: %w", err)
+	}
+	// The token is created last, so that a directory that is not writable leaves none behind.
+	return atomicfile.WriteFunc(file, 0o600, func(f *os.File) error {
+		token, err := e.fetch(ctx, m)
+		defer token.Zero()
+		if err == nil {
+			_, err = f.Write(token)
+		}
+		return err
+	})
+}
+
+func refuseWithKeyHolders(ctx context.Context, m *member.Member) error {
+	none, err := ceremony.LacksHolders(ctx, m)
+	if err == nil && !none {
+		return errHasKeyHolders
+	}
+	return err
+}
+
+// fetch gets the token from the active node. A stolen disk is enough to connect to the cluster port,
+// so the barrier encrypts both the request and the response, and binds them to the requesting node.
+func (e emergencyToken) fetch(ctx context.Context, m *member.Member) (secret.Bytes, error) {
+	id := e.node.config.NodeID
+	leader, ok := m.Leader()
+	if !ok {
+		return nil, storage.ErrNotLeader
+	}
+	if leader.Self {
+		return e.issue(ctx, id)
+	}
+	box, err := m.Barrier.Encrypt(emergencyPath+"/request/"+id, nil)
+	if err != nil {
+		return nil, err
+	}
+	if err := m.Ask(ctx, emergencyTimeout, http.MethodPost, leader.ClusterAddr, emergencyPath, bytes.NewReader(box), &box); err != nil {
+		return nil, err
+	}
+	return m.Barrier.Decrypt(emergencyPath+"/response/"+id, box)
+}
+
+// ServeHTTP responds to a standby's fetch.
+func (e emergencyToken) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	id, _ := cluster.PeerID(r.Context())
+	m := e.node.Member()
+	box, err := io.ReadAll(io.LimitReader(r.Body, 1<<10))
+	if m == nil || err != nil {
+		http.Error(w, "the request was not received", http.StatusServiceUnavailable)
+		return
+	}
+	if _, err := m.Barrier.Decrypt(emergencyPath+"/request/"+id, box); err != nil {
+		http.Error(w, "both nodes must be unsealed", http.StatusForbidden)
+		return
+	}
+	token, err := e.issue(r.Context(), id)
+	defer token.Zero()
+	if err == nil {
+		box, err = m.Barrier.Encrypt(emergencyPath+"/response/"+id, token)
+	}
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	member.WriteAnswer(w, box)
+}
+
+// issue creates the token on the active node, and returns it only if the audit log has recorded that.
+func (e emergencyToken) issue(ctx context.Context, nodeID string) (token secret.Bytes, err error) {
+	m, session := e.node.Member(), e.node.Session()
+	if session == nil {
+		return nil, storage.ErrNotLeader
+	}
+	req := &gateway.Request{ID: uuid.NewString(), Operation: engine.Update, Path: "sys/emergency-token/" + nodeID}
+	err = session.Record(ctx, req, func() (json.RawMessage, error) {
+		if err := refuseWithKeyHolders(ctx, m); err != nil { // the standby's copy may be behind
+			return nil, err
+		}
+		token, err = active.IssueEmergencyRoot(ctx, m.Barrier, emergencyTTL)
+		return nil, err
+	})
+	if err != nil {
+		token.Zero()
+		return nil, err
+	}
+	e.node.logger.Warn("created an emergency root token", "for_node_id", nodeID, "ttl", emergencyTTL)
+	return token, nil
+}

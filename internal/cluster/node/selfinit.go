@@ -1,0 +1,86 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/cluster/join"
+	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/storage/secret"
+)
+
+// peerGrace is how long a node that initializes itself waits for a minority of its peers, which may be starting too.
+const peerGrace = 10 * time.Second
+
+// selfInitialize creates the cluster that the initialize blocks declare, unless this node finds one to join.
+// It creates no root token, and discards the recovery key.
+func (f *founder) selfInitialize(ctx context.Context) {
+	if !f.Founder {
+		if f.node.Member() == nil {
+			f.logger.Info("initialize stanzas: waiting for the first node in retry_join to create the cluster; retry_join must start with the same node in every node's configuration")
+		}
+		return
+	}
+	var logged string
+	for start := time.Now(); ; {
+		if _, invited := f.joiner.Invitation(); invited || f.node.Member() != nil {
+			return
+		}
+		if !f.restorer.Expected() && (time.Since(start) > peerGrace || f.allPeersEmpty(ctx)) {
+			res, err := f.Init(ctx, InitRequest{RecoveryShares: 1, RecoveryThreshold: 1, alone: true})
+			if err == nil {
+				secret.Bytes(res.Shares[0]).Zero()
+				return
+			}
+			if ctx.Err() == nil && f.node.Member() == nil && err.Error() != logged {
+				logged = err.Error()
+				f.logger.Error("cannot initialize this cluster automatically; trying again", "error", err)
+			}
+		}
+		if !wait.Pause(ctx, time.Second, nil) {
+			return
+		}
+	}
+}
+
+// allPeersEmpty is false with auto_join, which may not find every node yet.
+func (f *founder) allPeersEmpty(ctx context.Context) bool {
+	_, known := f.joiner.Addresses()
+	s := f.joiner.Survey(ctx)
+	return known && len(s.WithData) == 0 && s.Empty >= f.countNodes(s)
+}
+
+// countNodes returns the size of the cluster that retry_join describes, if no node has data.
+func (f *founder) countNodes(s join.Survey) int {
+	nodes := s.Empty + len(s.Unknown)
+	if addresses, known := f.joiner.Addresses(); known {
+		return min(nodes, addresses) // the first address is this node's own, even if it does not respond
+	}
+	return nodes
+}
+
+// checkPeers refuses to create a second cluster beside one that exists, or may exist.
+func (f *founder) checkPeers(ctx context.Context, r InitRequest) error {
+	if _, invited := f.joiner.Invitation(); invited || f.joiner.Look(ctx) {
+		return engine.Invalidf("Vault is already initialized: a node in retry_join belongs to a cluster; unseal this node to join that cluster")
+	}
+	if address := f.joiner.VaultDataAt(); address != "" {
+		return engine.Invalidf("Vault is already initialized: the node at %s is waiting for an import because it has Vault's data. Run \"vault operator import -in-place\" there, then unseal this node", address)
+	}
+	s := f.joiner.Survey(ctx)
+	withData := strings.Join(s.WithData, " and ")
+	switch nodes := f.countNodes(s); {
+	case withData != "" && r.alone:
+		return fmt.Errorf("the node at %s has data, so this node is waiting to join its cluster. Start and unseal that cluster's nodes. If most of them are lost, recover the quorum", withData)
+	case withData != "" && !r.Force:
+		return engine.Invalidf("Vault is already initialized: the node at %s belongs to a cluster. Start and unseal that cluster's nodes, then unseal this node to join it. To create a separate cluster instead, add -force", withData)
+	case r.alone && s.Empty <= nodes/2:
+		// A cluster needs a majority to serve, so none can be serving beside an empty majority.
+		// A person may initialize the first node before the others exist, as with Vault.
+		return fmt.Errorf("only %d of %d nodes have confirmed that they are empty, and the others may have data. Start them, or remove them from retry_join. Unconfirmed: [%s]", s.Empty, nodes, strings.Join(s.Unknown, "; "))
+	}
+	return ctx.Err()
+}
