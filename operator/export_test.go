@@ -152,6 +152,9 @@ func (l *exportLab) testRoundTrip(t *testing.T) {
 	for _, namespace := range []string{"full", "empty"} {
 		server := map[string]*realServer{"full": l.full, "empty": l.empty}[namespace]
 		manifests := exportOf(t, l.full, l.full.root.Token(), 0, "-n", namespace).stdout.String()
+		if all, retained := strings.Count(manifests, "\nkind: "), strings.Count(manifests, "\n  deletionPolicy: Retain\n"); retained != all {
+			t.Errorf("%d of %d exported resources retain their path", retained, all)
+		}
 		l.applyAll(t, namespace, manifests)
 		got := l.reads(t, server)
 		fields := maps.Clone(want)

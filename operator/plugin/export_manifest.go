@@ -48,7 +48,8 @@ func (e *exporter) add(kind, name, path string, spec object) {
 		e.omit(path, "its name is longer than %d characters", maxSpecName)
 		return
 	}
-	spec["adopt"] = true
+	// The path existed before the file, so deleting or renaming the file must not delete it.
+	spec["adopt"], spec["deletionPolicy"] = true, "Retain"
 	if e.authRef != "" {
 		spec["vaultAuthRef"] = e.authRef
 	}

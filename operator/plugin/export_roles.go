@@ -70,7 +70,7 @@ func (e *exporter) roles(ctx context.Context, method, mount string) error {
 		if fields, err := roleFields(method, data); err != nil {
 			e.omit(path, "%v", err)
 		} else {
-			e.add("VaultConfig", e.resourceName("VaultConfig", mount, name), path, object{"path": path, "data": fields, "deletionPolicy": "Delete"})
+			e.add("VaultConfig", e.resourceName("VaultConfig", mount, name), path, object{"path": path, "data": fields})
 		}
 	})
 }

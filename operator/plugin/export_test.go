@@ -64,6 +64,7 @@ metadata:
   namespace: platform
 spec:
   adopt: true
+  deletionPolicy: Retain
   hcl: '# nothing'
   name: default
   vaultAuthRef: vault/admin
@@ -78,6 +79,7 @@ spec:
   data:
     bind_secret_id: false
     token_period: 1m
+  deletionPolicy: Retain
   method: approle
   mount: approle
   name: plain
