@@ -98,9 +98,14 @@ func (w configWorld) awaitField(t *testing.T, path, name, want string) {
 
 func (w configWorld) awaitEvent(t *testing.T, name, reason, text string) {
 	t.Helper()
+	w.awaitEventIn(t, platform, name, reason, text)
+}
+
+func (w configWorld) awaitEventIn(t *testing.T, namespace, name, reason, text string) {
+	t.Helper()
 	poll.Within(t, limit, func() error {
 		var events eventsv1.EventList
-		if err := w.kube.List(t.Context(), &events, client.InNamespace(platform)); err != nil {
+		if err := w.kube.List(t.Context(), &events, client.InNamespace(namespace)); err != nil {
 			return err
 		}
 		for _, event := range events.Items {

@@ -87,6 +87,7 @@ func TestWatchedNamespaces(t *testing.T) {
 		{"engines of a real server", testRealEngines},
 		{"generate", testGenerate},
 		{"policies, roles and mounts", testConfigResources},
+		{"lockout", testLockout},
 		{"manifests that users bring", testBroughtManifests},
 		{"export", testExport},
 		{"replicas", testReplicas},

@@ -49,10 +49,13 @@ func newRealServer(t *testing.T, p *plane) *realServer {
 	return r
 }
 
+// reviewer names the server's service account. Several servers may share a control plane.
+func (r *realServer) reviewer() string { return "reviewer-" + strings.ReplaceAll(r.address, ":", "-") }
+
 // configure adds a KV engine, the policy app, and logins for the service accounts of a control plane.
 func (r *realServer) configure(t *testing.T, p *plane) {
 	t.Helper()
-	reviewer := "reviewer-" + strings.ReplaceAll(r.address, ":", "-") // several servers may ask one control plane
+	reviewer := r.reviewer()
 	p.kubectl(t, "", "create", "serviceaccount", reviewer)
 	p.kubectl(t, "", "create", "clusterrolebinding", reviewer, "--clusterrole=system:auth-delegator", "--serviceaccount=default:"+reviewer)
 	r.write(t, "sys/mounts/secret", map[string]any{"type": "kv", "options": map[string]any{"version": "2"}})

@@ -129,6 +129,17 @@ func (p *Pool) Do(ctx context.Context, login Login, work func(context.Context, *
 	}
 }
 
+// DoWithNewToken runs work once with a token of its own, and then revokes it. Unlike the shared token, it has the role's
+// current policies.
+func (p *Pool) DoWithNewToken(ctx context.Context, login Login, work func(context.Context, *Client) error) error {
+	s, err := p.sessions.authenticator.login(ctx, login)
+	if err != nil {
+		return err
+	}
+	defer revoke(s)
+	return work(ctx, p.client(s))
+}
+
 func (p *Pool) client(s *session) *Client {
 	return &Client{vault: s.client, login: s.login, id: s.id, reads: p.reads, accessor: s.accessor, full: s.full, limitedUses: s.limitedUses}
 }

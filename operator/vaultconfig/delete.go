@@ -2,6 +2,7 @@ package vaultconfig
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -63,7 +64,7 @@ func (s *syncRun) canRetry(ctx context.Context, problem *condition.Problem) bool
 		time.Since(s.object.GetDeletionTimestamp().Time) < outageTimeout
 }
 
-// deletePath deletes only what the resource created or adopted.
+// deletePath deletes only what the resource created or adopted, and never what the operator needs to log in.
 func (s *syncRun) deletePath(ctx context.Context) error {
 	claim, policy := s.status.Claim, s.spec.DeletionPolicy
 	if claim == nil || !claim.Owned || isDryRun(s.object) || policy == v1beta1.DeletionRetain || policy == "" && !claim.AccessRule {
@@ -86,14 +87,25 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	now, err := s.claimFor(ctx, login, claim.Path)
+	if err != nil {
+		return err
+	}
+	if !sameServer(claim, now) || claimKey(claim) != claimKey(now) {
+		return condition.Problemf(v1beta1.ReasonInvalidSpec, "the path was written on the server at %s, but this resource now logs in to another server or Vault namespace", claim.Address)
+	}
+	auth, err := s.dependentAuth(ctx, login)
+	if err != nil {
+		return err
+	}
+	if auth != "" {
+		// The resource is released, because waiting would block kubectl, a prune or a namespace's deletion forever.
+		message := fmt.Sprintf("%s stays on the server, because the login of VaultAuth %s needs it. To remove it, make sure that an administrator can log in without it, then delete it with the vault CLI", claim.Path, auth)
+		log.FromContext(ctx).Info(message) // a namespace that is being deleted accepts no events
+		s.event(corev1.EventTypeWarning, "Retained", "%s", message)
+		return nil
+	}
 	return s.Pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) error {
-		now, err := s.claimFor(ctx, login, claim.Path)
-		if err != nil {
-			return err
-		}
-		if !sameServer(claim, now) || claimKey(claim) != claimKey(now) {
-			return condition.Problemf(v1beta1.ReasonInvalidSpec, "the path was written on the server at %s, but this resource now logs in to another server or Vault namespace", claim.Address)
-		}
 		return server{client: client, login: login, namespace: now.Namespace, path: claim.Path}.delete(ctx)
 	})
 }
