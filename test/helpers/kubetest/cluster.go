@@ -51,6 +51,10 @@ type Cluster struct {
 //
 // It returns when the nodes are ready and the cluster has its DNS.
 func StartCluster(ctx context.Context, dir string, nodes int) (*Cluster, error) {
+	return startCluster(ctx, dir, nodes, 1)
+}
+
+func startCluster(ctx context.Context, dir string, nodes, etcdMembers int) (*Cluster, error) {
 	if nodes < 1 || nodes > maxNodes {
 		return nil, fmt.Errorf("kubetest: a cluster has 1 to %d nodes, not %d", maxNodes, nodes)
 	}
@@ -72,13 +76,13 @@ func StartCluster(ctx context.Context, dir string, nodes int) (*Cluster, error) 
 	ctx, cancel := context.WithTimeoutCause(ctx, clusterStartLimit, fmt.Errorf("not ready within %v", clusterStartLimit))
 	defer cancel()
 	c := &Cluster{ControlPlane: &ControlPlane{BinDir: binDir}, HelmDir: helmDir, addonsDir: addonsDir}
-	if err := c.start(ctx, dir, nodes); err != nil {
+	if err := c.start(ctx, dir, nodes, etcdMembers); err != nil {
 		return nil, fmt.Errorf("kubetest: %w", errors.Join(err, c.Stop()))
 	}
 	return c, nil
 }
 
-func (c *Cluster) start(ctx context.Context, dir string, nodes int) (err error) {
+func (c *Cluster) start(ctx context.Context, dir string, nodes, etcdMembers int) (err error) {
 	if err := c.prepare(dir); err != nil {
 		return err
 	}
@@ -89,14 +93,27 @@ func (c *Cluster) start(ctx context.Context, dir string, nodes int) (err error) 
 		return err
 	}
 	c.site = site{ip: c.slot.control(), port: 6443, services: c.slot.services(), enter: c.network.enter, nodes: true}
-	if err := c.ControlPlane.start(ctx); err != nil {
+	if err := c.ControlPlane.start(ctx, etcdMembers); err != nil {
 		return err
 	}
 	if c.volumes, err = startProvisioner(c.ControlPlane, c.slot.dir); err != nil {
 		return err
 	}
-	for number := range nodes {
-		n, err := c.newNode(number + 1)
+	if err := c.AddNodes(ctx, nodes); err != nil {
+		return err
+	}
+	for _, name := range []string{"storage.yaml", "coredns.yaml"} {
+		if err := c.apply(ctx, name); err != nil {
+			return err
+		}
+	}
+	return c.waitReady(ctx, c.nodes...)
+}
+
+// AddNodes starts nodes with new names and empty disks. It does not wait until they are ready.
+func (c *Cluster) AddNodes(ctx context.Context, count int) error {
+	for range count {
+		n, err := c.newNode(len(c.nodes) + 1)
 		if err != nil {
 			return err
 		}
@@ -110,12 +127,7 @@ func (c *Cluster) start(ctx context.Context, dir string, nodes int) (err error) 
 			return err
 		}
 	}
-	for _, name := range []string{"storage.yaml", "coredns.yaml"} {
-		if err := c.apply(ctx, name); err != nil {
-			return err
-		}
-	}
-	return c.waitReady(ctx, c.nodes...)
+	return nil
 }
 
 // apply creates what one of the manifests says.

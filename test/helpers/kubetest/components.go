@@ -22,17 +22,6 @@ func (s site) firstService() string {
 	return netip.MustParsePrefix(s.services).Masked().Addr().Next().String()
 }
 
-// etcdArgs starts etcd on Unix sockets in its working directory: no ports to
-// choose, and nobody but the owner of the directory reaches the data. The part
-// after the colon is what etcd wants of a URL; the sockets are called just so.
-func etcdArgs() []string {
-	return []string{"etcd", "--data-dir=etcd", "--unsafe-no-fsync", "--log-level=warn",
-		"--listen-client-urls=unix://client:0", "--advertise-client-urls=unix://client:0",
-		"--listen-peer-urls=unix://peer:0", "--initial-advertise-peer-urls=unix://peer:0",
-		"--initial-cluster=default=unix://peer:0",
-	}
-}
-
 func (s site) apiServerArgs() []string {
 	args := []string{"kube-apiserver", "--etcd-servers=unix://client:0",
 		"--bind-address=" + s.ip, "--advertise-address=" + s.ip, "--secure-port=" + strconv.Itoa(s.port),

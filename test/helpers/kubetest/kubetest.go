@@ -93,7 +93,7 @@ func (cp *ControlPlane) startOnLoopback(ctx context.Context, dir string) error {
 	}
 	cp.freePort = release
 	cp.site.ip, cp.site.port, cp.site.services = "127.0.0.1", port, "10.43.0.0/16"
-	return cp.start(ctx)
+	return cp.start(ctx, 1)
 }
 
 // prepare makes the control plane's folders and what its components hold on to.
@@ -114,10 +114,12 @@ func (cp *ControlPlane) prepare(dir string) (err error) {
 	return err
 }
 
-// start starts the components, at cp.site, one when that before it is ready.
-func (cp *ControlPlane) start(ctx context.Context) error {
-	if err := cp.run(etcdArgs()); err != nil {
-		return err
+// start starts the components at cp.site, each after the previous one is ready.
+func (cp *ControlPlane) start(ctx context.Context, etcdMembers int) error {
+	for member := range etcdMembers {
+		if err := cp.run(etcdArgs(member, etcdMembers)); err != nil {
+			return err
+		}
 	}
 	if err := cp.makeCredentials(); err != nil {
 		return err
@@ -130,6 +132,11 @@ func (cp *ControlPlane) start(ctx context.Context) error {
 	if err := cp.until(ctx, listening); err != nil {
 		return fmt.Errorf("waiting for etcd: %w", err)
 	}
+	return cp.startKubernetes(ctx)
+}
+
+// startKubernetes starts the components that depend on etcd.
+func (cp *ControlPlane) startKubernetes(ctx context.Context) error {
 	if err := cp.run(cp.site.apiServerArgs()); err != nil {
 		return err
 	}

@@ -150,7 +150,7 @@ func TestControlPlane(t *testing.T) {
 func TestStartShowsWhyAComponentEnded(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "etcd"), nil, 0o600); err != nil { // where etcd wants a folder
+	if err := os.WriteFile(filepath.Join(dir, "etcd0"), nil, 0o600); err != nil { // where etcd wants a folder
 		t.Fatal(err)
 	}
 	_, err := Start(t.Context(), dir)

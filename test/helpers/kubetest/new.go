@@ -42,8 +42,19 @@ func SkipIfShort(t testing.TB) {
 // plane. When the test failed, what [Cluster.Diagnose] finds goes to its log.
 func NewCluster(t testing.TB, nodes int) *Cluster {
 	t.Helper()
+	return newCluster(t, nodes, 1)
+}
+
+// NewHACluster is [NewCluster] with one etcd member for each node, like a cluster of K3s servers.
+func NewHACluster(t testing.TB, nodes int) *Cluster {
+	t.Helper()
+	return newCluster(t, nodes, nodes)
+}
+
+func newCluster(t testing.TB, nodes, etcdMembers int) *Cluster {
+	t.Helper()
 	began := time.Now()
-	c, err := StartCluster(t.Context(), t.TempDir(), nodes)
+	c, err := startCluster(t.Context(), t.TempDir(), nodes, etcdMembers)
 	if err != nil {
 		t.Fatal(err)
 	}

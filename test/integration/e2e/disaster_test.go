@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/test/helpers/kubetest"
 	"github.com/strongroom/strongroom/test/helpers/markdown"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
@@ -43,7 +44,7 @@ func testDisaster(t *testing.T, old *pods) {
 	}
 
 	p := &pods{version: old.version, images: old.images, shares: old.shares}
-	p.startCluster(t)
+	p.useCluster(t, kubetest.NewCluster(t, 3))
 	p.importImages(t)
 	p.connectBucket(t, s3)
 	backupGuide(t, p, s3, restorePath).follow(t, "Restore on Kubernetes", []expectation{

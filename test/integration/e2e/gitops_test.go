@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/strongroom/strongroom/test/helpers/kubetest"
 	"github.com/strongroom/strongroom/test/helpers/markdown"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/s3test"
@@ -24,7 +25,7 @@ func TestGitOps(t *testing.T) {
 	if os.Getenv(foreignKubeconfig) != "" {
 		t.Skip("it needs an empty cluster of its own")
 	}
-	p := newEmptyPods(t)
+	p := newEmptyPods(t, kubetest.NewCluster)
 	p.restricted(t, "longhorn-system")
 	blocks, err := markdown.Parse(readFile(t, "../../../examples/gitops/README.md"))
 	if err != nil {

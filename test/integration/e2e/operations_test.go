@@ -387,7 +387,7 @@ func recoveryRunbooks() []runbook {
 			unsealBlock(newCluster, "new-0"),
 			{newCluster, "vault kv get -address=https://new-0.example.com:8200 secret/canary", []string{`^sings +yes$`}, nil},
 		}},
-		{path: "../../../docs/operations/lost-quorum.md", before: loseTwoNodes, blocks: []seen{
+		{path: lostQuorumPath, before: loseTwoNodes, blocks: []seen{
 			{"1. Stop all nodes", "ssh vault-0 sudo systemctl stop strongroom", []string{nothing}, nil},
 			{"2. List the survivors in peers.json", "ssh vault-0 sudo tee /var/lib/strongroom/raft/peers.json <<'END'", []string{`"id": "vault-0"`}, nil},
 			{"3. Start and unseal the survivors", "ssh vault-0 sudo systemctl start strongroom", []string{unsealedByThreeKeys}, nil},

@@ -55,7 +55,7 @@ type pods struct {
 }
 
 func newPods(t *testing.T) *pods {
-	p := newEmptyPods(t)
+	p := newEmptyPods(t, kubetest.NewCluster)
 	for _, name := range namespaces {
 		p.restricted(t, name)
 	}
@@ -63,7 +63,7 @@ func newPods(t *testing.T) *pods {
 }
 
 // newEmptyPods returns a cluster whose nodes have the images, without the guide's namespaces.
-func newEmptyPods(t *testing.T) *pods {
+func newEmptyPods(t *testing.T, newCluster func(testing.TB, int) *kubetest.Cluster) *pods {
 	p := &pods{version: chartVersion(t)}
 	if path := os.Getenv(foreignKubeconfig); path != "" {
 		var err error
@@ -76,15 +76,15 @@ func newEmptyPods(t *testing.T) *pods {
 	} else {
 		images := make(chan string, 1)
 		go func() { images <- buildImages(t, p.version) }()
-		p.startCluster(t)
+		p.useCluster(t, newCluster(t, 3))
 		p.images = <-images
 		p.importImages(t)
 	}
 	return p
 }
 
-func (p *pods) startCluster(t *testing.T) {
-	p.cluster = kubetest.NewCluster(t, 3)
+func (p *pods) useCluster(t *testing.T, cluster *kubetest.Cluster) {
+	p.cluster = cluster
 	p.access = p.cluster.Access()
 	p.kube = newKube(t, p.kubectlCommand)
 }
