@@ -238,8 +238,8 @@ func (c *Cluster) Import(ctx context.Context, archive string) error {
 	return errors.Join(errs...)
 }
 
-func (c *Cluster) importTo(ctx context.Context, n *node, archive string) error {
-	err := c.await(ctx, []*process{n.process}, func(context.Context) error {
+func (cp *ControlPlane) importTo(ctx context.Context, n *node, archive string) error {
+	err := cp.await(ctx, []*process{n.process}, func(context.Context) error {
 		_, err := os.Stat(n.socket())
 		return err
 	})

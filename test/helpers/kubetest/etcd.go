@@ -29,18 +29,21 @@ func etcdArgs(member, members int) []string {
 	return args
 }
 
-// LoseEtcdQuorum kills all etcd members but the first. It is for a cluster from [NewHACluster].
-func (c *Cluster) LoseEtcdQuorum() {
+// HACluster is a cluster with one etcd member for each node, like a cluster of K3s servers.
+type HACluster struct{ *Cluster }
+
+// LoseEtcdQuorum kills all etcd members but the first.
+func (c HACluster) LoseEtcdQuorum() {
 	c.stopWhere(func(p *process) bool { return p.name == "etcd" && !slices.Contains(p.cmd.Args, "--name=etcd0") })
 }
 
 // StopControlPlane kills etcd and Kubernetes' control plane components. Nodes and their pods keep running.
-func (c *Cluster) StopControlPlane() {
+func (c HACluster) StopControlPlane() {
 	c.stopWhere(func(p *process) bool { return p.name == "etcd" || strings.HasPrefix(p.name, "kube-") })
 }
 
-// ResetEtcd starts the first etcd member as a cluster of one, with its data. Call it after [Cluster.StopControlPlane].
-func (c *Cluster) ResetEtcd() error {
+// ResetEtcd starts the first etcd member as a cluster of one, with its data. Call it after [HACluster.StopControlPlane].
+func (c HACluster) ResetEtcd() error {
 	for _, socket := range []string{"client:0", "peer:0"} { // the killed member left them behind
 		if err := os.Remove(filepath.Join(c.dir, socket)); err != nil {
 			return err
@@ -49,14 +52,14 @@ func (c *Cluster) ResetEtcd() error {
 	return c.run(append(etcdArgs(0, 1), "--force-new-cluster"))
 }
 
-// StartControlPlane starts the remaining components after [Cluster.ResetEtcd], and waits until the API server is ready.
-func (c *Cluster) StartControlPlane(ctx context.Context) error {
+// StartControlPlane starts the remaining components after [HACluster.ResetEtcd], and waits until the API server is ready.
+func (c HACluster) StartControlPlane(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, clusterStartLimit, fmt.Errorf("not ready within %v", clusterStartLimit))
 	defer cancel()
 	return c.startKubernetes(ctx)
 }
 
-func (c *Cluster) stopWhere(matches func(*process) bool) {
+func (c HACluster) stopWhere(matches func(*process) bool) {
 	for _, p := range c.running {
 		if matches(p) {
 			p.stop()

@@ -45,10 +45,10 @@ func NewCluster(t testing.TB, nodes int) *Cluster {
 	return newCluster(t, nodes, 1)
 }
 
-// NewHACluster is [NewCluster] with one etcd member for each node, like a cluster of K3s servers.
-func NewHACluster(t testing.TB, nodes int) *Cluster {
+// NewHACluster is [NewCluster] for a test that fails etcd.
+func NewHACluster(t testing.TB, nodes int) HACluster {
 	t.Helper()
-	return newCluster(t, nodes, nodes)
+	return HACluster{newCluster(t, nodes, nodes)}
 }
 
 func newCluster(t testing.TB, nodes, etcdMembers int) *Cluster {

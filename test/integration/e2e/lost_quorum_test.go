@@ -23,7 +23,11 @@ func TestLostQuorum(t *testing.T) {
 	if os.Getenv(foreignKubeconfig) != "" {
 		t.Skip("it destroys nodes")
 	}
-	p := newEmptyPods(t, kubetest.NewHACluster)
+	var cluster kubetest.HACluster
+	p := newEmptyPods(t, func(t testing.TB, nodes int) *kubetest.Cluster {
+		cluster = kubetest.NewHACluster(t, nodes)
+		return cluster.Cluster
+	})
 	g := newGuide(t, p, lostQuorumPath, nil)
 	p.restricted(t, "vault")
 	p.helm(t, "install", "vault", "./charts/vault", "-n", "vault", "--set", "server.ha.enabled=true,server.ha.raft.enabled=true")
@@ -34,8 +38,8 @@ func TestLostQuorum(t *testing.T) {
 	p.vault(t, "vault-0", "kv", "put", "secret/before", "value=before")
 	p.vault(t, "vault-0", "operator", "step-down") // so that the leader is among the lost servers
 
-	loseTwoMachines(t, g)
-	resetK3s(t, p.cluster)
+	loseTwoMachines(t, g, cluster)
+	resetK3s(t, cluster)
 	g.follow(t, "Recover the servers", []expectation{
 		{prints: []string{`^pod "vault-0" deleted`}, before: awaitExec},
 		{prints: []string{unsealedByThreeKeys}, before: func(t *testing.T, _ *guide) { p.awaitSealed(t, "vault-0") }},
@@ -73,10 +77,10 @@ func TestLostQuorum(t *testing.T) {
 }
 
 // loseTwoMachines cuts the power of the nodes of vault-1 and vault-2, and kills two etcd members.
-func loseTwoMachines(t *testing.T, g *guide) {
+func loseTwoMachines(t *testing.T, g *guide, cluster kubetest.HACluster) {
 	p := g.pods
 	servers := p.servers(t, "vault")
-	p.cluster.LoseEtcdQuorum()
+	cluster.LoseEtcdQuorum()
 	for i, name := range []string{"vault-1", "vault-2"} {
 		node := servers[name].Spec.NodeName
 		g.fill = append(g.fill, [2]string{fmt.Sprintf("<LOST_NODE_%d>", i+1), node})
@@ -90,7 +94,7 @@ func loseTwoMachines(t *testing.T, g *guide) {
 }
 
 // resetK3s runs the equivalent of each K3s command on the page. Neither Debian nor conda-forge packages K3s.
-func resetK3s(t *testing.T, cluster *kubetest.Cluster) {
+func resetK3s(t *testing.T, cluster kubetest.HACluster) {
 	equivalents := map[string]func() error{
 		"sudo systemctl stop k3s":         func() error { cluster.StopControlPlane(); return nil },
 		"sudo k3s server --cluster-reset": cluster.ResetEtcd,
