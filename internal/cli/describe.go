@@ -99,7 +99,7 @@ var (
 	// libraryRule reads the policy of the client library, which exports neither the path nor the method.
 	libraryRule = regexp.MustCompile(`(?s)^path "(.*)" \{\n  capabilities = \["(.*)"\]\n\}$`)
 	// sudoPaths need sudo on this server and are missing from the client library's list.
-	sudoPaths = regexp.MustCompile(`^sys/(access/(who|explain|review|dry-run/.+)|pprof(/.+)?|internal/audit/search|storage/export|storage/raft/(snapshot(-force|-import|-auto/resume/.+)?|cluster-ca/rotate)|rotate/.+|rekey.*|seals/(apply|update)|generate-root.*)$`)
+	sudoPaths = regexp.MustCompile(`^sys/(access/(who|explain|review|dry-run/.+)|pprof(/.+)?|internal/audit/search|storage/export|storage/raft/(snapshot(-force|-import|-auto/(resume|run)/.+)?|cluster-ca/rotate)|rotate/.+|rekey.*|seals/(apply|update)|generate-root.*)$`)
 	// pkiSudoPaths need sudo on a PKI engine. The client library knows them only for an engine at pki/.
 	pkiSudoPaths = regexp.MustCompile(`/(root|root/sign-self-issued)$`)
 )

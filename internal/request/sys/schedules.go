@@ -2,11 +2,13 @@ package sys
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/internal/request/call"
+	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
@@ -24,6 +26,7 @@ func (s scheduleRoutes) routes() []engine.Route {
 			Read:    call.Handle(readPlan), Write: call.Handle(s.writePlan), Delete: call.Handle(deletePlan)},
 		{Path: auto + "status/{name}", Help: "Read the status of a snapshot schedule.", Fields: name, Answers: engine.Answers{engine.Read: snapshotPlanStatus{}}, Read: s.status},
 		{Path: auto + "snapshots/{name}", Help: "List the snapshots in a schedule's storage, newest first.", Fields: name, Answers: engine.Answers{engine.Read: storedSnapshots{}}, Read: call.Handle(s.snapshots)},
+		{Path: auto + "run/{name}", Help: "Take a schedule's snapshot now, and wait until it is stored and verified.", Sudo: true, External: true, Fields: name, Answers: engine.Answers{engine.Update: takenSnapshot{}}, Write: s.run},
 		{Path: auto + "resume/{name}", Help: "Resume a paused schedule. A schedule pauses if this cluster is a restored copy and the original cluster still writes to the bucket.", Sudo: true, Fields: name, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(resumePlan)},
 		{Path: auto + "summary", Help: "Check whether there is a recent off-site backup.", Answers: engine.Answers{engine.Read: backupSummary{}}, Read: s.summary},
 	}
@@ -54,6 +57,10 @@ type storedSnapshot struct {
 	ClusterID string    `json:"cluster_id"`
 	WriterID  string    `json:"writer_id" help:"Identifies the cluster that wrote the snapshot. Unlike cluster_id, this ID changes whenever the cluster is restored. Empty for a snapshot in a local directory."`
 	Own       bool      `json:"own" help:"Whether this schedule's retention rules may delete the snapshot."`
+}
+
+type takenSnapshot struct {
+	URL string `json:"url" help:"URL of the snapshot. It contains every write that was acknowledged before the request."`
 }
 
 type backupSummary struct {
@@ -95,6 +102,26 @@ func resumePlan(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 		err = engine.Errorf(engine.NotFound, "there is no snapshot schedule %q", req.Data.String("name"))
 	}
 	return nil, err
+}
+
+func (s scheduleRoutes) run(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	name := req.Data.String("name")
+	st, err := s.scheduler.SnapshotNow(ctx, name)
+	switch {
+	case errors.Is(err, schedule.ErrNoPlan):
+		return nil, engine.Errorf(engine.NotFound, "there is no snapshot schedule %q: sys/storage/raft/snapshot-auto/config lists the existing schedules", name)
+	case errors.Is(err, storage.ErrNotLeader):
+		return nil, err // the next active node can take the snapshot
+	case err != nil && ctx.Err() != nil:
+		return nil, engine.Errorf(engine.Upstream, "the request timed out before the snapshot was stored: read sys/storage/raft/snapshot-auto/status/%s for its outcome", name)
+	case err != nil:
+		return nil, engine.Errorf(engine.Upstream, "the snapshot failed: %v", err)
+	}
+	resp := &engine.Response{Data: takenSnapshot{URL: st.LastURL}}
+	if st.LastError != "" {
+		resp.Warnings = []string{st.LastError}
+	}
+	return resp, nil
 }
 
 func (s scheduleRoutes) status(ctx context.Context, req *engine.Request) (*engine.Response, error) {

@@ -38,17 +38,20 @@ type Config struct {
 type Scheduler struct {
 	config  Config
 	workers atomic.Pointer[map[string]*worker] // by name; Run replaces the map and never changes it
+	wake    chan struct{}                      // makes Run read the plans now
+	stopped chan struct{}                      // closed when Run returns
 }
 
 // New returns a Scheduler that does nothing until Run.
 func New(c Config) *Scheduler {
-	s := &Scheduler{config: c}
+	s := &Scheduler{config: c, wake: make(chan struct{}, 1), stopped: make(chan struct{})}
 	s.workers.Store(&map[string]*worker{})
 	return s
 }
 
 // Run takes snapshots until ctx is done. Each plan has its own goroutine, so a bucket that hangs delays no other plan.
 func (s *Scheduler) Run(ctx context.Context) {
+	defer close(s.stopped)
 	if s.config.Watch != nil {
 		defer s.config.Watch(&storage.Watcher{Wants: matters, Applied: s.recordChange})()
 	}
@@ -59,6 +62,7 @@ func (s *Scheduler) Run(ctx context.Context) {
 				<-w.done
 			}
 			return
+		case <-s.wake:
 		case <-beat.Next(time.Second):
 		}
 		if err := s.reconcile(ctx); err != nil && ctx.Err() == nil {
@@ -107,7 +111,7 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 	if err := ensureAnchor(ctx, s.config.Store); err != nil {
 		return err
 	}
-	w := &worker{Config: s.config, name: name, plan: plan, version: version, done: make(chan struct{})}
+	w := &worker{Config: s.config, name: name, plan: plan, version: version, requests: make(chan snapshotRequest), done: make(chan struct{})}
 	// The previous active node may have committed a change and died before it recorded that. So assume that it did.
 	changed := time.Now()
 	if !st.Changed.IsZero() {

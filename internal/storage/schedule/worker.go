@@ -12,12 +12,13 @@ import (
 // worker takes the snapshots of one version of one plan. While that version is stored, only it and Resume write the plan's status.
 type worker struct {
 	Config
-	name    string
-	plan    Plan
-	version uint64
-	backlog backlog
-	cancel  context.CancelFunc
-	done    chan struct{}
+	name     string
+	plan     Plan
+	version  uint64
+	backlog  backlog
+	requests chan snapshotRequest
+	cancel   context.CancelFunc
+	done     chan struct{}
 }
 
 // attempt stores one snapshot in a directory or a bucket.
@@ -51,6 +52,8 @@ func (w *worker) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
+		case r := <-w.requests:
+			w.serve(ctx, r)
 		case <-beat.Next(time.Second):
 		}
 	}

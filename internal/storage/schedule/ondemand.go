@@ -1,0 +1,136 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// ErrNoPlan means that there is no plan of the given name.
+var ErrNoPlan = errors.New("the schedule does not exist")
+
+// snapshotRequest asks a worker for a snapshot that starts after the request.
+type snapshotRequest struct {
+	reply chan snapshotResult // buffered, because the caller may have given up
+}
+
+type snapshotResult struct {
+	status Status
+	err    error
+}
+
+// SnapshotNow takes a snapshot of the plan called name, and returns the status after it. The snapshot has every write that
+// was acknowledged before the call. It continues if ctx is canceled. If the Scheduler stops, the error is storage.ErrNotLeader.
+func (s *Scheduler) SnapshotNow(ctx context.Context, name string) (Status, error) {
+	for {
+		w, err := s.awaitWorker(ctx, name)
+		if err != nil {
+			return Status{}, err
+		}
+		if st, err := w.submit(ctx, snapshotRequest{}); !errors.Is(err, errWorkerStopped) {
+			return st, err
+		}
+	}
+}
+
+// errWorkerStopped means that the plan was changed or deleted, or that the Scheduler is stopping.
+var errWorkerStopped = errors.New("the snapshot was interrupted")
+
+// awaitWorker returns the running worker of the stored version of a plan.
+func (s *Scheduler) awaitWorker(ctx context.Context, name string) (*worker, error) {
+	for {
+		version, err := planVersion(ctx, storage.Begin(s.config.Store), name)
+		switch {
+		case err != nil:
+			return nil, err
+		case version == 0:
+			return nil, ErrNoPlan
+		}
+		if w := (*s.workers.Load())[name]; w != nil && w.version == version && !w.exited() {
+			return w, nil
+		}
+		select {
+		case s.wake <- struct{}{}:
+		default:
+		}
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-s.stopped:
+			return nil, storage.ErrNotLeader
+		case <-time.After(20 * time.Millisecond):
+		}
+	}
+}
+
+func (w *worker) exited() bool {
+	select {
+	case <-w.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// submit passes r to the worker's goroutine, and waits for the result.
+func (w *worker) submit(ctx context.Context, r snapshotRequest) (Status, error) {
+	r.reply = make(chan snapshotResult, 1)
+	for requests := w.requests; ; requests = nil {
+		select {
+		case requests <- r:
+		case result := <-r.reply:
+			return result.status, result.err
+		case <-w.done:
+			return Status{}, errWorkerStopped
+		case <-ctx.Done():
+			return Status{}, ctx.Err()
+		}
+	}
+}
+
+// serve takes one snapshot for first and for all requests that are queued behind it.
+func (w *worker) serve(ctx context.Context, first snapshotRequest) {
+	batch := []snapshotRequest{first}
+	for queued := true; queued; {
+		select {
+		case r := <-w.requests:
+			batch = append(batch, r)
+		default:
+			queued = false
+		}
+	}
+	var result snapshotResult
+	result.status, result.err = w.snapshotNow(ctx)
+	if ctx.Err() != nil || errors.Is(result.err, errPlanChanged) {
+		result.err = errWorkerStopped
+	}
+	for _, r := range batch {
+		r.reply <- result
+	}
+}
+
+// snapshotNow ignores the backoff and the budget, but not a pause. It succeeds only if the status records the snapshot.
+func (w *worker) snapshotNow(ctx context.Context) (Status, error) {
+	st, err := w.plan.loadStatus(ctx, storage.Begin(w.Store), w.name)
+	if err != nil {
+		return st, err
+	}
+	start := time.Now()
+	if paused := w.plan.next(st, time.Time{}, start).IsZero(); paused {
+		return st, errors.New(st.LastError)
+	}
+	if err := w.snapshot(ctx, st.Bucket, start); err != nil {
+		return st, err
+	}
+	switch st, err = w.plan.loadStatus(ctx, storage.Begin(w.Store), w.name); {
+	case err != nil:
+		return st, err
+	case st.Start.Equal(start) && st.ConsecutiveErrors > 0:
+		return st, errors.New(st.LastError)
+	case !st.LastStart.Equal(start):
+		return st, errPlanChanged
+	}
+	return st, nil
+}
