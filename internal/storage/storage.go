@@ -103,6 +103,8 @@ type Batch struct {
 	Applied func(version uint64)
 	// Routine marks a batch that is not worth a backup of its own, such as a login's. It is not stored.
 	Routine bool
+	// Essential marks a batch that is worth a backup whichever keys it writes, such as a revocation. It is not stored.
+	Essential bool
 }
 
 // Watcher is told about the writes to a Store.

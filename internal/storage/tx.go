@@ -180,7 +180,7 @@ func (tx *Tx) OnApplied(f func(version uint64)) {
 // MarkRoutine sets Batch.Routine, unless MarkEssential is called too.
 func (tx *Tx) MarkRoutine() { tx.routine = true }
 
-// MarkEssential overrides MarkRoutine, for a lasting change that is part of a login.
+// MarkEssential sets Batch.Essential, and overrides MarkRoutine.
 func (tx *Tx) MarkEssential() { tx.essential = true }
 
 // Size is how many bytes Commit would write, keys included.
@@ -197,7 +197,7 @@ func (tx *Tx) Commit(ctx context.Context) error {
 	if !tx.Dirty() {
 		return tx.validate(ctx)
 	}
-	b := Batch{Checks: tx.reads, Writes: make([]Write, 0, len(tx.writes)), Applied: tx.applied, Routine: tx.routine && !tx.essential}
+	b := Batch{Checks: tx.reads, Writes: make([]Write, 0, len(tx.writes)), Applied: tx.applied, Routine: tx.routine && !tx.essential, Essential: tx.essential}
 	for _, w := range tx.writes {
 		b.Writes = append(b.Writes, w)
 	}

@@ -36,6 +36,12 @@ type Lease struct {
 	ExpiresEarly int64 `json:"expires_early,omitempty"`
 }
 
+// Revocation has the options of a synchronous revocation.
+type Revocation struct {
+	Force     bool // remove a lease even if its engine fails to revoke it
+	Essential bool // see storage.Batch.Essential
+}
+
 // IssuedAt is the exact time at which the lease was issued.
 func (l *Lease) IssuedAt() time.Time { return time.Unix(l.Issued, -l.IssuedEarly) }
 

@@ -66,7 +66,7 @@ func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, er
 		}
 		// Nobody can ask for revoke-force there any more.
 		d.logger.Warn("while deleting a namespace, dropped a lease that could not be revoked; the lease's credentials may still work", "lease_id", stuck, "namespace_id", id)
-		if _, err := d.leases.end(ctx, id, stuck, 0, true); err != nil {
+		if _, err := d.leases.end(ctx, id, stuck, 0, lease.Revocation{Force: true}); err != nil {
 			return false, err
 		}
 	}

@@ -123,7 +123,7 @@ func (r *LeaseRevoker) workOff(ctx context.Context, ns, uuid string) {
 			return
 		}
 		err = each(items, func(it lease.Item) error {
-			rec, err := r.end(ctx, ns, it.ID, it.At, false)
+			rec, err := r.end(ctx, ns, it.ID, it.At, lease.Revocation{})
 			if err == nil && rec == nil {
 				err = r.forget(ctx, ns, it)
 			}
@@ -182,8 +182,8 @@ func (r *LeaseRevoker) forget(ctx context.Context, ns string, it lease.Item) err
 
 // end ends the lease id and returns its record. The record is nil if there is no such
 // lease, or if it is not due at the time due (0: at any time). If the engine fails, end
-// notes the error and returns it; with force it deletes the lease all the same.
-func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, force bool) (*lease.Lease, error) {
+// notes the error and returns it; with how.Force it deletes the lease anyway.
+func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
 	book := lease.Open(ns)
 	r.await(ctx, id)
 	var memo engine.Memo
@@ -203,11 +203,14 @@ func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, force 
 				return nil, err
 			}
 		}
-		if cause != nil && !force {
+		if cause != nil && !how.Force {
 			err = book.Failed(tx, rec, cause)
 		} else {
 			book.Remove(tx, rec)
 			freeQuota(r.quotas, tx, rec)
+			if how.Essential {
+				tx.MarkEssential()
+			}
 		}
 		if err == nil {
 			err = tx.Commit(ctx)
@@ -215,7 +218,7 @@ func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, force 
 		if errors.Is(err, storage.ErrConflict) {
 			continue // the engine's Revoke can be repeated
 		}
-		if err == nil && cause != nil && !force {
+		if err == nil && cause != nil && !how.Force {
 			err = fmt.Errorf("failed to revoke %q: %w", id, cause)
 			if engine.KindOf(cause) == engine.Internal { // only the engine's failure is upstream, not that of our storage
 				err = &engine.Error{Kind: engine.Upstream, Text: err.Error()}

@@ -10,21 +10,21 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// End ends the lease or token with that id, or all below id, before it returns. It
-// returns one of the errors that occurred; force deletes leases despite errors.
-func (r *LeaseRevoker) End(ctx context.Context, ns, id string, force bool) error {
+// End revokes the lease or token with that id, or all below id, before it returns. It
+// returns one of the errors that occurred.
+func (r *LeaseRevoker) End(ctx context.Context, ns, id string, how lease.Revocation) error {
 	book := lease.Open(ns)
 	rec, tok, err := book.Get(ctx, storage.Begin(r.store), id)
 	if err != nil {
 		return err
 	}
 	if rec != nil || tok != "" {
-		return r.endOne(ctx, ns, id, force)
+		return r.endOne(ctx, ns, id, how)
 	}
 	var batch []string
 	var failed error
 	flush := func() {
-		if err := each(batch, func(id string) error { return r.endOne(ctx, ns, id, force) }); err != nil {
+		if err := each(batch, func(id string) error { return r.endOne(ctx, ns, id, how) }); err != nil {
 			failed = err
 		}
 		batch = batch[:0]
@@ -44,7 +44,7 @@ func (r *LeaseRevoker) End(ctx context.Context, ns, id string, force bool) error
 	return failed
 }
 
-func (r *LeaseRevoker) endOne(ctx context.Context, ns, id string, force bool) error {
+func (r *LeaseRevoker) endOne(ctx context.Context, ns, id string, how lease.Revocation) error {
 	tok := ""
 	err := retry(ctx, func() error {
 		tx := storage.Begin(r.store)
@@ -55,12 +55,15 @@ func (r *LeaseRevoker) endOne(ctx context.Context, ns, id string, force bool) er
 		if _, err := r.tokens.At(ns).End(ctx, tx, pathOf(id), tok, ""); err != nil {
 			return err
 		}
+		if how.Essential {
+			tx.MarkEssential()
+		}
 		return tx.Commit(ctx)
 	})
 	if err != nil || tok != "" {
 		return err
 	}
-	_, err = r.end(ctx, ns, id, 0, force)
+	_, err = r.end(ctx, ns, id, 0, how)
 	return err
 }
 

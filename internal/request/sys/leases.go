@@ -22,9 +22,8 @@ import (
 type Leases interface {
 	// Renew gives l, of the namespace in, the life asked for in tx, as far as may be.
 	Renew(ctx context.Context, tx *storage.Tx, in *call.Place, l *lease.Lease, increment time.Duration, memo *engine.Memo) (warnings []string, err error)
-	// End ends the lease or token called id, or all below id, before it returns;
-	// force forgets what cannot be ended.
-	End(ctx context.Context, ns, id string, force bool) error
+	// End revokes the lease or token called id, or all below id, before it returns.
+	End(ctx context.Context, ns, id string, how lease.Revocation) error
 	// EndLater has them end once tx is committed.
 	EndLater(ctx context.Context, tx *storage.Tx, ns, id string) error
 }
@@ -198,11 +197,26 @@ func (r leaseRoutes) revokeLease(ctx context.Context, c *call.Call, req *engine.
 	if err != nil || l == nil && tok == "" {
 		return nil, err
 	}
+	essential := l == nil || !returnsOwnLease(c.Token, l)
 	if req.Data.Bool("sync") {
-		return nil, r.leases.End(ctx, p.Here.ID, id, false)
+		return nil, r.leases.End(ctx, p.Here.ID, id, lease.Revocation{Essential: essential})
+	}
+	if essential {
+		c.Tx.MarkEssential()
 	}
 	c.Settled = ended(c, p.Here.ID, id)
 	return nil, r.leases.EndLater(ctx, c.Tx, p.Here.ID, id)
+}
+
+// returnsOwnLease reports whether an ordinary client revokes a lease that was issued to it. Agents do that at every
+// exit, so it is not worth a backup.
+func returnsOwnLease(caller *token.Token, l *lease.Lease) bool {
+	self := caller.ID
+	if caller.Type == token.Batch { // its leases belong to its parent, if it has one
+		self, _ = lease.Split(caller.Parent)
+	}
+	owner, _ := lease.Split(l.Owner)
+	return owner == self && !caller.Root()
 }
 
 // ended says whether the lease or token called id has ended, and all below id.
@@ -224,14 +238,15 @@ func ended(c *call.Call, ns, id string) func(context.Context) (bool, error) {
 func (r leaseRoutes) revokePrefix(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	prefix := req.Data.String("prefix")
 	if req.Data.Bool("sync") {
-		return nil, r.leases.End(ctx, c.Namespace, prefix, false)
+		return nil, r.leases.End(ctx, c.Namespace, prefix, lease.Revocation{Essential: true})
 	}
+	c.Tx.MarkEssential()
 	c.Settled = ended(c, c.Namespace, prefix)
 	return nil, r.leases.EndLater(ctx, c.Tx, c.Namespace, prefix)
 }
 
 func (r leaseRoutes) revokeForce(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	return nil, r.leases.End(ctx, c.Namespace, req.Data.String("prefix"), true)
+	return nil, r.leases.End(ctx, c.Namespace, req.Data.String("prefix"), lease.Revocation{Force: true, Essential: true})
 }
 
 // irrevocable calls do with each lease that could not be revoked, and its namespace, until do returns false.

@@ -227,9 +227,22 @@ func revoke(find Finder) call.Handler {
 		if t.Type == token.Batch {
 			return nil, engine.Invalidf("batch tokens cannot be revoked: they are valid until they expire or their parent is revoked")
 		}
+		if t.ID != c.Token.ID || !isRoutineLogout(t, time.Now()) {
+			c.Tx.MarkEssential() // a restore must not revive the token
+		}
 		p.Tokens.Revoke(c.Tx, t)
 		return nil, nil
 	}
+}
+
+// isRoutineLogout reports whether t's revocation of itself is not worth a backup. That is so if t expires within a day,
+// or comes from a recent login: many clients log in for each job, and get the default TTL of 32 days.
+func isRoutineLogout(t *token.Token, now time.Time) bool {
+	if t.Root() || t.Expires == 0 {
+		return false
+	}
+	recentLogin := !strings.HasPrefix(t.Path, "auth/token/") && now.Sub(t.CreatedAt()) < time.Hour
+	return recentLogin || t.Left(now) <= 24*time.Hour
 }
 
 // RefuseLocked returns an error if the namespace id is below the request's, and locked. Requests do not find its tokens
@@ -251,6 +264,7 @@ func revokeOrphan(ctx context.Context, c *call.Call, req *engine.Request) (*engi
 	if t.Type == token.Batch {
 		return nil, engine.Invalidf("batch tokens cannot be revoked: they are valid until they expire or their parent is revoked")
 	}
+	c.Tx.MarkEssential()
 	return nil, p.Tokens.RevokeOrphan(ctx, c.Tx, t)
 }
 

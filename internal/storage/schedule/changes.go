@@ -10,9 +10,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// matters reports whether a batch is worth a snapshot. Every key does, unless it is known to be routine.
+// matters reports whether a batch is worth a snapshot. Every key is, unless it is known to be routine and the batch is not essential.
 func matters(b storage.Batch) bool {
-	return !b.Routine && slices.ContainsFunc(b.Writes, func(w storage.Write) bool { return !isRoutine(w.Key) })
+	return b.Essential || !b.Routine && slices.ContainsFunc(b.Writes, func(w storage.Write) bool { return !isRoutine(w.Key) })
 }
 
 // isRoutine reports whether key belongs to tokens, leases, logins in progress, counters or the cluster's own bookkeeping.
