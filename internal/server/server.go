@@ -226,8 +226,8 @@ func (s *running) reloaded(changed bool, err error) {
 	}
 }
 
-// The timeouts of a shutdown. Together they fit into the 25 seconds that the chart leaves after preStop.
-// A hung plugin adds 10 seconds, which still fits unless leaveLimit is needed too.
+// The timeouts of a shutdown. The chart leaves 25 seconds after preStop. A hung bucket, a hung plugin and leaveLimit take
+// 10 seconds each. Any one of them fits, together with all other timeouts.
 const (
 	drainLimit    = 5 * time.Second  // for requests that are under way
 	farewellLimit = 3 * time.Second  // for the API server to take the last labels
@@ -235,14 +235,24 @@ const (
 	leaveLimit    = 10 * time.Second // for the cluster to let this node go
 )
 
-// close hands leadership over while this server still answers, so that whoever asks meanwhile waits for the next leader and is served; then it
-// lets running requests end, leaves the cluster if the pod was scaled away, and stops the node.
+// close transfers leadership while this server still serves, so that a client waits for the next leader instead of failing.
+// It then leaves the cluster if the pod was scaled away, and stops the node.
 func (s *running) close() {
 	leaving := s.leaving()
+	node.Drain(s.node, s.stopServing)
 	if leaving {
-		s.node.Membership.Departure.Prepare()
+		s.leave()
 	}
-	s.node.HandOver()
+	if err := s.node.Close(); err != nil {
+		s.logger.Error("cannot stop the node cleanly", "error", err)
+	}
+	if err := s.audit.Close(); err != nil {
+		s.logger.Error("cannot close the audit devices", "error", err)
+	}
+}
+
+// stopServing closes the listeners, and waits for the requests in flight.
+func (s *running) stopServing() {
 	var last sync.WaitGroup
 	if s.registration != nil {
 		last.Go(func() {
@@ -264,15 +274,6 @@ func (s *running) close() {
 	}
 	last.Wait()
 	s.done.Wait()
-	if leaving {
-		s.leave()
-	}
-	if err := s.node.Close(); err != nil {
-		s.logger.Error("cannot stop the node cleanly", "error", err)
-	}
-	if err := s.audit.Close(); err != nil {
-		s.logger.Error("cannot close the audit devices", "error", err)
-	}
 }
 
 // leaving says whether this node shall leave its cluster, as its pod was scaled away.

@@ -2,9 +2,11 @@ package active
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/observe/metrics"
+	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
@@ -18,6 +20,15 @@ func newScheduler(c Config) *schedule.Scheduler {
 				c.Metrics.Summary("autosnapshots.save.duration", labels...).Observe(took)
 			}
 		}})
+}
+
+// FlushBackups takes a snapshot for every schedule that lacks changes; see schedule.Scheduler.Flush.
+func (s *Session) FlushBackups(ctx context.Context) error { return s.schedules.Flush(ctx) }
+
+// PendingBackups names the schedules that lack changes.
+func (s *Session) PendingBackups(ctx context.Context) ([]string, error) {
+	names, err := schedule.Names(ctx, storage.Begin(s.store))
+	return slices.DeleteFunc(names, func(name string) bool { return !s.schedules.HasPending(name) }), err
 }
 
 func scheduleLabels(name, storageType string) []metrics.Label {

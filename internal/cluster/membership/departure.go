@@ -50,11 +50,11 @@ type Departure struct {
 	logger  hclog.Logger
 
 	removed atomic.Bool               // from the cluster, as another member has said
-	leaving atomic.Bool               // the cluster, soon
+	leaving atomic.Bool               // this node is about to stop, or to leave the cluster
 	intent  atomic.Pointer[intention] // to leave, of an earlier process; nil: none, or it is known what became of it
 }
 
-// Prepare tells the others that this node is about to leave, so that none of them hands
+// Prepare tells the others that this node is about to stop or leave, so that none of them transfers
 // leadership to it.
 func (d *Departure) Prepare() { d.leaving.Store(true) }
 

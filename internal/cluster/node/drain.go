@@ -12,11 +12,11 @@ var errStopping = engine.Errorf(engine.Unavailable, "the server is stopping, and
 
 // HandOver prepares an active node to stop. It drains the calls to plugins, and then spends at most three seconds on
 // transferring leadership, so that nobody waits for an election. After a transfer, the node is a standby.
-func (n *Node) HandOver() {
+func (n *Node) HandOver() (transferred bool) {
 	kvReads{n}.flush() // while the cluster still has a leader
 	m, s := n.member.Load(), n.session.Load()
 	if m == nil || s == nil {
-		return
+		return false
 	}
 	s.Plugins().Gate.Drain(context.Background())
 	if m.Port != nil {
@@ -24,11 +24,12 @@ func (n *Node) HandOver() {
 		defer cancel()
 		err := m.HandOver(ctx, member.CanServe)
 		if err == nil {
-			return
+			return true
 		}
 		n.logger.Info("stopping without transferring leadership", "reason", err)
 	}
 	s.Plugins().Close(errStopping)
+	return false
 }
 
 // drainer lets calls to plugins finish before a node stops being active.
@@ -42,9 +43,16 @@ func (d drainer) drain(ctx context.Context) (resume func()) {
 }
 
 // Seal implements sys.Node. It goes on if the client disconnects.
+// It does not wait for a backup: a seal responds to an emergency, and the data stays on disk.
 func (d drainer) Seal(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
 	defer d.drain(ctx)()
 	kvReads(d).flush()
+	if s := d.node.Session(); s != nil {
+		if names, err := s.PendingBackups(ctx); err == nil && len(names) > 0 {
+			d.node.logger.Warn("sealing without a backup, so the latest changes may be in no snapshot; keep the data directories until "+
+				"'vault operator raft snapshot backup' succeeds", "schedules", names)
+		}
+	}
 	return d.node.Unsealer.Seal(ctx)
 }

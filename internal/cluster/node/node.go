@@ -276,6 +276,7 @@ func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 		n.Unsealer.Serve(mux)
 		n.Ceremonies.Seals.Serve(mux)
 		mux.Handle("POST "+kvReadsPath, kvReads{n})
+		mux.Handle("POST "+finalBackupPath, finalBackup{n})
 		if n.config.History != nil {
 			mux.Handle("GET "+historyPath, clusterHistory{n})
 		}

@@ -320,6 +320,7 @@ func TestRestoredCopyPauses(t *testing.T) {
 		t.Fatalf("%+v %+v", st, drill.list())
 	}
 	drill.want(200, `"healthy":false`, "GET", autoPath+"summary", drill.root, "")
+	drill.want(502, "paused", "POST", autoPath+"run/r2", drill.root, "")
 	drill.configure(`{"retain":2}`) // as Terraform or a GitOps tool would
 	drill.want(200, `"paused":true`, "GET", autoPath+"status/r2", drill.root, "")
 

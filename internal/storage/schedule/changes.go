@@ -35,6 +35,9 @@ func hasAnyPrefix(s string, prefixes ...string) bool {
 type backlog struct {
 	waiting  atomic.Pointer[time.Time] // the first change since the latest attempt began
 	inFlight atomic.Pointer[time.Time] // the first change that the attempts since the last good snapshot cover
+	// assumed is when the worker started, until its first good snapshot. The previous active node may have committed a
+	// change and died before it recorded that.
+	assumed atomic.Pointer[time.Time]
 }
 
 // add records a change. After the first one it costs one atomic load.
@@ -54,10 +57,22 @@ func (b *backlog) begin() {
 }
 
 // succeed says that the snapshot of the latest begin has counted.
-func (b *backlog) succeed() { b.inFlight.Store(nil) }
+func (b *backlog) succeed() {
+	b.inFlight.Store(nil)
+	b.assumed.Store(nil)
+}
 
 // oldest is zero if good snapshots have every change.
 func (b *backlog) oldest() time.Time {
+	assumed, seen := b.assumed.Load(), b.oldestSeen()
+	if assumed != nil && (seen.IsZero() || assumed.Before(seen)) {
+		return *assumed
+	}
+	return seen
+}
+
+// oldestSeen is like oldest, but ignores the assumed change.
+func (b *backlog) oldestSeen() time.Time {
 	waiting := b.waiting.Load() // read first: begin moves it to inFlight
 	if t := cmp.Or(b.inFlight.Load(), waiting); t != nil {
 		return *t

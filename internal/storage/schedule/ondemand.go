@@ -3,6 +3,7 @@ package schedule
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
@@ -13,7 +14,8 @@ var ErrNoPlan = errors.New("the schedule does not exist")
 
 // snapshotRequest asks a worker for a snapshot that starts after the request.
 type snapshotRequest struct {
-	reply chan snapshotResult // buffered, because the caller may have given up
+	ifPending bool                // no snapshot is needed if the plan has no pending changes by then
+	reply     chan snapshotResult // buffered, because the caller may have given up
 }
 
 type snapshotResult struct {
@@ -102,7 +104,9 @@ func (w *worker) serve(ctx context.Context, first snapshotRequest) {
 		}
 	}
 	var result snapshotResult
-	result.status, result.err = w.snapshotNow(ctx)
+	if w.hasPending() || slices.ContainsFunc(batch, func(r snapshotRequest) bool { return !r.ifPending }) {
+		result.status, result.err = w.snapshotNow(ctx)
+	}
 	if ctx.Err() != nil || errors.Is(result.err, errPlanChanged) {
 		result.err = errWorkerStopped
 	}

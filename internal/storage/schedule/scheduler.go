@@ -38,6 +38,7 @@ type Config struct {
 type Scheduler struct {
 	config  Config
 	workers atomic.Pointer[map[string]*worker] // by name; Run replaces the map and never changes it
+	changed atomic.Bool                        // whether any change was seen, for workers that start later
 	wake    chan struct{}                      // makes Run read the plans now
 	stopped chan struct{}                      // closed when Run returns
 }
@@ -72,6 +73,7 @@ func (s *Scheduler) Run(ctx context.Context) {
 }
 
 func (s *Scheduler) recordChange(uint64) {
+	s.changed.Store(true)
 	for _, w := range *s.workers.Load() {
 		w.backlog.add()
 	}
@@ -112,14 +114,16 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 		return err
 	}
 	w := &worker{Config: s.config, name: name, plan: plan, version: version, requests: make(chan snapshotRequest), done: make(chan struct{})}
-	// The previous active node may have committed a change and died before it recorded that. So assume that it did.
-	changed := time.Now()
+	now := time.Now()
+	w.backlog.assumed.Store(&now)
 	if !st.Changed.IsZero() {
-		changed = earliest(changed, st.Changed)
+		w.backlog.waiting.Store(new(earliest(now, st.Changed)))
 	}
-	w.backlog.waiting.Store(&changed)
 	ctx, w.cancel = context.WithCancel(ctx)
 	s.setWorker(name, w)
+	if s.changed.Load() || st.Start.IsZero() || st.Due { // after setWorker, so that no change is missed
+		w.backlog.add()
+	}
 	go w.run(ctx)
 	return nil
 }

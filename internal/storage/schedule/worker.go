@@ -74,7 +74,7 @@ func (w *worker) tick(ctx context.Context) error {
 	if next := w.plan.next(st, changed, now); !next.IsZero() && !now.Before(next) {
 		return w.snapshot(ctx, st.Bucket, now)
 	}
-	if st.Since.IsZero() || st.Changed.IsZero() && !changed.IsZero() {
+	if st.Since.IsZero() || st.Changed.IsZero() && !w.backlog.oldestSeen().IsZero() {
 		return w.update(ctx, func(*Status) {})
 	}
 	return nil
@@ -151,7 +151,7 @@ func (w *worker) update(ctx context.Context, change func(*Status)) error {
 		if err != nil {
 			return err
 		}
-		if st.Changed = w.backlog.oldest().UTC(); st.Since.IsZero() {
+		if st.Changed = w.backlog.oldestSeen().UTC(); st.Since.IsZero() {
 			st.Since = time.Now().UTC()
 		}
 		change(&st)

@@ -1,0 +1,100 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/wait"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
+)
+
+const (
+	finalBackupPath = "/cluster/v1/final-backup"
+	// finalBackupTimeout bounds how long a bucket can delay a shutdown.
+	finalBackupTimeout = 10 * time.Second
+	// activeNodeTimeout lets a node that has just taken over become active.
+	activeNodeTimeout = 2 * time.Second
+)
+
+var (
+	errNoActiveNode  = errors.New("this node is sealed, or the cluster has no active node")
+	errBackupTimeout = fmt.Errorf("the snapshot was not stored within %v", finalBackupTimeout)
+)
+
+// Drain prepares n for Close. It backs up pending changes, transfers leadership, and calls stopServing, which must wait
+// for the requests in flight.
+//
+// A snapshot needs a quorum, and all nodes may be stopping at once, in any order. So a standby also asks the active
+// node for the backup, and keeps voting until it is done.
+func Drain(n *Node, stopServing func()) {
+	n.Membership.Departure.Prepare()
+	ctx, cancel := context.WithTimeoutCause(context.Background(), finalBackupTimeout, errBackupTimeout)
+	defer cancel()
+	err := finalBackup{n}.run(ctx)
+	s := n.Session()
+	transferred := n.HandOver()
+	stopServing()
+	if s != nil && !transferred { // no successor backs up the writes that arrived meanwhile
+		err = s.FlushBackups(ctx)
+	}
+	if err != nil {
+		n.logger.Warn("could not back up before stopping, so the latest changes may be in no snapshot; keep the data directories until "+
+			"'vault operator raft snapshot backup' succeeds", "error", err)
+	}
+}
+
+// finalBackup has the active node back up pending changes for a node that is stopping.
+type finalBackup struct{ node *Node }
+
+func (b finalBackup) run(ctx context.Context) error {
+	m := b.node.Member()
+	if m == nil || b.node.Membership.Departure.Removed() {
+		return nil
+	}
+	// Storage keys are not encrypted, so this works on a sealed node too.
+	if names, err := schedule.Names(ctx, storage.Begin(m.Store)); err != nil || len(names) == 0 {
+		return err
+	}
+	if m.Barrier.Sealed() && len(m.Others()) == 0 {
+		return errNoActiveNode
+	}
+	for deadline := time.Now().Add(activeNodeTimeout); ; {
+		err := b.attempt(ctx, m)
+		if !errors.Is(err, errNoActiveNode) || time.Now().After(deadline) || !wait.Pause(ctx, 50*time.Millisecond, nil) {
+			return err
+		}
+	}
+}
+
+func (b finalBackup) attempt(ctx context.Context, m *member.Member) error {
+	if s := b.node.Session(); s != nil {
+		return s.FlushBackups(ctx)
+	}
+	leader, ok := m.Leader()
+	if !ok || leader.Self {
+		return errNoActiveNode
+	}
+	err := m.Ask(ctx, finalBackupTimeout, http.MethodPost, leader.ClusterAddr, finalBackupPath, nil, nil)
+	if refused, ok := errors.AsType[*member.StatusError](err); err == nil || ok && refused.Code != http.StatusServiceUnavailable {
+		return err
+	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return fmt.Errorf("%w: %w", errNoActiveNode, err)
+}
+
+// ServeHTTP responds to a stopping standby once the backup has finished.
+func (b finalBackup) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	s := b.node.Session()
+	if s == nil {
+		http.Error(w, storage.ErrNotLeader.Error(), http.StatusServiceUnavailable)
+	} else if err := s.FlushBackups(r.Context()); err != nil {
+		http.Error(w, err.Error(), http.StatusBadGateway)
+	}
+}

@@ -1,0 +1,65 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// Flush takes a snapshot for every plan that has pending changes, and waits until ctx is done. Its error names each plan
+// that still lacks changes. If nothing is pending, it succeeds even after ctx is done or the Scheduler has stopped.
+func (s *Scheduler) Flush(ctx context.Context) error {
+	names, err := Names(context.WithoutCancel(ctx), storage.Begin(s.config.Store))
+	if err != nil {
+		return err
+	}
+	errs := make([]error, len(names))
+	var plans sync.WaitGroup
+	for i, name := range names {
+		plans.Go(func() {
+			if err := s.flushPlan(ctx, name); err != nil && !errors.Is(err, ErrNoPlan) {
+				errs[i] = fmt.Errorf("schedule %q: %w", name, err)
+			}
+		})
+	}
+	plans.Wait()
+	return errors.Join(errs...)
+}
+
+func (s *Scheduler) flushPlan(ctx context.Context, name string) error {
+	for {
+		w, err := s.awaitWorker(ctx, name)
+		if err == nil && w.hasPending() {
+			_, err = w.submit(ctx, snapshotRequest{ifPending: true})
+		} else if err == nil && !w.backlog.oldest().IsZero() {
+			s.config.Logger.Info("skipping a final snapshot, because no change was recorded since the last one and the schedule has no on_change", "name", name)
+		}
+		switch {
+		case errors.Is(err, errWorkerStopped):
+		case err == nil || !s.HasPending(name): // the snapshot may be stored although pruning timed out
+			return nil
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		default:
+			return err
+		}
+	}
+}
+
+// HasPending reports whether Flush would take a snapshot for the plan called name. It is true until the plan has a worker.
+func (s *Scheduler) HasPending(name string) bool {
+	w := (*s.workers.Load())[name]
+	return w == nil || w.hasPending()
+}
+
+// hasPending ignores assumed changes unless the plan has on_change. Such a plan may retain only a few snapshots, and
+// each restart of an idle server would replace one of them with a duplicate.
+func (w *worker) hasPending() bool {
+	if w.plan.OnChange > 0 {
+		return !w.backlog.oldest().IsZero()
+	}
+	return !w.backlog.oldestSeen().IsZero()
+}
