@@ -86,11 +86,10 @@ func loadSnapshot(ctx context.Context, c *call, client *api.Client, selection *s
 
 // loadScheduled has the server load url from a schedule's storage, and waits until it is ready.
 func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, url string) (status *api.Secret, err error) {
-	const auto = "sys/storage/raft/snapshot-auto/"
 	alsoNeeds(c, snapshotLoadPath+"/*", "read")
 	if url == "" {
-		alsoNeeds(c, auto+"snapshot-load/"+schedule, "update")
-		if status, err = client.Logical().ReadWithContext(ctx, auto+"status/"+schedule); err != nil {
+		alsoNeeds(c, snapshotAutoPath+"snapshot-load/"+schedule, "update")
+		if status, err = client.Logical().ReadWithContext(ctx, snapshotAutoPath+"status/"+schedule); err != nil {
 			return nil, err
 		}
 		if status != nil {
@@ -100,7 +99,19 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 			return nil, fmt.Errorf("the schedule %q does not exist or has not taken a snapshot. Check the schedule's name, or select a snapshot with -url", schedule)
 		}
 	}
-	status, err = client.Logical().WriteWithContext(ctx, auto+"snapshot-load/"+schedule, map[string]any{"url": url})
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	// An interrupt must wait for this response, which has the ID to unload.
+	status, err = client.Logical().WriteWithContext(context.WithoutCancel(ctx), snapshotAutoPath+"snapshot-load/"+schedule, map[string]any{"url": url})
+	if err == nil && status != nil {
+		id := fmt.Sprint(status.Data["snapshot_id"])
+		defer func() {
+			if err != nil {
+				unloadSnapshot(ctx, c, client, id)
+			}
+		}()
+	}
 	for err == nil && status != nil && status.Data["status"] == "loading" {
 		time.Sleep(time.Second)
 		status, err = client.Logical().ReadWithContext(ctx, fmt.Sprint(snapshotLoadPath, "/", status.Data["snapshot_id"]))
@@ -114,6 +125,13 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 		return nil, fmt.Errorf("%v", status.Data["error"])
 	}
 	return status, nil
+}
+
+// unloadSnapshot cleans up a snapshot that this command loaded, even after an interrupt.
+func unloadSnapshot(ctx context.Context, c *call, client *api.Client, id string) {
+	if _, err := client.Sys().RaftUnloadSnapshotWithContext(context.WithoutCancel(ctx), id); err != nil {
+		c.complain(ansiYellow, fmt.Sprintf("WARNING! The snapshot may still be loaded: run \"vault operator raft snapshot unload %s\". %v", id, err))
+	}
 }
 
 func snapshotUnloadCommand() *command {

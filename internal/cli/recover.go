@@ -11,14 +11,18 @@ import (
 )
 
 const recoverHelp = `
-Recovers a KV secret, a policy or a role from a snapshot. Load the snapshot first, with
-"{program} operator raft snapshot load". The rest of the live data does not change. The token needs the recover
-capability.
+Recovers a KV secret, a policy or a role from a snapshot. The rest of the live data does not change. The token needs
+the recover capability.
 
-    $ {cmd} -snapshot-id=ID secret/app
-    $ {cmd} -snapshot-id=ID -from=secret/app secret/app-old
+    $ {cmd} -dry-run secret/app
+    $ {cmd} secret/app
+    $ {cmd} -from=secret/app secret/app-old
+    $ {cmd} -recursive -dry-run secret/team
     $ {cmd} -snapshot-id=ID sys/policies/acl/app
-    $ {cmd} -snapshot-id=ID -recursive -dry-run secret/team
+
+The command searches the snapshots of the cluster's schedules, and uses the newest one whose value differs from the
+live data. A second run can therefore undo the first. To choose the snapshot yourself, load it with
+"{program} operator raft snapshot load", and pass -snapshot-id.
 
 In KV version 2, the snapshot's value becomes a new version. A secret that no longer exists is restored with its
 history. You can write the path as secret/app or as secret/data/app. For anything other than a KV version 2
@@ -29,19 +33,20 @@ that have a live value do not change, unless you add -overwrite.`
 
 // recoverOptions are the flags of recover.
 type recoverOptions struct {
-	snapshotID, mount, from      string
-	version, cas                 int
-	recursive, overwrite, dryRun bool
+	snapshotID, schedule, mount, from string
+	version, cas                      int
+	recursive, overwrite, dryRun      bool
 }
 
 func recoverCommand() *command {
 	return &command{
-		name: "recover", synopsis: "Recover a secret, policy or role from a loaded snapshot",
-		usage: "[options] -snapshot-id=ID PATH", min: 1, max: 1, output: formatted,
+		name: "recover", synopsis: "Recover a secret, policy or role from a snapshot",
+		usage: "[options] PATH", min: 1, max: 1, output: formatted,
 		help: recoverHelp,
 		setup: func(f *flag.FlagSet) action {
 			var o recoverOptions
-			f.StringVar(&o.snapshotID, "snapshot-id", "", "`ID` of the loaded snapshot.")
+			f.StringVar(&o.snapshotID, "snapshot-id", "", "`ID` of a loaded snapshot. Without this flag, the command searches the scheduled snapshots.")
+			f.StringVar(&o.schedule, "auto-snapshot-config", "", "Search only the snapshots of the schedule with this `name`.")
 			f.StringVar(&o.from, "from", "", "Source `path` in the snapshot. Use this flag to recover the source's data to a different path. The source and the destination must be on the same mount.")
 			mountFlag(f, &o.mount)
 			f.IntVar(&o.version, "version", 0, "KV version 2: the version to recover. The default is the current version in the snapshot. If the version that you name was destroyed after the snapshot was taken, its data is restored under the same version number.")
@@ -56,8 +61,10 @@ func recoverCommand() *command {
 
 func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) error {
 	switch {
-	case o.snapshotID == "":
+	case o.snapshotID == "" && (c.given("snapshot-id") || c.options.curl): // an empty shell variable must not start a search
 		return usagef("-snapshot-id is missing: run \"vault operator raft snapshot load\", and pass the snapshot_id that it prints")
+	case o.snapshotID != "" && o.schedule != "":
+		return usagef("Pass either -snapshot-id or -auto-snapshot-config, but not both")
 	case c.given("from") && cleanPath(o.from) == "" && o.mount == "":
 		return usagef("-from is empty: name the path to copy, or leave the flag out")
 	case o.version < 0:
@@ -78,10 +85,17 @@ func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) e
 		return nil
 	case !o.recursive && (target.key == "" || strings.HasSuffix(c.args[0], "/")):
 		return usagef("%s is a folder: add -recursive", c.args[0])
+	case o.snapshotID == "":
+		return o.searchAndRecover(ctx, c, client, source, target)
 	}
 	if err := o.checkServer(ctx, c, client); err != nil {
 		return err
 	}
+	return o.recoverLoaded(ctx, c, client, source, target)
+}
+
+// recoverLoaded recovers from the snapshot o.snapshotID.
+func (o *recoverOptions) recoverLoaded(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
 	if o.recursive {
 		return o.recoverFolder(ctx, c, client, source, target)
 	}
@@ -186,6 +200,9 @@ func (o *recoverOptions) policy(source, target kvTarget) string {
 		rules = append(rules, policyRule{source.path("metadata") + below, []string{"list", "recover"}})
 	} else if o.recursive {
 		last.capabilities = append(last.capabilities, "list")
+	}
+	if o.snapshotID == "" {
+		rules = append(rules, o.searchRules()...)
 	}
 	texts := make([]string, len(rules))
 	for i, rule := range rules {

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 	"github.com/strongroom/strongroom/test/helpers/markdown"
@@ -143,7 +144,14 @@ func opsLoseSecret(t *testing.T, s *session) {
 }
 
 func opsRecoverSecret(t *testing.T, s *session) {
-	opsLoseSecret(t, s)
+	opsBucket(t, s)
+	s.fill("<TIME_BEFORE_THE_MISTAKE>", time.Now().Format(time.RFC3339Nano))
+	s.run(t, "vault kv put secret/longhorn-r2 key=wrong\nvault operator raft snapshot backup")
+	// Each of the page's two procedures must undo the mistake.
+	s.before["Choose the snapshot"] = func() {
+		s.run(t, `test "$(vault kv get -field=key secret/longhorn-r2)" = original`+"\nvault kv put secret/longhorn-r2 key=wrong")
+	}
+	opsAfterPage(t, s, "vault kv get -field=key secret/longhorn-r2", "original")
 	s.capture(t, "<SNAPSHOT_ID>", `^snapshot_id +(\S+)`)
 }
 

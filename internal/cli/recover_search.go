@@ -1,0 +1,243 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/subtle"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/hashicorp/vault/api"
+)
+
+// scheduledSnapshot is a snapshot in the storage of one of the cluster's schedules.
+type scheduledSnapshot struct {
+	URL       string    `json:"url"`
+	Created   time.Time `json:"created"`
+	ClusterID string    `json:"cluster_id"`
+	Own       bool      `json:"own"`
+	schedule  string
+}
+
+// snapshotSearch finds the newest snapshot from which a recovery would change the live data, and recovers from it.
+type snapshotSearch struct {
+	options        recoverOptions
+	call           *call
+	client         *api.Client // in the namespace of the path
+	root           *api.Client // in the root namespace, which has the schedules
+	source, target kvTarget
+}
+
+func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
+	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // this command reads the responses
+	s := snapshotSearch{options: *o, call: c, client: client, root: client.WithNamespace(""), source: source, target: target}
+	snapshots, err := s.list(ctx)
+	if err != nil {
+		return err
+	}
+	for _, snapshot := range snapshots {
+		if found, err := s.try(ctx, snapshot); found || err != nil {
+			return err
+		}
+	}
+	return answerf("Nothing was recovered: searched %s, and found no earlier value to recover at %s. Check the path",
+		countOf(len(snapshots), "snapshot"), source.path("data"))
+}
+
+// list returns this cluster's snapshots, newest first. Those that the schedules did not write themselves come last.
+func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
+	names := []string{s.options.schedule}
+	if s.options.schedule == "" {
+		var err error
+		if names, err = listSchedules(ctx, s.root); err != nil {
+			return nil, answerf("%v\nName a schedule with -auto-snapshot-config, or load a snapshot and pass -snapshot-id", err)
+		}
+	}
+	if len(names) == 0 {
+		return nil, usagef("-snapshot-id is missing, and this cluster has no snapshot schedule to search: run \"vault operator raft snapshot load\", and pass the snapshot_id that it prints")
+	}
+	status, err := s.root.Sys().SealStatusWithContext(ctx)
+	if err != nil {
+		return nil, apiError("Error reading the cluster's ID", err)
+	}
+	var own, others []scheduledSnapshot
+	for _, name := range names {
+		listed, err := listScheduled(ctx, s.root, name)
+		if err != nil {
+			return nil, answerf("Error listing the snapshots of the schedule %s: %v\nTo search another schedule, name it with -auto-snapshot-config", name, err)
+		}
+		listed = slices.DeleteFunc(listed, func(one scheduledSnapshot) bool { return one.ClusterID != "" && one.ClusterID != status.ClusterID })
+		own = mergeNewestFirst(own, slices.DeleteFunc(slices.Clone(listed), func(one scheduledSnapshot) bool { return !one.Own }))
+		others = mergeNewestFirst(others, slices.DeleteFunc(listed, func(one scheduledSnapshot) bool { return one.Own }))
+	}
+	seen := map[string]bool{} // two schedules can share a prefix
+	return slices.DeleteFunc(append(own, others...), func(one scheduledSnapshot) bool {
+		duplicate := seen[one.URL]
+		seen[one.URL] = true
+		return duplicate
+	}), nil
+}
+
+func listScheduled(ctx context.Context, client *api.Client, schedule string) (snapshots []scheduledSnapshot, err error) {
+	secret, err := client.Logical().ReadWithContext(ctx, snapshotAutoPath+"snapshots/"+schedule)
+	if err != nil {
+		return nil, err
+	}
+	if secret == nil {
+		return nil, errors.New("the schedule does not exist")
+	}
+	text, err := json.Marshal(secret.Data["snapshots"])
+	if err == nil {
+		err = json.Unmarshal(text, &snapshots)
+	}
+	for i := range snapshots {
+		snapshots[i].schedule = schedule
+	}
+	return snapshots, err
+}
+
+// mergeNewestFirst keeps the order within each list, because the server can order snapshots better than their clocks do.
+func mergeNewestFirst(a, b []scheduledSnapshot) (merged []scheduledSnapshot) {
+	for len(a) > 0 && len(b) > 0 {
+		if b[0].Created.After(a[0].Created) {
+			a, b = b, a
+		}
+		merged, a = append(merged, a[0]), a[1:]
+	}
+	return slices.Concat(merged, a, b)
+}
+
+// try loads a snapshot, recovers from it if it differs, and unloads it. A snapshot that cannot be checked stops the
+// search, because skipping it could recover an older value than the user expects.
+func (s snapshotSearch) try(ctx context.Context, snapshot scheduledSnapshot) (found bool, err error) {
+	status, err := loadScheduled(ctx, s.call, s.root, snapshot.schedule, snapshot.URL)
+	if err != nil {
+		return false, answerf("Error loading %s, so nothing was recovered: %v\nTo use another snapshot, load it and pass -snapshot-id", printable(snapshot.URL), err)
+	}
+	s.options.snapshotID = fmt.Sprint(status.Data["snapshot_id"])
+	defer unloadSnapshot(ctx, s.call, s.root, s.options.snapshotID)
+	if err := s.options.checkServer(ctx, s.call, s.client); err != nil {
+		return false, err
+	}
+	if found, err = s.differs(ctx); !found || err != nil {
+		return false, apiError("Error checking "+printable(snapshot.URL)+", so nothing was recovered", err)
+	}
+	s.describe(ctx, snapshot)
+	if !snapshot.Own && !s.options.dryRun {
+		return true, answerf("Nothing was recovered, because this snapshot was written before a restore, or by a copy of this cluster. If it is the right one, run:\n"+
+			"    vault operator raft snapshot load -auto-snapshot-config=%s -url=%s\nThen repeat this command with -snapshot-id", snapshot.schedule, printable(snapshot.URL))
+	}
+	return true, s.options.recoverLoaded(ctx, s.call, s.client, s.source, s.target)
+}
+
+// differs reports whether a recovery from the loaded snapshot would write anything.
+func (s snapshotSearch) differs(ctx context.Context) (bool, error) {
+	dry := s.options
+	dry.dryRun = true
+	if !dry.recursive {
+		return wouldWrite(dry.send(ctx, s.client, s.source, s.target))
+	}
+	names, err := dry.listBelow(ctx, s.call, s.client, s.source, "")
+	if err != nil {
+		return wouldWrite(nil, err)
+	}
+	for _, name := range names {
+		found, err := wouldWrite(dry.send(ctx, s.client, s.source.child(name), s.target.child(name)))
+		if found || isStatus(err, http.StatusBadRequest, http.StatusForbidden) { // the folder's report shows a refused path
+			return true, nil
+		}
+		if err != nil {
+			return false, err
+		}
+	}
+	return false, nil
+}
+
+// wouldWrite interprets the response to a dry run. It is not an error if the snapshot lacks the path.
+func wouldWrite(secret *api.Secret, err error) (bool, error) {
+	if err == nil {
+		return secret.Data["outcome"] == "created" || secret.Data["outcome"] == "updated", nil
+	}
+	if refused, ok := errors.AsType[*api.ResponseError](err); ok && refused.StatusCode == http.StatusBadRequest {
+		if text := strings.Join(refused.Errors, " "); strings.Contains(text, "nothing to recover:") || strings.Contains(text, "the snapshot has no ") {
+			return false, nil
+		}
+	}
+	return false, err
+}
+
+// describe prints the chosen snapshot. With -format, it prints to stderr, so that stdout stays parsable.
+func (s snapshotSearch) describe(ctx context.Context, snapshot scheduledSnapshot) {
+	text := fmt.Sprintf("Snapshot: %s\nTaken:    %s", printable(snapshot.URL), formatTime(snapshot.Created))
+	if changes := s.fieldChanges(ctx); len(changes) > 0 {
+		text += "\nChanges:  " + printable(strings.Join(changes, ", "))
+	}
+	if s.call.isTable() {
+		s.call.println(text)
+	} else {
+		fmt.Fprintln(s.call.Stderr, text)
+	}
+}
+
+// fieldChanges names the fields of a KV secret that the recovery changes, without their values. It returns nothing if the token cannot read them.
+func (s snapshotSearch) fieldChanges(ctx context.Context) (changes []string) {
+	if s.options.recursive || s.options.version > 0 || mountType(ctx, s.client, s.target.path("data")) != "kv" {
+		return nil
+	}
+	old, oldErr := readFields(ctx, s.client, s.source, map[string][]string{"read_snapshot_id": {s.options.snapshotID}})
+	live, liveErr := readFields(ctx, s.client, s.target, nil)
+	if oldErr != nil || liveErr != nil {
+		return nil
+	}
+	for _, name := range sortedKeys(old) {
+		if value, exists := live[name]; !exists {
+			changes = append(changes, "adds "+name)
+		} else if !sameJSON(value, old[name]) {
+			changes = append(changes, "replaces "+name)
+		}
+	}
+	for _, name := range sortedKeys(live) {
+		if _, exists := old[name]; !exists {
+			changes = append(changes, "removes "+name)
+		}
+	}
+	return changes
+}
+
+// sameJSON compares two secret values that were decoded from JSON, so encoding them cannot fail.
+func sameJSON(a, b any) bool {
+	x, _ := json.Marshal(a)
+	y, _ := json.Marshal(b)
+	return subtle.ConstantTimeCompare(x, y) == 1
+}
+
+func readFields(ctx context.Context, client *api.Client, t kvTarget, query map[string][]string) (map[string]any, error) {
+	secret, err := client.Logical().ReadWithDataWithContext(ctx, t.path("data"), query)
+	if err != nil || secret == nil {
+		return nil, err
+	}
+	if !t.v2 {
+		return secret.Data, nil
+	}
+	fields, _ := secret.Data["data"].(map[string]any)
+	return fields, nil
+}
+
+// searchRules are what the search needs in the root namespace, for -output-policy.
+func (o *recoverOptions) searchRules() []policyRule {
+	name := cmp.Or(o.schedule, "*")
+	rules := []policyRule{
+		{snapshotAutoPath + "snapshots/" + name, []string{"read"}},
+		{snapshotAutoPath + "snapshot-load/" + name, []string{"update"}},
+		{snapshotLoadPath + "/*", []string{"read", "delete"}},
+	}
+	if o.schedule == "" {
+		rules = append(rules, policyRule{snapshotAutoPath + "config", []string{"list", "sudo"}})
+	}
+	return rules
+}

@@ -1,0 +1,107 @@
+//go:build integration
+
+package snapshots_test
+
+import (
+	"fmt"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/test/helpers/s3test"
+)
+
+const schedules = "sys/storage/raft/snapshot-auto/config/"
+
+func bucketSettings(bucket *s3test.Server) string {
+	return fmt.Sprintf("storage_type=aws-s3 aws_s3_bucket=%s aws_s3_endpoint=%s aws_s3_region=%s aws_s3_force_path_style=true aws_access_key_id=%s aws_secret_access_key=%s",
+		bucket.Bucket, bucket.Endpoint, bucket.Region, bucket.AccessKeyID, bucket.SecretAccessKey)
+}
+
+func TestBackupCommand(t *testing.T) {
+	t.Parallel()
+	s, bucket := newReadyServer(t), s3test.New(t)
+	s.exits(2, snapshot+"backup", "no snapshot schedule")
+	s.ok("write " + schedules + "bucket interval=24h " + bucketSettings(bucket))
+	s.ok("write " + schedules + "disk interval=24h storage_type=local path_prefix=" + t.TempDir())
+	s.exits(2, snapshot+"backup none", `no snapshot schedule "none"`)
+	s.write("backup.hcl", s.ok(snapshot+"backup -output-policy").stdout)
+	s.ok("policy write backup backup.hcl")
+	s.with("VAULT_TOKEN="+s.ok("token create -field=token -policy=backup").stdout).ok(snapshot+"backup", `bucket .* s3://\S+\.snap$`, `disk .* file://\S+\.snap$`)
+
+	refused := bucket.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Put})
+	s.exits(2, snapshot+"backup -format=json", `"name": "bucket",\s+"error"`, `"name": "disk",\s+"url"`)
+	s.ok(snapshot + "backup disk")
+
+	// The server catches up when it is terminated.
+	refused.Release()
+	before := strings.Join(bucket.Keys(), " ")
+	s.ok("secrets enable kv")
+	if err := s.cluster.Nodes[0].Terminate(); err != nil || strings.Join(bucket.Keys(), " ") == before {
+		t.Errorf("no snapshot at shutdown: %v", err)
+	}
+}
+
+func TestRecoverSearchesTheSchedules(t *testing.T) {
+	t.Parallel()
+	for name, settings := range map[string]string{"directory": "storage_type=local path_prefix=" + t.TempDir(), "bucket": bucketSettings(s3test.New(t))} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newReadyServer(t)
+			backup := func() string { return regexp.MustCompile(`\S+\.snap`).FindString(s.ok(snapshot + "backup").stdout) }
+			s.ok("write " + schedules + "main interval=24h retain=100 " + settings)
+			backup() // has neither the mount nor the namespace
+			s.ok("secrets enable -path=secret kv-v2")
+			s.ok("namespace create team")
+			s.ok("secrets enable -namespace=team kv")
+			s.ok("kv put secret/app key=value-too-old")
+			s.ok("kv put -namespace=team kv/gone key=value-right")
+			backup()
+			s.ok("kv delete -namespace=team kv/gone")
+			s.ok("kv put secret/app key=value-right lost=value-right same=value-same")
+			s.ok("kv put secret/dir/a key=value-right")
+			s.ok("kv put secret/stable key=value-same")
+			right := backup()
+			s.ok("kv put secret/app key=value-wrong extra=value-wrong same=value-same")
+			s.ok("kv metadata delete secret/dir/a")
+			backup()
+
+			plan := s.ok("recover -dry-run secret/app", "^Snapshot: "+regexp.QuoteMeta(right), `^Taken: +\S`, `^Changes: +replaces key, adds lost, removes extra$`, "would be updated")
+			if strings.Contains(plan.stdout+plan.stderr, "value-") {
+				t.Error("the output has a value")
+			}
+			s.ok("kv get -field=key secret/app", `\Avalue-wrong\z`)
+			s.write("recover.hcl", s.ok("recover -output-policy secret/app").stdout)
+			s.ok("policy write recover recover.hcl")
+			s.with("VAULT_TOKEN="+s.ok("token create -field=token -policy=recover").stdout).ok("recover secret/app", `^Success!`)
+			s.ok("kv get -field=key secret/app", `\Avalue-right\z`)
+			s.ok("recover -namespace=team -auto-snapshot-config=main kv/gone", "adds key")
+			s.ok("kv get -namespace=team -field=key kv/gone", `\Avalue-right\z`)
+			s.ok("recover -recursive secret/dir", `^created  secret/data/dir/a`)
+			s.exits(2, "recover secret/stable", "Nothing was recovered: searched")
+			s.exits(2, "recover -recursive secret/typo", "Nothing was recovered: searched")
+			s.exits(1, "recover -snapshot-id= secret/app", "-snapshot-id is missing")
+
+			// Nothing was left loaded, and the search does not unload somebody else's snapshot.
+			id := load(s, "-auto-snapshot-config=main")
+			s.exits(2, "recover secret/app", "only one snapshot")
+			s.ok("kv get " + id + "secret/app")
+		})
+	}
+}
+
+// The cluster cannot tell its own history from the snapshots of a test copy, so the user must confirm.
+func TestRecoverDoesNotChooseAnotherWritersSnapshot(t *testing.T) {
+	t.Parallel()
+	s := newReadyServer(t)
+	s.ok("secrets enable kv")
+	s.ok("write " + schedules + "main interval=24h retain=100 " + bucketSettings(s3test.New(t)))
+	s.ok(snapshot + "save before.snap")
+	s.ok("kv put kv/a v=rolled-back")
+	s.ok(snapshot + "backup")
+	s.ok(snapshot + "restore before.snap")
+	s.awaitActive()
+	advice := regexp.MustCompile(`snapshot load (.*)`).FindStringSubmatch(s.exits(2, "recover kv/a", "before a restore").stderr)
+	s.ok("recover " + load(s, advice[1]) + "kv/a")
+	s.ok("kv get -field=v kv/a", `\Arolled-back\z`)
+}
