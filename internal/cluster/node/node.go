@@ -280,6 +280,7 @@ func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 		n.Ceremonies.Seals.Serve(mux)
 		mux.Handle("POST "+kvReadsPath, kvReads{n})
 		mux.Handle("POST "+emergencyPath, emergencyToken{n})
+		mux.Handle("POST "+finalBackupPath, finalBackup{n})
 		if n.config.History != nil {
 			mux.Handle("GET "+historyPath, clusterHistory{n})
 		}

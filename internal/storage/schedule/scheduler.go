@@ -38,17 +38,21 @@ type Config struct {
 type Scheduler struct {
 	config  Config
 	workers atomic.Pointer[map[string]*worker] // by name; Run replaces the map and never changes it
+	changed atomic.Bool                        // whether any change was seen, for workers that start later
+	wake    chan struct{}                      // makes Run read the plans now
+	stopped chan struct{}                      // closed when Run returns
 }
 
 // New returns a Scheduler that does nothing until Run.
 func New(c Config) *Scheduler {
-	s := &Scheduler{config: c}
+	s := &Scheduler{config: c, wake: make(chan struct{}, 1), stopped: make(chan struct{})}
 	s.workers.Store(&map[string]*worker{})
 	return s
 }
 
 // Run takes snapshots until ctx is done. Each plan has its own goroutine, so a bucket that hangs delays no other plan.
 func (s *Scheduler) Run(ctx context.Context) {
+	defer close(s.stopped)
 	if s.config.Watch != nil {
 		defer s.config.Watch(&storage.Watcher{Wants: matters, Applied: s.recordChange})()
 	}
@@ -59,6 +63,7 @@ func (s *Scheduler) Run(ctx context.Context) {
 				<-w.done
 			}
 			return
+		case <-s.wake:
 		case <-beat.Next(time.Second):
 		}
 		if err := s.reconcile(ctx); err != nil && ctx.Err() == nil {
@@ -68,6 +73,7 @@ func (s *Scheduler) Run(ctx context.Context) {
 }
 
 func (s *Scheduler) recordChange(uint64) {
+	s.changed.Store(true)
 	for _, w := range *s.workers.Load() {
 		w.backlog.add()
 	}
@@ -107,15 +113,17 @@ func (s *Scheduler) ensureWorker(ctx context.Context, name string) error {
 	if err := ensureAnchor(ctx, s.config.Store); err != nil {
 		return err
 	}
-	w := &worker{Config: s.config, name: name, plan: plan, version: version, done: make(chan struct{})}
-	// The previous active node may have committed a change and died before it recorded that. So assume that it did.
-	changed := time.Now()
+	w := &worker{Config: s.config, name: name, plan: plan, version: version, requests: make(chan snapshotRequest), done: make(chan struct{})}
+	now := time.Now()
+	w.backlog.assumed.Store(&now)
 	if !st.Changed.IsZero() {
-		changed = earliest(changed, st.Changed)
+		w.backlog.waiting.Store(new(earliest(now, st.Changed)))
 	}
-	w.backlog.waiting.Store(&changed)
 	ctx, w.cancel = context.WithCancel(ctx)
 	s.setWorker(name, w)
+	if s.changed.Load() || st.Start.IsZero() || st.Due { // after setWorker, so that no change is missed
+		w.backlog.add()
+	}
 	go w.run(ctx)
 	return nil
 }

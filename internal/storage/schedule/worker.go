@@ -12,12 +12,13 @@ import (
 // worker takes the snapshots of one version of one plan. While that version is stored, only it and Resume write the plan's status.
 type worker struct {
 	Config
-	name    string
-	plan    Plan
-	version uint64
-	backlog backlog
-	cancel  context.CancelFunc
-	done    chan struct{}
+	name     string
+	plan     Plan
+	version  uint64
+	backlog  backlog
+	requests chan snapshotRequest
+	cancel   context.CancelFunc
+	done     chan struct{}
 }
 
 // attempt stores one snapshot in a directory or a bucket.
@@ -51,6 +52,8 @@ func (w *worker) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
+		case r := <-w.requests:
+			w.serve(ctx, r)
 		case <-beat.Next(time.Second):
 		}
 	}
@@ -71,7 +74,7 @@ func (w *worker) tick(ctx context.Context) error {
 	if next := w.plan.next(st, changed, now); !next.IsZero() && !now.Before(next) {
 		return w.snapshot(ctx, st.Bucket, now)
 	}
-	if st.Since.IsZero() || st.Changed.IsZero() && !changed.IsZero() {
+	if st.Since.IsZero() || st.Changed.IsZero() && !w.backlog.oldestSeen().IsZero() {
 		return w.update(ctx, func(*Status) {})
 	}
 	return nil
@@ -148,7 +151,7 @@ func (w *worker) update(ctx context.Context, change func(*Status)) error {
 		if err != nil {
 			return err
 		}
-		if st.Changed = w.backlog.oldest().UTC(); st.Since.IsZero() {
+		if st.Changed = w.backlog.oldestSeen().UTC(); st.Since.IsZero() {
 			st.Since = time.Now().UTC()
 		}
 		change(&st)
