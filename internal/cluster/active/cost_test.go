@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -89,7 +90,10 @@ func TestScaleOfTokens(t *testing.T) {
 	s := activetest.StartOn(t, activetest.NewLazy())
 	s.Prepare()
 	s.Session.Close()
-	stored := slices.Collect(activetest.Keys(t, s.Store))
+	keys := func() []string { // background jobs write their own records under core/, depending on how long the test takes
+		return slices.DeleteFunc(slices.Collect(activetest.Keys(t, s.Store)), func(key string) bool { return strings.HasPrefix(key, "core/") })
+	}
+	stored := keys()
 	table, err := mount.Load(t.Context(), storage.Begin(s.Store), "root")
 	if err != nil {
 		t.Fatal(err)
@@ -125,8 +129,8 @@ func TestScaleOfTokens(t *testing.T) {
 		t.Errorf("a token in use holds %d bytes of memory, want less than 500", each)
 	}
 	s.Must(s.Root, engine.Update, "sys/leases/revoke-prefix/auth/token/create", `{"sync":true}`)
-	if left := slices.Collect(activetest.Keys(t, s.Store)); !slices.Equal(left, stored) {
-		t.Errorf("%d keys are stored after their end, %d before", len(left), len(stored))
+	if left := keys(); !slices.Equal(left, stored) {
+		t.Errorf("keys after the revocation: %q, before the tokens: %q", left[:min(len(left), 100)], stored)
 	}
 	s.Fails(engine.Denied, "invalid token", raw(0), engine.Read, "auth/token/lookup-self", "")
 }
