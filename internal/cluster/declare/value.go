@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/strongroom/strongroom/usertext"
 )
 
 // maxFile bounds a file that a value is read from, in bytes.
@@ -137,10 +139,16 @@ func (s *state) find(ctx context.Context, m map[string]any) (any, error) {
 		if !present && src.required {
 			return nil, fmt.Errorf("the environment variable %s is not set", src.name)
 		}
-		found = value
+		if found, err = decodeValue([]byte(value)); err != nil {
+			return nil, fmt.Errorf("the environment variable %s: %w", src.name, err)
+		}
 	case "file":
-		if found, err = readFile(ctx, src.name); err != nil {
+		content, err := readFile(ctx, src.name)
+		if err != nil {
 			return nil, err
+		}
+		if found, err = decodeValue(content); err != nil {
+			return nil, fmt.Errorf("%s: %w", src.name, err)
 		}
 	default:
 		kept := s.Kept[src.stanza+"/"+src.request]
@@ -155,9 +163,19 @@ func (s *state) find(ctx context.Context, m map[string]any) (any, error) {
 	return src.convert(found)
 }
 
-// readFile is the text of the file at path. It may be a pipe nobody writes to,
-// so it is not waited for longer than ctx lasts.
-func readFile(ctx context.Context, path string) (string, error) {
+// decodeValue returns the text of a file, or of an environment variable, which Kubernetes may have filled from a file.
+// A single line, such as a password, loses its line ending, because nobody can type that at a login prompt.
+// Several lines keep theirs: some parsers of private keys require the last one.
+func decodeValue(content []byte) (string, error) {
+	text, err := usertext.Decode(content)
+	if line := strings.TrimRight(text, "\r\n"); !strings.ContainsAny(line, "\r\n") {
+		return line, err
+	}
+	return text, err
+}
+
+// readFile returns the content of the file at path. It gives up when ctx is done, because the file may be a pipe without a writer.
+func readFile(ctx context.Context, path string) ([]byte, error) {
 	type result struct {
 		text []byte
 		err  error
@@ -178,9 +196,9 @@ func readFile(ctx context.Context, path string) (string, error) {
 	}()
 	select {
 	case r := <-read:
-		return string(r.text), r.err
+		return r.text, r.err
 	case <-ctx.Done():
-		return "", ctx.Err()
+		return nil, ctx.Err()
 	}
 }
 

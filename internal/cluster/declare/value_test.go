@@ -34,7 +34,7 @@ func TestEvaluate(t *testing.T) {
 		{value: env("LIST", "map"), fails: `cannot be converted to eval_type "map"`},
 		{value: env("TEXT", "bool"), fails: `cannot be converted to eval_type "bool"`},
 		{value: env("MISSING", "string"), fails: "MISSING is not set"},
-		{value: map[string]any{"k": []any{map[string]any{"eval_source": "file", "eval_type": "string", "path": file}}}, want: map[string]any{"k": []any{"text\n"}}},
+		{value: map[string]any{"k": []any{map[string]any{"eval_source": "file", "eval_type": "string", "path": file}}}, want: map[string]any{"k": []any{"text"}}},
 		{value: kept("request", "int", "data", "x"), want: int64(7)},
 		{value: kept("response", "string", "auth", "policies", "1"), want: "q"},
 		{value: kept("response", "string", "auth", "token"), fails: "has no field auth.token"},
@@ -64,5 +64,31 @@ func TestStored(t *testing.T) {
 	doc, err := os.ReadFile("../../../docs/format/declare.md")
 	if err != nil || !strings.Contains(string(doc), "\n"+string(got)+"\n") {
 		t.Errorf("the document does not have %s (%v)", got, err)
+	}
+}
+
+func TestValueOmitsLineEnding(t *testing.T) {
+	const pem = "-----BEGIN X-----\nAA==\n-----END X-----\n"
+	for content, want := range map[string]string{
+		"pw": "pw", "pw\n": "pw", "pw\r\n": "pw", "pw\r": "pw", "pw\n\n": "pw", "\ufeffpw\r\n": "pw", " p w \n": " p w ",
+		"\xff\xfep\x00w\x00\r\x00\n\x00": "pw",
+		pem:                              pem, "\ufeff" + pem: pem,
+		"caf\xe9\n": "", // refused: JSON would replace the byte, and nobody could type the password
+	} {
+		file := filepath.Join(t.TempDir(), "password")
+		if err := os.WriteFile(file, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		sources := map[string]map[string]any{file: {"eval_source": "file", "eval_type": "string", "path": file}}
+		if !strings.Contains(content, "\x00") {
+			t.Setenv("PASSWORD", content)
+			sources["PASSWORD"] = map[string]any{"eval_source": "env", "eval_type": "string", "env_var": "PASSWORD"}
+		}
+		for name, source := range sources {
+			got, err := new(state).evaluate(t.Context(), source)
+			if want == "" && (err == nil || !strings.Contains(err.Error(), name)) || want != "" && got != want {
+				t.Errorf("%q from %s = %q, %v; want %q", content, name, got, err, want)
+			}
+		}
 	}
 }
