@@ -38,7 +38,7 @@ sudo on sys/storage/export.`,
 				if err != nil {
 					return err
 				}
-				return saveWhole(c.args[0], "export", func(file *os.File) error {
+				return saveFile(c.args[0], "export", func(file *os.File) error {
 					return apiError("Error exporting", receiveExport(ctx, client, file, map[string]any{"age_recipients": recipients, "pgp_keys": keys, "unencrypted": *unencrypted}))
 				})
 			}).action()

@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
+	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
@@ -70,7 +70,7 @@ func saveSnapshot(name string, take func(io.Writer) error) error {
 	if info, err := os.Stat(name); err == nil && info.Mode()&os.ModeNamedPipe != 0 {
 		return saveToPipe(name, fill)
 	}
-	return saveWhole(name, "snapshot", fill)
+	return saveFile(name, "snapshot", fill)
 }
 
 // saveToPipe has fill write a temporary file, and copies that to the pipe. The reader gets nothing if fill fails.
@@ -97,31 +97,23 @@ func saveToPipe(name string, fill func(*os.File) error) error {
 	return nil
 }
 
-// saveWhole has fill write a file, and gives it its name when that has succeeded. what is what people call its content.
-func saveWhole(name, what string, fill func(*os.File) error) (err error) {
+// saveFile replaces the named file with what fill writes. If that fails, the earlier file is kept. what names the content in errors.
+func saveFile(name, what string, fill func(*os.File) error) error {
 	if target, err := filepath.EvalSymlinks(name); err == nil {
 		name = target // the file is replaced, not the link to it
 	}
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
 		return usagef("Error saving the %s: %s is not a regular file", what, name)
 	}
-	file, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*") // mode 0600
-	if err != nil {
+	var fillErr error // already has its message and exit code
+	err := atomicfile.WriteFunc(name, 0o600, func(file *os.File) error {
+		fillErr = fill(file)
+		return fillErr
+	})
+	if err != nil && fillErr == nil {
 		return usagef("Error saving the %s: %w", what, err)
 	}
-	defer func() {
-		file.Close()
-		if err != nil {
-			os.Remove(file.Name())
-		}
-	}()
-	if err := fill(file); err != nil {
-		return err
-	}
-	if err := errors.Join(file.Sync(), file.Close(), os.Rename(file.Name(), name)); err != nil {
-		return usagef("Error saving the %s: %w", what, err)
-	}
-	return nil
+	return err
 }
 
 // ofAnother says whether file is a whole snapshot of Vault or OpenBao.

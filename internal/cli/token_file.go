@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/usertext"
 )
 
@@ -34,27 +35,7 @@ func (f tokenFile) read() (string, error) {
 	return strings.TrimSpace(token), nil
 }
 
-// write keeps token, readable by its owner alone. The new file replaces the old in one step, so a crash
-// leaves one of the two whole, and a wider mode of the old file is not inherited.
-func (f tokenFile) write(token string) (err error) {
-	temp, err := os.CreateTemp(filepath.Dir(string(f)), ".vault-token-*") // CreateTemp's mode is 0600
-	if err != nil {
-		return err
-	}
-	defer func() {
-		if err != nil {
-			_ = os.Remove(temp.Name())
-		}
-	}()
-	_, err = temp.WriteString(token)
-	if err == nil {
-		err = temp.Sync()
-	}
-	if closed := temp.Close(); err == nil {
-		err = closed
-	}
-	if err != nil {
-		return err
-	}
-	return os.Rename(temp.Name(), string(f))
+// write replaces the token file. Only its owner can read the new file, whatever the mode of the old one.
+func (f tokenFile) write(token string) error {
+	return atomicfile.Write(string(f), []byte(token), 0o600)
 }

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
@@ -264,7 +265,7 @@ func (id *Identity) Save(path string) error {
 	}
 	text = append(append(text, certPEM(id.cert)...), id.trust.PEM()...)
 	text = append(text, versionPEM(id.trust.Version)...)
-	if err := WriteFile(path, text); err != nil {
+	if err := atomicfile.Write(path, text, 0o600); err != nil {
 		return fmt.Errorf("cluster: save the node's identity: %w", err)
 	}
 	return nil

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
@@ -83,5 +83,5 @@ func writeClusterJSON(o Options, rootToken string) error {
 	if err != nil {
 		return err
 	}
-	return cluster.WriteFile(o.DevClusterJSON, text)
+	return atomicfile.Write(o.DevClusterJSON, text, 0o600)
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/usertext"
@@ -51,7 +51,7 @@ func ResolveNodeID(s Storage) (string, error) {
 		return "", fmt.Errorf("node id: %w", err)
 	}
 	id := cmp.Or(s.PodName, uuid.NewString())
-	if err := cluster.WriteFile(path, []byte(id+"\n")); err != nil {
+	if err := atomicfile.Write(path, []byte(id+"\n"), 0o600); err != nil {
 		return "", fmt.Errorf("node id: %w", err)
 	}
 	return id, nil

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"syscall"
+
+	"github.com/strongroom/strongroom/internal/atomicfile"
 )
 
 // Options configures how a file is written.
@@ -95,22 +97,17 @@ func Replace(path string, content []byte, o Options) (changed bool, err error) {
 			return false, err
 		}
 	}
-	temp, err := writeTemp(path, content, mode, owner, group)
+	err = atomicfile.WriteFunc(path, mode, func(f *os.File) error {
+		if err := fill(f, content, owner, group); err != nil || !exists || !o.Backup {
+			return err
+		}
+		return backup(path)
+	})
+	if errors.Is(err, syscall.EBUSY) {
+		return false, fmt.Errorf("%s cannot be replaced because it is a mount point: mount its parent directory instead", path)
+	}
 	if err != nil {
 		return false, fmt.Errorf("%s cannot be written: %w", path, err)
-	}
-	if exists && o.Backup {
-		err = backup(path)
-	}
-	if err == nil {
-		err = os.Rename(temp, path)
-	}
-	if err != nil {
-		_ = os.Remove(temp)
-		if errors.Is(err, syscall.EBUSY) {
-			return false, fmt.Errorf("%s cannot be replaced because it is a mount point: mount its parent directory instead", path)
-		}
-		return false, fmt.Errorf("%s cannot be replaced: %w", path, err)
 	}
 	return true, nil
 }
@@ -120,36 +117,22 @@ func Writable(path string) error {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return fmt.Errorf("%s is a directory: specify a file in it", path)
 	}
-	temp, err := writeTemp(path, nil, 0o600, -1, -1)
+	temp, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*")
 	if err != nil {
 		return fmt.Errorf("%s cannot be written: check that its directory exists and is writable: %w", path, err)
 	}
-	return os.Remove(temp)
+	return errors.Join(temp.Close(), os.Remove(temp.Name()))
 }
 
-// writeTemp creates a temporary file in the directory of path. Other users cannot read the file until its owner and mode are set.
-func writeTemp(path string, content []byte, mode os.FileMode, owner, group int) (temp string, err error) {
-	f, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+".*") // CreateTemp's mode is 0600
-	if err != nil {
-		return "", err
-	}
-	defer func() {
-		if err = errors.Join(err, f.Close()); err != nil {
-			_ = os.Remove(f.Name())
-		}
-	}()
+// fill writes content to f and sets its owner and group.
+func fill(f *os.File, content []byte, owner, group int) error {
 	if _, err := f.Write(content); err != nil {
-		return "", err
+		return err
 	}
-	if uid, gid := os.Geteuid(), os.Getegid(); owner >= 0 && owner != uid || group >= 0 && group != gid {
-		if err := f.Chown(owner, group); err != nil {
-			return "", err
-		}
+	if owner >= 0 && owner != os.Geteuid() || group >= 0 && group != os.Getegid() {
+		return f.Chown(owner, group)
 	}
-	if err := f.Chmod(mode); err != nil {
-		return "", err
-	}
-	return f.Name(), f.Sync()
+	return nil
 }
 
 // backup hard-links path to PATH.bak, replacing the previous backup.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/atomicfile"
 )
 
 // NodeID returns the node ID that this server stored. If there is none, NodeID returns the ID that Vault stored. It returns "" if
@@ -61,7 +61,7 @@ func (v *Volume) Prepare(nodeID string) error {
 	if exists(v.files().Raft()) {
 		return engine.Invalidf("the directory %s has Strongroom's data but no identity file; restore the file %s, or move the directory elsewhere and restart this node", v.Dir(), v.files().Identity())
 	}
-	if err := errors.Join(os.MkdirAll(v.Dir(), 0o700), cluster.SyncDir(v.root)); err != nil {
+	if err := errors.Join(os.MkdirAll(v.Dir(), 0o700), atomicfile.SyncDir(v.root)); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}
 	if err := v.writeFile(nodeIDFile, []byte(nodeID+"\n")); err != nil {
@@ -86,7 +86,7 @@ func (v *Volume) FinishImport() error {
 	}
 	// By this point, either raft/ has been removed or the node's identity file has been saved. The first sync makes that
 	// change durable before the marker file is deleted.
-	if err := errors.Join(cluster.SyncDir(v.Dir()), os.Remove(v.path(importingFile)), cluster.SyncDir(v.Dir())); err != nil {
+	if err := errors.Join(atomicfile.SyncDir(v.Dir()), os.Remove(v.path(importingFile)), atomicfile.SyncDir(v.Dir())); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}
 	return nil
@@ -119,7 +119,7 @@ func (v *Volume) writeCheckpoint() error {
 }
 
 func (v *Volume) writeFile(name string, content []byte) error {
-	if err := cluster.WriteFile(v.path(name), content); err != nil {
+	if err := atomicfile.Write(v.path(name), content, 0o600); err != nil {
 		return fmt.Errorf("inplace: %w", err)
 	}
 	return nil

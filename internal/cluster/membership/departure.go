@@ -15,6 +15,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/cluster"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/wait"
@@ -183,7 +184,7 @@ func (d *Departure) leave(ctx context.Context) {
 	d.removed.Store(true)
 	if d.files.Dir != "" {
 		text, _ := json.Marshal(map[string]any{"node_id": d.files.NodeID, "noticed": time.Now().UTC()})
-		if err := os.WriteFile(d.files.markerFile(), append(text, '\n'), 0o600); err != nil {
+		if err := atomicfile.Write(d.files.markerFile(), append(text, '\n'), 0o600); err != nil {
 			d.logger.Warn("cannot record that this node was removed; the node will ask the cluster again after a restart", "error", err)
 		}
 	}

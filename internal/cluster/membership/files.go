@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 )
 
@@ -41,7 +42,7 @@ func (f leavingFiles) setAside(begin bool) error {
 	}
 	if begin {
 		err := os.Rename(f.Identity(), filepath.Join(aside, filepath.Base(f.Identity())))
-		if err = errors.Join(err, syncFolder(aside), syncFolder(f.Path())); err != nil { // it goes first, after a power cut too
+		if err = errors.Join(err, atomicfile.SyncDir(aside), atomicfile.SyncDir(f.Path())); err != nil { // it goes first, after a power cut too
 			return err
 		}
 	}
@@ -50,7 +51,7 @@ func (f leavingFiles) setAside(begin bool) error {
 			return err
 		}
 	}
-	return errors.Join(syncFolder(aside), syncFolder(f.Path()))
+	return errors.Join(atomicfile.SyncDir(aside), atomicfile.SyncDir(f.Path()))
 }
 
 func (f leavingFiles) loadIntention() (*intention, error) {
@@ -79,7 +80,7 @@ func parseIntention(text []byte) (*intention, error) {
 	return &in, nil
 }
 
-// saveIntention stores in as a whole or not at all, whenever the power goes.
+// saveIntention records durably that this node is leaving.
 func (f leavingFiles) saveIntention(in intention) error {
 	if f.Dir == "" {
 		return nil
@@ -88,35 +89,15 @@ func (f leavingFiles) saveIntention(in intention) error {
 	if err != nil {
 		return fmt.Errorf("node: %w", err)
 	}
-	path := f.Path(leavingFile)
-	file, err := os.CreateTemp(f.Path(), leavingFile+".*") // mode 0600
-	if err != nil {
+	if err := atomicfile.Write(f.Path(leavingFile), append(text, '\n'), 0o600); err != nil {
 		return fmt.Errorf("node: cannot record that this node is leaving: %w", err)
 	}
-	_, err = file.Write(append(text, '\n'))
-	if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
-		err = os.Rename(file.Name(), path)
-	}
-	if err != nil {
-		return fmt.Errorf("node: cannot record that this node is leaving: %w", errors.Join(err, os.Remove(file.Name())))
-	}
-	return syncFolder(f.Path())
+	return nil
 }
 
 func (f leavingFiles) forgetIntention() error {
 	if err := os.Remove(f.Path(leavingFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("node: %w", err)
 	}
-	return syncFolder(f.Path())
-}
-
-func syncFolder(path string) error {
-	d, err := os.Open(path)
-	if err != nil {
-		return fmt.Errorf("node: %w", err)
-	}
-	if err := errors.Join(d.Sync(), d.Close()); err != nil {
-		return fmt.Errorf("node: %w", err)
-	}
-	return nil
+	return atomicfile.SyncDir(f.Path())
 }

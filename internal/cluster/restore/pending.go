@@ -17,7 +17,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
-	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/storage/secret"
@@ -153,7 +153,7 @@ func (p *Pending) begin(r *record) (unlock func(), err error) {
 	}
 	text, err := json.Marshal(r)
 	if err == nil {
-		err = cluster.WriteFile(p.files.Path(recordFile), append(text, '\n'))
+		err = atomicfile.Write(p.files.Path(recordFile), append(text, '\n'), 0o600)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("restore: %w", err)
@@ -167,7 +167,7 @@ func (p *Pending) abort() error {
 		if exists(p.files.Identity()) {
 			return fmt.Errorf("restore: cannot remove %s", p.files.Identity())
 		}
-		if err := errors.Join(os.RemoveAll(p.files.Raft()), cluster.SyncDir(p.files.Path())); err != nil {
+		if err := errors.Join(os.RemoveAll(p.files.Raft()), atomicfile.SyncDir(p.files.Path())); err != nil {
 			return fmt.Errorf("restore: cannot remove the data of an incomplete restore: %w", err)
 		}
 	}
@@ -180,7 +180,7 @@ func (p *Pending) clear() error {
 		if err := os.Remove(p.files.Path(recordFile)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("restore: %w", err)
 		}
-		if err := cluster.SyncDir(p.files.Path()); err != nil {
+		if err := atomicfile.SyncDir(p.files.Path()); err != nil {
 			return fmt.Errorf("restore: %w", err)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/strongroom/strongroom/internal/cluster"
+	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
@@ -80,13 +80,13 @@ func (k *nodeKeys) store(entries []seal.Copy) error {
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
-		return errors.Join(err, cluster.SyncDir(k.files.Path()))
+		return errors.Join(err, atomicfile.SyncDir(k.files.Path()))
 	}
 	text, err := json.Marshal(nodeKeysRecord{entries})
 	if err != nil {
 		return err
 	}
-	return cluster.WriteFile(k.files.Path(NodeKeysFile), append(text, '\n'))
+	return atomicfile.Write(k.files.Path(NodeKeysFile), append(text, '\n'), 0o600)
 }
 
 func indexOfEntry(entries []seal.Copy, name, kind string) int {
