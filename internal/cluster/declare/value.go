@@ -164,11 +164,11 @@ func (s *state) find(ctx context.Context, m map[string]any) (any, error) {
 }
 
 // decodeValue returns the text of a file, or of an environment variable, which Kubernetes may have filled from a file.
-// A single line, such as a password, loses its line ending, because nobody can type that at a login prompt.
+// A single line, such as a password, loses its line ending and the spaces around it, which nobody types at a login prompt.
 // Several lines keep theirs: some parsers of private keys require the last one.
 func decodeValue(content []byte) (string, error) {
 	text, err := usertext.Decode(content)
-	if line := strings.TrimRight(text, "\r\n"); !strings.ContainsAny(line, "\r\n") {
+	if line := strings.TrimRight(text, " \t\r\n"); strings.ContainsAny(text, "\r\n") && !strings.ContainsAny(line, "\r\n") {
 		return line, err
 	}
 	return text, err

@@ -70,7 +70,7 @@ func TestStored(t *testing.T) {
 func TestValueOmitsLineEnding(t *testing.T) {
 	const pem = "-----BEGIN X-----\nAA==\n-----END X-----\n"
 	for content, want := range map[string]string{
-		"pw": "pw", "pw\n": "pw", "pw\r\n": "pw", "pw\r": "pw", "pw\n\n": "pw", "\ufeffpw\r\n": "pw", " p w \n": " p w ",
+		"pw": "pw", "pw\n": "pw", "pw\r\n": "pw", "pw\r": "pw", "pw\n\n": "pw", "\ufeffpw\r\n": "pw", " p w \n \n": " p w", "pw ": "pw ",
 		"\xff\xfep\x00w\x00\r\x00\n\x00": "pw",
 		pem:                              pem, "\ufeff" + pem: pem,
 		"caf\xe9\n": "", // refused: JSON would replace the byte, and nobody could type the password
