@@ -205,23 +205,31 @@ func (s *Server) namespace(requested string) string {
 	return cmp.Or(requested, configured)
 }
 
-// checkToken triggers a check of the auto-auth token if the response says that the token is invalid. A request that a policy
-// denied does not trigger a check. Each check costs a request, which counts against the token's use limit.
+// checkToken handles a response that says that the request's token is invalid, for example after a restore. It has the auto-auth
+// token or a cached token checked. A request that a policy denied triggers no check, because each check counts against the token's
+// use limit.
 func (s *Server) checkToken(r *http.Response) {
-	if r.StatusCode != http.StatusForbidden || s.Login == nil {
-		return
-	}
-	if token, _ := s.Login.Token(); subtle.ConstantTimeCompare([]byte(token), []byte(requestToken(r.Request))) == 0 {
+	token := requestToken(r.Request)
+	if r.StatusCode != http.StatusForbidden || token == "" {
 		return
 	}
 	body := bufio.NewReader(r.Body)
-	if start, _ := body.Peek(body.Size()); bytes.Contains(start, []byte("invalid token")) {
-		s.Login.RecheckToken()
-	}
 	r.Body = struct {
 		io.Reader
 		io.Closer
 	}{body, r.Body}
+	if start, _ := body.Peek(body.Size()); !bytes.Contains(start, []byte("invalid token")) {
+		return
+	}
+	if s.cache != nil {
+		s.cache.evictIfInvalid(r.Request.Context(), token)
+	}
+	if s.Login == nil {
+		return
+	}
+	if own, _ := s.Login.Token(); subtle.ConstantTimeCompare([]byte(own), []byte(token)) == 1 {
+		s.Login.RecheckToken()
+	}
 }
 
 // awaitToken returns the auto-auth token, waiting up to firstLoginTimeout for the first login.

@@ -177,7 +177,7 @@ func (c *cache) trackLease(r *http.Request, recorded *recorder) *entry {
 		Path: strings.TrimPrefix(r.URL.Path, "/v1/"), Namespace: strings.Trim(r.Header.Get("X-Vault-Namespace"), "/"), Token: requestToken(r),
 		Status: recorded.status, Header: recorded.Header().Clone(), Body: bytes.Clone(recorded.body.Bytes()), At: time.Now(),
 	}, secret)
-	if e.Token != "" && e.Token != c.agentToken() && !c.has(func(other *entry) bool { return other.issuedToken == e.Token }) {
+	if e.Token != "" && e.Token != c.agentToken() && c.find(func(other *entry) bool { return other.issuedToken == e.Token }) == nil {
 		e.cancel()
 		return nil
 	}
@@ -203,15 +203,32 @@ func requestToken(r *http.Request) string {
 	return strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
 }
 
-func (c *cache) has(matches func(*entry) bool) bool {
+// find returns an entry that matches, or nil.
+func (c *cache) find(matches func(*entry) bool) *entry {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range c.entries {
 		if matches(e) {
-			return true
+			return e
 		}
 	}
-	return false
+	return nil
+}
+
+// evictIfInvalid evicts a cached token and its leases if the server no longer knows the token. Otherwise, a client that logs in again
+// would get the same token back. The lookup rules out a valid token that was sent to the wrong namespace.
+func (c *cache) evictIfInvalid(ctx context.Context, token string) {
+	e := c.find(func(e *entry) bool { return e.issuedToken == token })
+	if e == nil {
+		return
+	}
+	client, err := remote.CloneWith(c.client, e.Namespace, token)
+	if err == nil {
+		_, err = client.Auth().Token().LookupSelfWithContext(ctx)
+	}
+	if remote.IsInvalidToken(err) {
+		c.clear(clearRequest{Type: "token", Value: token})
+	}
 }
 
 func (c *cache) add(e *entry) {

@@ -97,7 +97,7 @@ func (c *cache) restoreEntry(key string, a cachedResponse, markChecked func()) {
 			return
 		}
 	}
-	if !c.has(func(other *entry) bool { return other.key == key }) { // no request has cached a newer response in the meantime
+	if c.find(func(other *entry) bool { return other.key == key }) == nil { // no request has cached a newer response in the meantime
 		c.add(e)
 		markChecked()
 		c.renew(ctx, e, secret)

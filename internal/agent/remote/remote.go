@@ -120,6 +120,11 @@ func IsForbidden(err error) bool {
 	return errors.As(err, &respErr) && respErr.StatusCode == http.StatusForbidden
 }
 
+// IsInvalidToken reports whether the server rejected the token itself, as opposed to a request that its policies do not allow.
+func IsInvalidToken(err error) bool {
+	return IsForbidden(err) && strings.Contains(err.Error(), "invalid token")
+}
+
 // Backoff computes the delay before a retry. The delay doubles from Min up to Max.
 type Backoff struct {
 	Min, Max time.Duration

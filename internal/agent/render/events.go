@@ -22,11 +22,12 @@ const eventsRetryInterval = 10 * time.Minute
 func (s *Store) WatchEvents(ctx context.Context) {
 	backoff := remote.Backoff{Min: 200 * time.Millisecond, Max: maxRetryDelay}
 	loggedUnsupported, unreachable := false, false
+	rechecked := false // since the last subscription; limits logins if every token runs out of uses before it can subscribe
 	onConnect := func() {
 		if unreachable {
 			s.logger.Info("the server is reachable again")
 		}
-		unreachable = false
+		unreachable, rechecked = false, false
 	}
 	for ctx.Err() == nil {
 		token, tokenChanged := s.login.Token()
@@ -46,7 +47,10 @@ func (s *Store) WatchEvents(ctx context.Context) {
 		if time.Since(start) > time.Minute {
 			backoff.Reset()
 		}
-		if errors.Is(err, eventstream.ErrNone) {
+		if errors.Is(err, eventstream.ErrInvalidToken) && !rechecked { // for example, after a restore
+			s.login.RecheckToken()
+			rechecked, wait = true, time.After(eventsRetryInterval)
+		} else if errors.Is(err, eventstream.ErrNone) {
 			if !loggedUnsupported {
 				s.logger.Info("events are not available from the server: polling secrets instead", "interval", s.config.Interval, "reason", err)
 			}

@@ -1,9 +1,12 @@
 package session
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -154,8 +157,27 @@ func sendLogin(ctx context.Context, client *api.Client, m *config.Method, path s
 	if m.WrapTTL > 0 {
 		client.SetWrappingLookupFunc(func(string, string) string { return m.WrapTTL.String() })
 	}
-	return requireToken(client.Logical().WriteWithContext(ctx, m.Mount+"/"+path, body))
+	var raw bytes.Buffer // api.SecretAuth omits num_uses
+	client = client.WithResponseCallbacks(func(r *api.Response) {
+		r.Body = struct {
+			io.Reader
+			io.Closer
+		}{io.TeeReader(r.Body, &raw), r.Body}
+	})
+	secret, err := requireToken(client.Logical().WriteWithContext(ctx, m.Mount+"/"+path, body))
+	var response struct {
+		Auth struct {
+			NumUses json.Number `json:"num_uses"`
+		} `json:"auth"`
+	}
+	if err == nil && json.Unmarshal(raw.Bytes(), &response) == nil && response.Auth.NumUses == "0" {
+		secret.Data = map[string]any{unlimitedUses: true}
+	}
+	return secret, err
 }
+
+// unlimitedUses is the key in a login response's Data that sendLogin sets to true if the token has no use limit.
+const unlimitedUses = "unlimited_uses"
 
 // fileLogin logs in with the content of one file.
 type fileLogin struct {

@@ -3,10 +3,12 @@
 package session
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,6 +23,9 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
+// maxCheckInterval limits how long a sink keeps a token that was revoked, or lost in a restore.
+const maxCheckInterval = time.Minute
+
 // Session keeps the agent logged in while Run is running.
 type Session struct {
 	auth         config.Auth
@@ -29,8 +34,8 @@ type Session struct {
 	client       *api.Client // used for logins; has no token
 	logger       hclog.Logger
 	recheck      chan struct{}
-	success      *metrics.Counter
-	failure      *metrics.Counter
+	counters     struct{ success, failure *metrics.Counter }
+	checkEvery   time.Duration   // how often to look up the token; 0 means never
 	onLoginError func(error)     // may be nil
 	diskCache    *diskcache.File // may be nil
 	logins       throttle.Limiter
@@ -60,7 +65,7 @@ func New(c *config.Config, previous *Session, r *metrics.Registry, name string, 
 	}
 	s := &Session{auth: *c.Auth, address: c.Server.Address, client: client, logger: logger, recheck: make(chan struct{}, 1), changed: make(chan struct{}), sinksWritten: make(chan struct{})}
 	s.logins.Policy = throttle.Logins()
-	s.success, s.failure = r.Counter(name+".auth.success"), r.Counter(name+".auth.failure")
+	s.counters.success, s.counters.failure = r.Counter(name+".auth.success"), r.Counter(name+".auth.failure")
 	r.Watch(func(emit metrics.Emit) {
 		authenticated := 0.0
 		if token, _ := s.Token(); token != "" {
@@ -69,6 +74,9 @@ func New(c *config.Config, previous *Session, r *metrics.Registry, name string, 
 		emit(name+".authenticated", authenticated)
 	})
 	s.method, s.shared = newAuthMethod(c, logger), len(c.Auth.Sinks) > 0
+	if s.shared && len(c.Files)+len(c.Env) == 0 { // only other processes use the token, so no request would reveal that it is invalid
+		s.checkEvery = min(cmp.Or(c.Render.Interval, maxCheckInterval), maxCheckInterval)
+	}
 	if previous != nil {
 		s.inherit(previous)
 	}
@@ -147,10 +155,10 @@ func (s *Session) Run(ctx context.Context) error {
 			}
 		})
 		if secret.Auth == nil {
-			s.awaitCredentials(ctx, nil)
+			s.awaitCredentials(ctx, nil, nil)
 		} else {
 			s.publish(secret.Auth.ClientToken)
-			s.keepRenewed(ctx, secret.Auth)
+			s.keepRenewed(ctx, secret)
 		}
 		cancel()
 		sinks.Wait()
@@ -225,14 +233,14 @@ func (s *Session) login(ctx context.Context) (*api.Secret, error) {
 		secret, err := s.attemptLogin(ctx)
 		if err == nil {
 			s.logins.Record()
-			s.success.Add(1)
+			s.counters.success.Add(1)
 			s.logger.Info("logged in", "method", m.Type)
 			return secret, nil
 		}
 		if ctx.Err() != nil {
 			return nil, nil
 		}
-		s.failure.Add(1)
+		s.counters.failure.Add(1)
 		if s.onLoginError != nil {
 			s.onLoginError(err)
 		}
@@ -266,16 +274,21 @@ func (s *Session) attemptLogin(ctx context.Context) (*api.Secret, error) {
 }
 
 // keepRenewed renews the token until a new one is needed.
-func (s *Session) keepRenewed(ctx context.Context, auth *api.SecretAuth) {
+func (s *Session) keepRenewed(ctx context.Context, login *api.Secret) {
+	auth := login.Auth
 	client, err := remote.CloneWith(s.client, s.auth.Method.Namespace, auth.ClientToken)
 	if err != nil {
 		s.logger.Error("the token cannot be renewed", "error", err)
 		return
 	}
+	var check <-chan time.Time
+	if login.Data[unlimitedUses] == true { // otherwise, lookups would use the token up
+		check = time.Tick(s.checkEvery)
+	}
 	schedule := s.schedule
 	for {
 		due, renewable := schedule.Next()
-		cause := s.awaitCredentials(ctx, due)
+		cause := s.awaitCredentials(ctx, due, check)
 		var next *api.Secret
 		switch {
 		case cause == wakeCanceled || cause == wakeNewCredentials || cause == wakeDue && !renewable:
@@ -284,8 +297,13 @@ func (s *Session) keepRenewed(ctx context.Context, auth *api.SecretAuth) {
 			if next, err = client.Auth().Token().RenewSelfWithContext(ctx, 0); err == nil && (next == nil || next.Auth == nil) {
 				err = lease.ErrEmpty
 			}
-		default: // wakeRecheck
+		default:
 			_, err = client.Auth().Token().LookupSelfWithContext(ctx)
+			// The default policy allows the lookup. Without that policy, a valid token may be denied, and so would the next one.
+			mayBeDenied := remote.IsForbidden(err) && !slices.Contains(auth.Policies, "default")
+			if !remote.IsInvalidToken(err) && (cause == wakeCheck || mayBeDenied) {
+				continue
+			}
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -314,11 +332,12 @@ const (
 	wakeDue                              // the timer fired
 	wakeNewCredentials                   // the credentials have changed
 	wakeRecheck                          // the server rejected a request
+	wakeCheck                            // the periodic lookup is due
 )
 
-// awaitCredentials waits for the timer channel (due) to fire, or for a request to recheck the token. With
+// awaitCredentials waits for one of the timers to fire, or for a request to recheck the token. With
 // enable_reauth_on_new_credentials, it also returns when the credentials change.
-func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) wakeReason {
+func (s *Session) awaitCredentials(ctx context.Context, due, check <-chan time.Time) wakeReason {
 	var poll <-chan time.Time
 	if period := s.method.pollInterval(); s.auth.ReauthOnChange && period > 0 {
 		ticker := time.NewTicker(period)
@@ -331,6 +350,8 @@ func (s *Session) awaitCredentials(ctx context.Context, due <-chan time.Time) wa
 			return wakeCanceled
 		case <-due:
 			return wakeDue
+		case <-check:
+			return wakeCheck
 		case <-s.recheck:
 			if due == nil {
 				continue // the token is wrapped, so the agent cannot check it

@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"bytes"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -160,6 +161,7 @@ func TestProvider(t *testing.T) {
 	w := newTestEnv(t)
 	t.Run("follows", func(t *testing.T) { testFollows(t, w) })
 	t.Run("versions", func(t *testing.T) { testVersions(t, w) })
+	t.Run("after a restore", func(t *testing.T) { testRestore(t, w) })
 	runServiceSubtests(t, w)
 	t.Run("refuses", func(t *testing.T) { testRefuses(t, w) })
 }
@@ -240,5 +242,27 @@ func testRefuses(t *testing.T, w *testEnv) {
 	}
 	if took := time.Since(began); took > mountTimeout {
 		t.Errorf("refusals took %v", took)
+	}
+}
+
+// The first rotation after a restore succeeds, although the snapshot is older than the volume's token.
+func testRestore(t *testing.T, w *testEnv) {
+	var snapshot bytes.Buffer
+	if err := w.root.Sys().RaftSnapshotWithContext(t.Context(), &snapshot); err != nil {
+		t.Fatal(err)
+	}
+	path, parameters := t.TempDir(), map[string]string{"objects": objects}
+	if _, _, err := w.mount(t, path, parameters); err != nil {
+		t.Fatal(err)
+	}
+	if err := w.root.Sys().RaftSnapshotRestoreWithContext(t.Context(), &snapshot, false); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := w.servers.Leader(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	w.write(t, "secret/data/app", map[string]any{"data": map[string]any{"password": "restored"}})
+	if files, _, err := w.mount(t, path, parameters); err != nil || files["password"] != "restored" {
+		t.Errorf("password = %q, %v", files["password"], err)
 	}
 }

@@ -21,6 +21,9 @@ import (
 // revokeTimeout limits how long Close spends revoking the token.
 const revokeTimeout = 5 * time.Second
 
+// loginTimeout limits how long Refresh waits for a new token.
+const loginTimeout = 10 * time.Second
+
 // TokenFunc returns a service account token for the pod.
 type TokenFunc func(ctx context.Context) (string, error)
 
@@ -113,8 +116,24 @@ func (v *Volume) Current() ([]File, error) {
 	return files(v.objects, secrets)
 }
 
-// Refresh rereads every secret that has no lease.
-func (v *Volume) Refresh(ctx context.Context) error { return v.subscription.Refresh(ctx) }
+// Refresh rereads every secret that has no lease. If the token has become invalid, for example after a restore, Refresh waits for
+// a new login and reads again.
+func (v *Volume) Refresh(ctx context.Context) error {
+	_, tokenChanged := v.session.Token()
+	if err := v.subscription.Refresh(ctx); err != nil {
+		return err
+	}
+	if _, _, err := v.subscription.Secrets(); !remote.IsInvalidToken(err) {
+		return nil
+	}
+	select {
+	case <-tokenChanged:
+		return v.subscription.Refresh(ctx)
+	case <-time.After(loginTimeout):
+	case <-ctx.Done():
+	}
+	return nil // Files reports the error
+}
 
 // Files waits until all secrets have been read, and returns the files. If the server rejects a request or ctx is done, Files
 // returns an error immediately.
