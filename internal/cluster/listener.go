@@ -78,6 +78,7 @@ type Listener struct {
 	mu       sync.Mutex
 	open     map[*peer]struct{} // every proven connection
 	index    indexConn
+	moved    sync.Map // node ID to address; see Redirect
 }
 
 // Listen binds the port and serves it until Close.

@@ -76,7 +76,7 @@ func (s *streams) Dial(to raft.ServerAddress, timeout time.Duration) (net.Conn, 
 	if i := strings.LastIndexByte(addr, '@'); i >= 0 {
 		id, addr = addr[:i], addr[i+1:]
 	}
-	conn, err := s.l.dial(ctx, addr, id, protocolRaft)
+	conn, err := s.l.dialRaft(ctx, addr, id)
 	if err != nil {
 		return nil, err
 	}

@@ -26,6 +26,7 @@ type PeerState struct {
 	Leaving  bool   `json:"leaving"` // it does not take leadership
 	Hostname string `json:"hostname"`
 	APIAddr  string `json:"api_addr"`
+	Address  string `json:"cluster_addr"` // as configured; earlier releases omit it
 	Version  string `json:"version"`
 	Merges   bool   `json:"merges"` // it can apply the Raft entry of a merge
 

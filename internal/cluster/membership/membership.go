@@ -45,6 +45,8 @@ type Config struct {
 	Rejoins     bool                        // it looks for a cluster by itself
 	Seal        func(context.Context) error // stops it serving
 	Logger      hclog.Logger
+
+	PodByAddress bool // the peer seal identifies a member's pod by the first label of its address
 }
 
 // Membership is that of one node, and, while it is active, that of the others.
@@ -54,6 +56,7 @@ type Membership struct {
 	*Autopilot
 	Admission *Admission
 	Departure *Departure
+	Addresses *Addresses
 
 	config      Config
 	credentials *credentials
@@ -69,6 +72,7 @@ func New(node Node, c Config) *Membership {
 	m.Autopilot = &Autopilot{node: node, roster: m.Roster, echoes: heard, clusterAddr: c.ClusterAddr, logger: c.Logger}
 	m.Admission = &Admission{roster: m.Roster}
 	m.Departure = &Departure{node: node, files: leavingFiles{c.Files}, rejoins: c.Rejoins, seal: c.Seal, logger: c.Logger}
+	m.Addresses = &Addresses{roster: m.Roster, own: c.ClusterAddr, podByAddress: c.PodByAddress, removed: m.Departure.Removed}
 	m.credentials = &credentials{files: c.Files, removed: m.Departure.Removed, certify: m.certify, logger: c.Logger}
 	return m
 }
@@ -87,13 +91,14 @@ func (m *Membership) Serve(mux *http.ServeMux) {
 	mux.HandleFunc("POST "+certificatePath, m.serveCertificate)
 	mux.HandleFunc("POST "+leavePath, m.serveLeave)
 	mux.HandleFunc("POST "+VotePath, m.serveVote)
+	mux.HandleFunc("POST "+addressPath, m.Addresses.serve)
 }
 
 // state is what this node says of itself to the others.
 func (m *Membership) state(of *member.Member) member.PeerState {
 	host, _ := os.Hostname() // "" is as good as anything
 	_, err := m.Roster.node.Active()
-	out := member.PeerState{NodeID: m.config.Files.NodeID, Sealed: of.Barrier.Sealed(), Active: err == nil, Leaving: m.Departure.leaving.Load(), Hostname: host, APIAddr: m.config.APIAddr, Version: m.config.Version, Merges: true}
+	out := member.PeerState{NodeID: m.config.Files.NodeID, Sealed: of.Barrier.Sealed(), Active: err == nil, Leaving: m.Departure.leaving.Load(), Hostname: host, APIAddr: m.config.APIAddr, Address: m.config.ClusterAddr, Version: m.config.Version, Merges: true}
 	stats := of.Store.Stats()
 	out.LastTerm, out.LastIndex = lastTerm(of), stats.LastIndex
 	switch {

@@ -115,7 +115,8 @@ func New(config Config) *Node {
 	}
 	n.Joiner = join.New(n, lock, joining)
 	n.Membership = membership.New(n, membership.Config{Files: files, ClusterAddr: config.ClusterAddr, APIAddr: config.APIAddr, Version: config.Session.Version,
-		Rejoins: len(config.Join.Targets) > 0, Seal: func(ctx context.Context) error { return n.Unsealer.Seal(ctx) }, Logger: n.logger})
+		PodByAddress: config.Unseal.Peers != nil && config.Unseal.Peers.PodByAddress,
+		Rejoins:      len(config.Join.Targets) > 0, Seal: func(ctx context.Context) error { return n.Unsealer.Seal(ctx) }, Logger: n.logger})
 	pending := restore.NewPending(files, n.logger.Named("restore"))
 	n.Unsealer = unseal.New(unseal.Config{Options: config.Unseal, NodeID: config.NodeID, Files: files, Node: n, Joiner: n.Joiner, Removed: n.Membership.Departure.Removed,
 		Restore: pending, Lock: lock, Logger: n.logger})
@@ -180,6 +181,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 	n.Go(func(ctx context.Context) { n.config.Session.Reads.Run(ctx, n.logger) })
 	n.Go(n.Membership.Follow)
 	n.Go(n.Membership.Tend)
+	n.Go(n.Membership.Addresses.Run)
 	if n.config.History != nil {
 		n.Go(clusterHistory{n}.run)
 	}

@@ -30,6 +30,9 @@ func (s nodeStatus) writeSeal(w http.ResponseWriter, warnings ...string) {
 		out.VaultData, out.Warnings = st.Notice.State, []string{st.Notice.Text}
 	}
 	out.Warnings = append(out.Warnings, warnings...)
+	if text := s.node.Membership.Addresses.Warning(); text != "" {
+		out.Warnings = append(out.Warnings, text)
+	}
 	addRestoreStatus(&out, s.node.Restorer.Status())
 	addSealHealth(&out, s.node.Unsealer.Report())
 	if st.Recovery {

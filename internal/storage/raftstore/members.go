@@ -57,6 +57,14 @@ func (m *Members) AddNonvoter(ctx context.Context, id, addr string) error {
 	})
 }
 
+// SetAddress changes the address of the member id, and keeps its suffrage. The caller must ensure that id is a member.
+// It returns storage.ErrNotLeader on a follower.
+func (m *Members) SetAddress(ctx context.Context, id, addr string) error {
+	return m.change(ctx, "change the address of "+id, func(timeout time.Duration) raft.Future {
+		return m.peer.raft.AddNonvoter(raft.ServerID(id), raft.ServerAddress(addr), 0, timeout) // never demotes a voter
+	})
+}
+
 // DemoteVoter takes the vote of id, which stays a member that receives everything.
 // Only on the leader: else storage.ErrNotLeader.
 func (m *Members) DemoteVoter(ctx context.Context, id string) error {

@@ -1,0 +1,125 @@
+package membership
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/beat"
+	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/cluster/wait"
+)
+
+// announceTimeout limits one announcement, including the receiver's checks.
+const announceTimeout = 5 * time.Second
+
+// Addresses keeps the addresses in the member list equal to the nodes' cluster_addr. It works on sealed nodes too.
+type Addresses struct {
+	roster       *Roster
+	own          string // this node's cluster_addr
+	podByAddress bool
+	removed      func() bool
+
+	warning atomic.Pointer[string]
+}
+
+// Warning says why the member list lacks this node's cluster_addr, and what to do. It is empty if there is no such problem.
+func (a *Addresses) Warning() string {
+	if text := a.warning.Load(); text != nil {
+		return *text
+	}
+	return ""
+}
+
+// Run announces this node's address whenever the other members may not know it, until ctx is done.
+func (a *Addresses) Run(ctx context.Context) {
+	for wait.Pause(ctx, beat.Until(tendEvery), nil) {
+		err := a.reconcile(ctx, a.roster.node.Member())
+		if ctx.Err() != nil {
+			return
+		}
+		text := ""
+		if err != nil {
+			text = fmt.Sprintf("The cluster's member list does not have this node's cluster_addr %s: %v", a.own, err)
+		}
+		if text != "" && text != a.Warning() {
+			a.roster.logger.Warn("cannot update this node's address in the member list", "cluster_addr", a.own, "error", err)
+		}
+		a.warning.Store(&text)
+		if hasStatus(err, statusDuplicate) {
+			return // a copy of a member's disk must not take the member's place when the member restarts
+		}
+	}
+}
+
+// reconcile makes one attempt to get this node's address into the member list.
+func (a *Addresses) reconcile(ctx context.Context, m *member.Member) error {
+	if m == nil || m.Port == nil || a.removed() {
+		return nil
+	}
+	self, ok := m.Find(a.roster.id)
+	leader, hasLeader := m.Leader()
+	listed := self.Address == a.own
+	if !ok || listed && hasLeader { // without a leader, this node's copy of the list may be outdated
+		return nil
+	}
+	var peers []string
+	for _, s := range m.Others() {
+		peers = append(peers, s.Address)
+	}
+	accepted, refusal := a.announce(ctx, m, peers)
+	for _, response := range accepted { // the leader may have moved too
+		if addr := response.LeaderAddr; addr != "" && addr != a.own && !slices.Contains(peers, addr) {
+			more, err := a.announce(ctx, m, []string{addr})
+			accepted, refusal = append(accepted, more...), errors.Join(refusal, err)
+			break
+		}
+	}
+	switch {
+	case slices.ContainsFunc(accepted, func(r addressResponse) bool { return r.Updated }):
+		return nil
+	case leader.Self && refusal == nil && (len(accepted) > 0 || len(peers) == 0): // only another node can confirm the address
+		return a.update(ctx, m, a.roster.id, a.own)
+	case refusal != nil || listed || len(peers) == 0:
+		return refusal
+	case len(accepted) > 0:
+		return fmt.Errorf("it has %s, and no leader has updated it yet. Check that a majority of the nodes is running, and that all run this release", self.Address)
+	}
+	return fmt.Errorf("it has %s, and no other member accepts the change at its listed address. Start or upgrade the other nodes. "+
+		"If all of their addresses changed too, list the new ones in raft/peers.json on every node, as for a lost quorum", self.Address)
+}
+
+// announce sends this node's address to the nodes at addrs. It returns the responses of those that accepted it, and one refusal,
+// if there is any. Unreachable nodes and earlier releases do neither.
+func (a *Addresses) announce(ctx context.Context, m *member.Member, addrs []string) (accepted []addressResponse, refusal error) {
+	body, _ := json.Marshal(addressRequest{a.own}) // a string always encodes
+	responses, errs := make([]addressResponse, len(addrs)), make([]error, len(addrs))
+	var requests sync.WaitGroup
+	for i, addr := range addrs {
+		requests.Go(func() {
+			errs[i] = m.Ask(ctx, announceTimeout, http.MethodPost, addr, addressPath, bytes.NewReader(body), &responses[i])
+		})
+	}
+	requests.Wait()
+	for i, err := range errs {
+		switch {
+		case err == nil:
+			accepted = append(accepted, responses[i])
+		case hasStatus(err, statusDuplicate), hasStatus(err, statusRefused) && refusal == nil:
+			refusal = fmt.Errorf("the node at %s responded %w", addrs[i], err)
+		}
+	}
+	return accepted, refusal
+}
+
+func hasStatus(err error, code int) bool {
+	status, ok := errors.AsType[*member.StatusError](err)
+	return ok && status.Code == code
+}
