@@ -32,6 +32,9 @@ func (s nodeStatus) writeSeal(w http.ResponseWriter, warnings ...string) {
 		out.Warnings = []string{"Do not initialize this node: " + s.node.Joiner.NextStep() + "."}
 	}
 	out.Warnings = append(out.Warnings, warnings...)
+	if text := s.node.Membership.Addresses.Warning(); text != "" {
+		out.Warnings = append(out.Warnings, text)
+	}
 	addRestoreStatus(&out, s.node.Restorer.Status())
 	addSealHealth(&out, s.node.Unsealer.Report())
 	if st.Recovery {
