@@ -439,7 +439,7 @@ server:
     successThreshold: 1
     timeoutSeconds: 3
 
-  # Seconds that a server has to shut down, including preStop. A server rarely needs more than one second after preStop. A server that is killed
+  # Seconds that a server has to shut down, including preStop. After preStop, a server may wait up to 10 seconds for a final backup. A server that is killed
   # before it finishes may not have transferred leadership, or may not have left the cluster after a scale-down.
   terminationGracePeriodSeconds: 30
 

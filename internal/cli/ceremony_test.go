@@ -27,7 +27,7 @@ func TestCeremonyCommands(t *testing.T) {
 		{args: []string{"operator", "rekey", "-target=moon", "-status"}, code: 1, stderr: "Unknown target: moon (valid: barrier, recovery)\n"},
 		{name: "the last share", args: []string{"operator", "rekey", "-nonce=n-1", "k"},
 			answers: map[string]answer{"PUT sys/rekey/update": ok(`{"nonce":"n-1","complete":true,"keys":["aa"],"keys_base64":["qg=="]}`)},
-			stdout:  "Key 1: qg==\n\nOperation nonce: n-1\n\nSave these key shares now, and give each share to a different person.\n\nThe new keys have replaced the old ones. Earlier snapshots still need the old\nkeys, so keep those keys for as long as you keep the snapshots.\n",
+			stdout:  "Key 1: qg==\n\nOperation nonce: n-1\n\nSave these key shares now, and give each share to a different person.\n\nThe new keys have replaced the old ones. To restore an earlier snapshot on a new\ncluster, you still need the old keys, so keep them as long as those snapshots.\n",
 			sent:    []string{`PUT sys/rekey/update {"key":"k","nonce":"n-1"}`}},
 		{name: "verified", args: []string{"operator", "rekey", "-verify", "-nonce=v-1", "k"}, answers: map[string]answer{"PUT sys/rekey/verify": ok(`{"nonce":"v-1","complete":true}`)},
 			stdout: "Success! The new keys are verified and have replaced the old ones.\n"},

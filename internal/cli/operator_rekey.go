@@ -287,7 +287,7 @@ func (r *rekey) newKeys(res *api.RekeyUpdateResponse) string {
 		}
 		return b.String()
 	}
-	b.WriteString("\nThe new keys have replaced the old ones. Earlier snapshots still need the old\nkeys, so keep those keys for as long as you keep the snapshots.")
+	b.WriteString("\nThe new keys have replaced the old ones. To restore an earlier snapshot on a new\ncluster, you still need the old keys, so keep them as long as those snapshots.")
 	return b.String()
 }
 

@@ -195,5 +195,5 @@ func (st *sealChange) outcome() string {
 	case perNode:
 		lines = append(lines, "Every node has stored its encrypted copy of the unseal key.")
 	}
-	return strings.Join(append(lines, "Take a new snapshot. To restore an earlier snapshot, you still need the seals that were enrolled when it was taken."), "\n")
+	return strings.Join(append(lines, "Take a new snapshot. To restore an earlier snapshot on a new cluster, you still need the seals that were enrolled when it was taken."), "\n")
 }

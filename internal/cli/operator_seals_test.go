@@ -16,7 +16,7 @@ func TestSealsCommands(t *testing.T) {
 			stdout: planText + "Key         Value\n---         -----\nNonce       n-1\nProgress    1/2\n", stderr: "WARNING! Careful.\n\n"},
 		{args: apply("-nonce=n-1", "-"), stdin: "share\n",
 			answers: map[string]answer{"GET sys/seals/apply": running, "PUT sys/seals/update": ok(`{"complete":true,` + plan + `}`)},
-			stdout:  planText + "Success! The cluster's seals are now: a.\nTake a new snapshot. To restore an earlier snapshot, you still need the seals that were enrolled when it was taken.\n",
+			stdout:  planText + "Success! The cluster's seals are now: a.\nTake a new snapshot. To restore an earlier snapshot on a new cluster, you still need the seals that were enrolled when it was taken.\n",
 			stderr:  "WARNING! Careful.\n\n", sent: []string{"GET sys/seals/apply", `PUT sys/seals/update {"key":"share","nonce":"n-1"}`}},
 		{args: []string{"operator", "rekey", "-init", "-first"}, code: 1, stderr: "-first needs -init and -target=recovery.\n"},
 	})
