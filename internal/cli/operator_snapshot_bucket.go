@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"os"
 	"strings"
 	"time"
 
@@ -14,15 +15,22 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
-// snapshotBucket is the bucket that a command's argument names, with the selection of its flags.
+// snapshotBucket is the bucket or directory that a command's argument names, with the selection of its flags.
 type snapshotBucket struct {
 	*offsite.Catalog
-	query    offsite.Query
-	endpoint string // "" is Amazon S3
+	query         offsite.Query
+	assumesAmazon bool // no endpoint is set
 }
 
 // openBucket checks the URL and the flags. It sends no request.
 func openBucket(c *call, selection *snapshotSelection) (*snapshotBucket, error) {
+	if dir, ok := strings.CutPrefix(c.args[0], offsite.FileScheme); ok && isCatalogURL(c.args[0]) {
+		if _, err := os.ReadDir(dir); err != nil {
+			return nil, usagef("Error opening the directory: %w", err)
+		}
+		query, err := selection.query(c, time.Now())
+		return &snapshotBucket{Catalog: offsite.OpenDirectory(dir), query: query}, err
+	}
 	config, err := bucket.ParseURL(c.args[0])
 	if err != nil {
 		return nil, usagef("Invalid bucket URL: %w", err)
@@ -38,7 +46,7 @@ func openBucket(c *call, selection *snapshotSelection) (*snapshotBucket, error) 
 	}
 	config.Getenv = c.env
 	if config, err = bucket.FromEnv(config); err == nil {
-		b.endpoint = config.Endpoint
+		b.assumesAmazon = config.Endpoint == ""
 		b.Catalog, err = offsite.Open(config)
 	}
 	if err != nil {
@@ -79,15 +87,15 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 // failure describes an error of the bucket. It does not wrap err, because the hints about VAULT_ADDR do not apply.
 func (b *snapshotBucket) failure(attempt string, err error) error {
 	text := printable(err.Error())
-	_, local := errors.AsType[*fs.PathError](err)
+	pathErr, local := errors.AsType[*fs.PathError](err)
 	is := func(target error) bool { return errors.Is(err, target) }
 	switch {
 	case is(context.Canceled):
 		return usagef("%s: interrupted. Nothing was changed", attempt)
-	case local:
+	case local && pathErr.Op == "write":
 		return usagef("%s: %s\n\nSet TMPDIR to a directory with room for the snapshot.", attempt, text)
 	case is(offsite.ErrEmpty), is(offsite.ErrNoMatch), is(offsite.ErrAmbiguous), is(offsite.ErrDamaged):
-	case b.endpoint == "":
+	case b.assumesAmazon:
 		text += "\n\nAWS_ENDPOINT_URL is not set, so the command assumed Amazon S3. Set this variable if you use Cloudflare R2 or another provider."
 	}
 	return answerf("%s: %s", attempt, text)
@@ -107,6 +115,9 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 	fmt.Fprintf(c.Stderr, "Using %s\n", printable(chosen.URL))
 	if !chosen.Created.IsZero() {
 		fmt.Fprintf(c.Stderr, "Cluster %s took this snapshot at %s, %s ago.\n", chosen.ClusterID, formatTime(chosen.Created), formatAge(time.Since(chosen.Created)))
+	}
+	if chosen.Deleted() {
+		fmt.Fprintln(c.Stderr, "This snapshot was deleted, but the bucket still has it behind a delete marker.")
 	}
 	if chosen.Receipt == nil {
 		fmt.Fprintln(c.Stderr, "The command found no record that a server verified this upload. The snapshot is therefore checked only against the checksums that it contains.")

@@ -21,6 +21,7 @@ flags. The command needs no server.
     $ export AWS_ACCESS_KEY_ID=... AWS_SECRET_ACCESS_KEY=...
     $ {cmd} s3://backups/vault
     $ {cmd} -at="yesterday 14:30" s3://backups/vault
+    $ {cmd} file:///var/backups/vault
 
 Leave out AWS_ENDPOINT_URL for Amazon S3. The command also supports AWS_REGION, AWS_SESSION_TOKEN, AWS_CA_BUNDLE,
 AWS_PROFILE and a pod's AWS identity. The exit code is 2 if there is no snapshot.`
@@ -55,10 +56,11 @@ func snapshotListCommand() *command {
 // snapshotList is the JSON of `operator raft snapshot list`.
 type snapshotList struct {
 	Snapshots  []listedSnapshot `json:"snapshots"`
-	Unverified []listedSnapshot `json:"unverified"` // uploads without a receipt
-	Missing    []listedSnapshot `json:"missing"`    // receipts without their snapshot
-	Selected   string           `json:"selected"`   // the URL that a restore takes; "" if it refuses
-	Problem    string           `json:"problem"`    // why it refuses
+	Expired    []listedSnapshot `json:"expired,omitempty"` // older snapshots behind delete markers
+	Unverified []listedSnapshot `json:"unverified"`        // uploads without a receipt
+	Missing    []listedSnapshot `json:"missing"`           // receipts without their snapshot
+	Selected   string           `json:"selected"`          // the URL that a restore takes; "" if it refuses
+	Problem    string           `json:"problem"`           // why it refuses
 }
 
 type listedSnapshot struct {
@@ -68,6 +70,7 @@ type listedSnapshot struct {
 	AgeSeconds int64     `json:"age_seconds"`
 	Size       int64     `json:"size"`
 	ClusterID  string    `json:"cluster_id"`
+	Deleted    bool      `json:"deleted,omitempty"` // behind a delete marker
 }
 
 func (b *snapshotBucket) list(ctx context.Context) (*snapshotList, error) {
@@ -81,11 +84,13 @@ func (b *snapshotBucket) list(ctx context.Context) (*snapshotList, error) {
 	default:
 		return nil, err
 	}
-	found, err := b.List(ctx)
+	found, err := b.ListWithDeleted(ctx)
 	if err != nil {
 		return nil, err
 	}
-	list.Snapshots, list.Unverified, list.Missing = b.describe(found.Snapshots), b.describe(found.Unverified), b.describe(found.Lost)
+	current, expired := found.SplitExpired()
+	unverified := slices.DeleteFunc(found.Unverified, offsite.Snapshot.Deleted) // failed uploads, which the server removed
+	list.Snapshots, list.Expired, list.Unverified, list.Missing = b.describe(current), b.describe(expired), b.describe(unverified), b.describe(found.Lost)
 	return list, nil
 }
 
@@ -94,7 +99,7 @@ func (b *snapshotBucket) describe(snapshots []offsite.Snapshot) []listedSnapshot
 	listed := []listedSnapshot{}
 	for _, s := range snapshots {
 		if b.query.ClusterID == "" || strings.EqualFold(s.ClusterID, b.query.ClusterID) {
-			listed = append(listed, listedSnapshot{s.URL, path.Base(s.Key), s.Created, int64(time.Since(s.Created).Seconds()), s.Size, s.ClusterID})
+			listed = append(listed, listedSnapshot{s.URL, path.Base(s.Key), s.Created, int64(time.Since(s.Created).Seconds()), s.Size, s.ClusterID, s.Deleted()})
 		}
 	}
 	return listed
@@ -109,6 +114,9 @@ func printSnapshots(c *call, list *snapshotList) error {
 	}
 	if !c.isTable() {
 		return nil
+	}
+	if n := len(list.Expired); n > 0 {
+		c.complain(ansiYellow, fmt.Sprintf("\nThe list leaves out %s behind delete markers. -at selects among them too, and -format=json lists them.", countOf(n, "older snapshot")))
 	}
 	if n := len(list.Unverified); n > 0 {
 		c.complain(ansiYellow, fmt.Sprintf("\nThe list leaves out %s that the server has not verified. The verification failed or is still in progress.\n"+
@@ -131,7 +139,11 @@ func (l *snapshotList) table() string {
 		if s.URL == l.Selected {
 			mark = "*"
 		}
-		rows = append(rows, row(mark, formatTime(s.Created), formatAge(time.Since(s.Created)), byteSize(s.Size), s.ClusterID, printable(s.Name)))
+		name := printable(s.Name)
+		if s.Deleted {
+			name += " (behind a delete marker)"
+		}
+		rows = append(rows, row(mark, formatTime(s.Created), formatAge(time.Since(s.Created)), byteSize(s.Size), s.ClusterID, name))
 	}
 	if len(rows) > 1 {
 		parts = append(parts, strings.Replace(table(rows), "\n-", "\n ", 1)) // the marks have no heading to underline

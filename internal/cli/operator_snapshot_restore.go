@@ -56,7 +56,7 @@ func snapshotRestoreCommand() *command {
 
 // describeRestore stands in for the streaming request, which the client library cannot describe.
 func describeRestore(ctx context.Context, c *call, client *api.Client, path string, selection *snapshotSelection) error {
-	if !isBucketURL(c.args[0]) {
+	if !isCatalogURL(c.args[0]) {
 		if err := selection.refuse(c); err != nil {
 			return err
 		}
@@ -69,7 +69,7 @@ func describeRestore(ctx context.Context, c *call, client *api.Client, path stri
 }
 
 func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path string, selection *snapshotSelection) error {
-	if isBucketURL(c.args[0]) { // fail before a long download
+	if isCatalogURL(c.args[0]) { // fail before a long download
 		if _, err := client.Sys().SealStatusWithContext(ctx); err != nil {
 			return apiError("Error reaching the server, so nothing was restored", err)
 		}

@@ -9,6 +9,8 @@ import (
 	"os"
 	"strconv"
 	"strings"
+
+	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
 // snapshotSource is the snapshot that a command reads: a file, a pipe, or a checked download.
@@ -46,16 +48,21 @@ func (*snapshotSelection) refuse(c *call) error {
 // isBucketURL also accepts near misses, so that they get an error about the URL and are not taken for files.
 func isBucketURL(name string) bool { return strings.HasPrefix(strings.ToLower(name), "s3:/") }
 
+// isCatalogURL reports whether name is a bucket's URL, or the file:// URL of a directory.
+func isCatalogURL(name string) bool {
+	return isBucketURL(name) || strings.HasPrefix(name, offsite.FileScheme+"/") && !strings.HasSuffix(name, ".snap")
+}
+
 // openSnapshot opens the snapshot that the command's argument names.
 func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*snapshotSource, error) {
 	name := c.args[0]
-	if isBucketURL(name) {
+	if isCatalogURL(name) {
 		return downloadSnapshot(ctx, c, selection)
 	}
 	if err := selection.refuse(c); err != nil {
 		return nil, err
 	}
-	file, err := os.Open(name)
+	file, err := os.Open(strings.TrimPrefix(name, offsite.FileScheme))
 	if errors.Is(err, fs.ErrNotExist) && strings.Contains(name, "://") {
 		return nil, usagef("Error opening the snapshot: pass a file, or s3://BUCKET/PREFIX. The address of the S3 provider belongs in AWS_ENDPOINT_URL")
 	}
@@ -65,7 +72,7 @@ func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*
 	source := &snapshotSource{name: name, file: file}
 	if info, err := file.Stat(); err == nil && info.IsDir() {
 		file.Close()
-		return nil, usagef("Error opening the snapshot: %s is a directory. Pass the path of a snapshot file", name)
+		return nil, usagef("Error opening the snapshot: %s is a directory. Pass the path of a snapshot file, or file:///DIRECTORY for the newest snapshot of a schedule", name)
 	} else if err == nil && info.Mode().IsRegular() {
 		source.size, source.seekable = info.Size(), true
 	}

@@ -12,6 +12,7 @@ import (
 func scheduleHost(current func() *member.Member, files member.Files) schedule.Host {
 	return schedule.Host{
 		Watch:   func(w *storage.Watcher) func() { return current().Store.Watch(w) },
+		Raw:     func() storage.Store { return current().Store },
 		DataDir: func() string { return files.Path() },
 		ClusterID: func(ctx context.Context) (string, error) {
 			name, err := current().Name(ctx)

@@ -21,6 +21,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
@@ -29,7 +30,7 @@ import (
 // is in the running cluster, not what it holds.
 func keep(key string) bool {
 	switch key {
-	case member.TrustPath, member.LeaderPath, membership.AutopilotPath:
+	case member.TrustPath, member.LeaderPath, membership.AutopilotPath, schedule.InstallationKey:
 		return true
 	}
 	return strings.HasPrefix(key, member.RecordPrefix) || strings.HasPrefix(key, member.RemovedPrefix)
@@ -199,6 +200,9 @@ func (s *Snapshots) replace(ctx context.Context, m *member.Member, file *os.File
 	}
 	err = s.node.restore(ctx, m, func() error {
 		s.logger.Warn("restoring a snapshot", "id", meta.ID, "created", meta.Created, "cluster_id", meta.ClusterID)
+		if err := schedule.RecordRollback(ctx, m.Store, meta); err != nil {
+			return err
+		}
 		return m.Store.Restore(ctx, open, keep)
 	})
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/inplace"
 	"github.com/strongroom/strongroom/internal/cluster/join"
 	"github.com/strongroom/strongroom/internal/cluster/member"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
@@ -179,7 +180,12 @@ func (r *Restorer) install(ctx context.Context, a *archive, source string, check
 	if err == nil {
 		defer unlock()
 		// From here on it does not matter whether the client waits.
-		err = c.Node.Found(r.ctx, a.state, func(m *member.Member) error { return r.checkSeal(r.ctx, m, rec) })
+		err = c.Node.Found(r.ctx, a.state, func(m *member.Member) error {
+			if err := r.checkSeal(r.ctx, m, rec); err != nil {
+				return err
+			}
+			return schedule.RecordRestore(r.ctx, m.Store, a.Meta)
+		})
 	}
 	if err != nil {
 		if err := c.Pending.abort(); err != nil {

@@ -3,6 +3,7 @@ package sys
 import (
 	"cmp"
 	"context"
+	"errors"
 	"path"
 	"strings"
 	"time"
@@ -73,18 +74,14 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 		return nil, err
 	}
 	p := in.plan()
-	twin, err := p.Twin(ctx, c.Tx, name)
-	if err != nil {
-		return nil, err
-	}
-	if twin != "" {
-		return nil, engine.Invalidf("the schedule %q uses the same location and file names, so the two schedules would delete each other's snapshots: use a different path_prefix or file_prefix", twin)
-	}
 	var resp *engine.Response
 	if p.S3 != nil {
 		warnings, err := s.probeOnce(ctx, req, p)
-		if err != nil {
-			return nil, err
+		// A full bucket fails the probe, and the remedy is to lower retain.
+		if err != nil && old.S3 != nil && *old.S3 == *p.S3 && old.PathPrefix == p.PathPrefix {
+			warnings = []string{"The schedule was saved, but the test of its bucket failed: " + err.Error()}
+		} else if err != nil {
+			return nil, engine.Invalidf("the schedule was not saved: %v", err)
 		}
 		if len(warnings) > 0 {
 			resp = &engine.Response{Warnings: warnings}
@@ -106,9 +103,9 @@ func (s scheduleRoutes) probeOnce(ctx context.Context, req *engine.Request, p sc
 	})
 	switch {
 	case err != nil:
-		return nil, engine.Invalidf("the schedule was not saved: %v", err)
+		return nil, err
 	case *first.plan.S3 != *p.S3 || first.plan.PathPrefix != p.PathPrefix:
-		return nil, engine.Invalidf("another request changed the schedule while this request was testing access to the bucket: try again")
+		return nil, errors.New("another request changed the schedule while this request was testing access to the bucket: try again")
 	}
 	return first.warnings, nil
 }

@@ -24,7 +24,7 @@ func (s scheduleRoutes) routes() []engine.Route {
 			Read:    call.Handle(readPlan), Write: call.Handle(s.writePlan), Delete: call.Handle(deletePlan)},
 		{Path: auto + "status/{name}", Help: "Read the status of a snapshot schedule.", Fields: name, Answers: engine.Answers{engine.Read: snapshotPlanStatus{}}, Read: s.status},
 		{Path: auto + "snapshots/{name}", Help: "List the snapshots in a schedule's storage, newest first.", Fields: name, Answers: engine.Answers{engine.Read: storedSnapshots{}}, Read: call.Handle(s.snapshots)},
-		{Path: auto + "resume/{name}", Help: "Resume a paused schedule. A schedule pauses if this cluster is a restored copy and the original cluster still writes to the bucket.", Sudo: true, Fields: name, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(resumePlan)},
+		{Path: auto + "resume/{name}", Help: "Resume a paused schedule, and make restores choose this cluster's snapshots over those that other copies of the cluster have stored so far.", Sudo: true, Fields: name, Answers: engine.Answers{engine.Update: engine.Nothing{}}, Write: call.Handle(resumePlan)},
 		{Path: auto + "summary", Help: "Check whether there is a recent off-site backup.", Answers: engine.Answers{engine.Read: backupSummary{}}, Read: s.summary},
 	}
 }
@@ -52,7 +52,7 @@ type storedSnapshot struct {
 	Created   time.Time `json:"created"`
 	Size      int64     `json:"size" help:"Size in bytes."`
 	ClusterID string    `json:"cluster_id"`
-	WriterID  string    `json:"writer_id" help:"Identifies the cluster that wrote the snapshot. Unlike cluster_id, this ID changes whenever the cluster is restored. Empty for a snapshot in a local directory."`
+	WriterID  string    `json:"writer_id" help:"Identifies the cluster that wrote the snapshot. Unlike cluster_id, this ID changes whenever the cluster is restored. Empty for a file that an earlier release wrote to a directory."`
 	Own       bool      `json:"own" help:"Whether this schedule's retention rules may delete the snapshot."`
 }
 

@@ -325,7 +325,7 @@ func TestRestoredCopyPauses(t *testing.T) {
 
 	original.stop()
 	drill.want(204, "", "POST", autoPath+"resume/r2", drill.root, "")
-	drill.awaitBackup()
+	wantSelected(t, bucket, drill.awaitBackup().LastURL)
 }
 
 func TestEveryRestoreChangesWriter(t *testing.T) {

@@ -96,6 +96,7 @@ func (b *Bucket) retry(ctx context.Context, verb, key string, request func() err
 // Object is an entry of a listing. A directory has a Key that ends in a slash.
 type Object struct {
 	Key      string
+	Version  string // set only for an object behind a delete marker
 	Size     int64
 	Modified time.Time // by the clock of the bucket
 }

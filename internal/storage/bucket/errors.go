@@ -96,7 +96,7 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 		return fail(ErrNoBucket, "the bucket %q does not exist at %s; check its name, or create it", b.config.Bucket, b.endpoint.Host)
 	case is("NoSuchUpload"):
 		return fail(ErrNotFound, "the object store no longer has the multipart upload; try again")
-	case is("NoSuchKey"):
+	case is("NoSuchKey", "NoSuchVersion"):
 		return fail(ErrNotFound, "the object does not exist")
 	case is("ObjectLockedByBucketPolicy", "ObjectLocked"):
 		return fail(ErrPermission, "Object Lock or a bucket lock rule protects the object")

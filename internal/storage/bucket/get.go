@@ -20,6 +20,7 @@ type Reader struct {
 	ctx       context.Context
 	bucket    *Bucket
 	key, etag string
+	version   string
 	body      io.ReadCloser
 	offset    int64
 	resumes   int
@@ -29,7 +30,12 @@ type Reader struct {
 
 // Get opens an object. The caller closes the Reader. The error for a missing object matches [ErrNotFound].
 func (b *Bucket) Get(ctx context.Context, key string) (*Reader, error) {
-	r := &Reader{ctx: ctx, bucket: b, key: key}
+	return b.GetVersion(ctx, key, "")
+}
+
+// GetVersion is like Get, but opens a version of the object. An empty version is the current one.
+func (b *Bucket) GetVersion(ctx context.Context, key, version string) (*Reader, error) {
+	r := &Reader{ctx: ctx, bucket: b, key: key, version: version}
 	if err := r.open(); err != nil {
 		return nil, err
 	}
@@ -38,7 +44,7 @@ func (b *Bucket) Get(ctx context.Context, key string) (*Reader, error) {
 
 func (r *Reader) open() error {
 	return r.bucket.retry(r.ctx, "read", r.key, func() error {
-		var options minio.GetObjectOptions
+		options := minio.GetObjectOptions{VersionID: r.version}
 		if r.offset > 0 {
 			options.Set("Range", fmt.Sprintf("bytes=%d-", r.offset))
 		}

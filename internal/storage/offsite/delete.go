@@ -11,10 +11,10 @@ import (
 // Delete removes a snapshot. The receipt goes first, so that an interruption leaves no receipt without its snapshot.
 // The caller checks [Writer.Owns]. In a locked bucket, the error matches [bucket.ErrPermission].
 func (c *Catalog) Delete(ctx context.Context, s Snapshot) error {
-	if err := c.bucket.Delete(ctx, s.Key+receiptSuffix); err != nil {
+	if err := c.store.Delete(ctx, s.Key+receiptSuffix); err != nil {
 		return err
 	}
-	return c.bucket.Delete(ctx, s.Key)
+	return c.store.Delete(ctx, s.Key)
 }
 
 // Clean removes what failed uploads and deletions of w have left: snapshots without a receipt, receipts without a snapshot,
@@ -26,14 +26,14 @@ func (c *Catalog) Clean(ctx context.Context, w Writer, l Listing) error {
 		return nil
 	}
 	stale := func(s Snapshot) bool {
-		return w.Owns(s) && s.Created.Before(own[0].Created) && compareWithinWriter(s, own[0]) < 0
+		return w.Owns(s) && !s.Deleted() && s.Created.Before(own[0].Created) && compareIndex(s, own[0]) < 0
 	}
 	for _, s := range filter(slices.Concat(l.Unverified, l.Lost), stale) {
 		if err := c.Delete(ctx, s); err != nil {
 			return err
 		}
 	}
-	if !slices.ContainsFunc(own, func(s Snapshot) bool { return s.Size > bucket.PartSize }) {
+	if c.bucket == nil || !slices.ContainsFunc(own, func(s Snapshot) bool { return s.Size > bucket.PartSize }) {
 		return nil // providers charge for each listing, and small snapshots have no parts
 	}
 	err := c.bucket.AbortUploads(ctx, func(key string) bool {

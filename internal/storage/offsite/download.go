@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash"
 	"io"
+	"io/fs"
 	"strings"
 
 	"github.com/strongroom/strongroom/internal/storage/bucket"
@@ -23,7 +24,7 @@ func (c *Catalog) Download(ctx context.Context, s Snapshot, w io.Writer, progres
 			return err
 		}
 	}
-	r, err := c.open(ctx, s, progress)
+	r, err := openVerified(ctx, c.store, s, progress)
 	if err != nil {
 		return err
 	}
@@ -42,56 +43,74 @@ func (c *Catalog) optionalReceipt(ctx context.Context, s Snapshot) (*Receipt, er
 	return receipt, err
 }
 
-// Find returns the snapshot at url, with or without a receipt. It refuses a URL that is not below the prefix.
+// Find returns the snapshot at url, with or without a receipt. For a URL that is not below the prefix, the error matches [ErrNoMatch].
 func (c *Catalog) Find(ctx context.Context, url string) (Snapshot, error) {
-	location, err := bucket.ParseURL(url)
-	if err != nil {
-		return Snapshot{}, err
+	name, below := strings.CutPrefix(url, c.URL())
+	if !below || !strings.HasSuffix(name, snapshotSuffix) || !fs.ValidPath(name) {
+		return Snapshot{}, refuse(ErrNoMatch, "the URL must name a .snap object below %s", c.URL())
 	}
-	if !strings.HasPrefix("s3://"+location.Bucket+"/"+location.Prefix, c.URL()) || !strings.HasSuffix(location.Prefix, snapshotSuffix) {
-		return Snapshot{}, fmt.Errorf("the URL must name a .snap object below %s", c.URL())
-	}
-	return c.find(ctx, location.Prefix)
+	return c.find(ctx, c.prefix+name)
 }
 
 func (c *Catalog) find(ctx context.Context, key string) (Snapshot, error) {
 	s, _ := parseKey(key)
-	r, err := c.bucket.Get(ctx, key)
+	r, size, err := c.store.Open(ctx, key, "")
+	if errors.Is(err, bucket.ErrNotFound) && c.bucket != nil {
+		if s, err = findDeleted(ctx, c.bucket, s); err == nil {
+			r, size, err = c.store.Open(ctx, key, s.version)
+		}
+	}
 	if err != nil {
 		return Snapshot{}, err
 	}
 	r.Close()
-	s.URL, s.Size = c.bucket.URL(key), r.Size
+	s.URL, s.Size = c.store.URL(key), size
 	s.Receipt, err = c.optionalReceipt(ctx, s)
 	return s, err
 }
 
+// findDeleted returns s with the versions of its objects, if they are behind delete markers.
+func findDeleted(ctx context.Context, b *bucket.Bucket, s Snapshot) (Snapshot, error) {
+	for object, err := range b.ListDeleted(ctx, s.Key) {
+		switch {
+		case err != nil:
+			return s, err
+		case object.Key == s.Key:
+			s.version = object.Version
+		case object.Key == s.Key+receiptSuffix:
+			s.receiptVersion = object.Version
+		}
+	}
+	return s, nil
+}
+
 // verifyingReader returns io.EOF only if the content matches the snapshot's receipt.
 type verifyingReader struct {
-	*bucket.Reader
+	io.ReadCloser
+	size     int64
 	snapshot Snapshot
 	hash     hash.Hash
 	done     int64
 	progress func(done, total int64)
 }
 
-func (c *Catalog) open(ctx context.Context, s Snapshot, progress func(done, total int64)) (io.ReadCloser, error) {
-	r, err := c.bucket.Get(ctx, s.Key)
+func openVerified(ctx context.Context, from objectReader, s Snapshot, progress func(done, total int64)) (io.ReadCloser, error) {
+	r, size, err := from.Open(ctx, s.Key, s.version)
 	if errors.Is(err, bucket.ErrNotFound) && s.Receipt != nil {
-		return nil, damaged(s, "its file is missing from the bucket")
+		return nil, damaged(s, "its file is missing")
 	}
 	if err != nil {
 		return nil, err
 	}
-	return &verifyingReader{Reader: r, snapshot: s, hash: sha256.New(), progress: progress}, nil
+	return &verifyingReader{ReadCloser: r, size: size, snapshot: s, hash: sha256.New(), progress: progress}, nil
 }
 
 func (r *verifyingReader) Read(p []byte) (int, error) {
-	n, err := r.Reader.Read(p)
+	n, err := r.ReadCloser.Read(p)
 	r.hash.Write(p[:n])
 	r.done += int64(n)
 	if r.progress != nil && n > 0 {
-		r.progress(r.done, r.Size)
+		r.progress(r.done, r.size)
 	}
 	switch want := r.snapshot.Receipt; {
 	case want == nil:

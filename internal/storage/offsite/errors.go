@@ -12,7 +12,7 @@ var (
 	ErrEmpty = errors.New("no snapshot")
 	// ErrNoMatch means that there are snapshots, but none is valid, matches the query and is directly below the prefix.
 	ErrNoMatch = errors.New("no matching snapshot")
-	// ErrAmbiguous means that the user must choose between clusters or writers.
+	// ErrAmbiguous means that the user must choose between clusters or installations.
 	ErrAmbiguous = errors.New("ambiguous snapshots")
 	// ErrDamaged means that a snapshot is missing or differs from its receipt, or that the receipt is invalid.
 	ErrDamaged = errors.New("damaged snapshot")

@@ -3,123 +3,140 @@ package offsite
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 )
 
-// abandonedAfter is how long a writer must outlast another before that one no longer makes a selection ambiguous.
-// Nothing deletes the snapshots of a drill, so without a limit one drill would block every later restore.
+// abandonedAfter is how long an installation must outlast another to supersede it.
+// Nothing deletes the snapshots of a test copy, so without a limit a forgotten one would block every later restore.
 const abandonedAfter = 7 * 24 * time.Hour
 
-// history is what the bucket shows of one writer.
-type history struct {
-	newest Snapshot
-	origin Origin    // zero if the writer was never restored, or its receipts are unreadable
-	start  time.Time // its restore, or else its oldest remaining snapshot
-}
+// installation is the snapshots of one installation of a cluster, newest first.
+type installation []Snapshot
 
-// readHistory reads one receipt of a writer, whose snapshots are sorted newest first. It tries three.
-func (c *Catalog) readHistory(ctx context.Context, own []Snapshot) (history, error) {
-	h := history{newest: own[0], start: own[len(own)-1].Created}
-	for _, s := range own[:min(3, len(own))] {
-		receipt, err := c.Receipt(ctx, s)
-		if errors.Is(err, ErrDamaged) || errors.Is(err, bucket.ErrNotFound) {
-			continue
-		}
-		if err == nil && receipt.Origin != nil {
-			if h.origin = *receipt.Origin; !h.origin.Restored.IsZero() && h.origin.Restored.Before(h.start) {
-				h.start = h.origin.Restored
-			}
-		}
-		return h, err
+// outlasts reports whether i went on uploading for abandonedAfter after other stopped. The bucket's clock must agree with the
+// writers' clocks, which can be wrong. It is not enough alone, because copying a bucket resets it. A directory has no clock.
+func (i installation) outlasts(other installation) bool {
+	lastStored := func(i installation) time.Time {
+		return slices.MaxFunc(i, func(a, b Snapshot) int { return a.stored.Compare(b.stored) }).stored
 	}
-	return h, nil
+	return i[0].Created.Sub(other[0].Created) >= abandonedAfter && lastStored(i).Sub(lastStored(other)) >= abandonedAfter
 }
 
-// continues reports whether h was restored from the last snapshot of other, or a later state. This needs no clock.
-func (h history) continues(other history) bool {
-	return h.origin.Writer == other.newest.WriterID && h.origin.Index != 0 && h.origin.Index >= other.newest.Index
-}
-
-// overlaps reports whether both writers ran at the same time.
-func (h history) overlaps(other history) bool {
-	// A parent ran before its child's restore, even if retention has deleted the evidence.
-	startedBefore := func(a, b history) bool {
-		return b.origin.Writer == a.newest.WriterID || a.start.Before(b.newest.Created)
+// supersedes reports whether s, whose receipt was read, makes the newest snapshot of another installation obsolete.
+func (s Snapshot) supersedes(newest Snapshot) bool {
+	if s.Receipt == nil || s.Installation() == newest.Installation() {
+		return false
 	}
-	return startedBefore(h, other) && startedBefore(other, h)
+	if index, ok := s.Receipt.Supersedes[newest.Installation()]; ok {
+		return index >= newest.Index
+	}
+	// Earlier releases recorded only the time of a restore.
+	origin := s.Receipt.Origin
+	return origin != nil && origin.Index == 0 && newest.Created.Before(origin.Restored) && !newest.stored.After(s.stored)
 }
 
-// newestOfCluster returns the newest of candidates, which belong to one cluster, unless another writer ran at the same time.
-// all also has the snapshots after the query's time. Both are sorted newest first.
-func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapshot) (Snapshot, error) {
-	var heads []Snapshot // each writer's newest candidate
-	for _, s := range candidates {
-		if !slices.ContainsFunc(heads, func(head Snapshot) bool { return head.WriterID == s.WriterID }) {
-			heads = append(heads, s)
+// withReceipt returns the newest snapshot of i with its receipt. If that is unreadable, it tries the writer's two earlier receipts.
+func (c *Catalog) withReceipt(ctx context.Context, i installation) (s Snapshot, err error) {
+	s = i[0]
+	for _, earlier := range i[:min(3, len(i))] {
+		if s.Receipt != nil || earlier.WriterID != s.WriterID {
+			break
+		}
+		if s.Receipt, err = c.Receipt(ctx, earlier); err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, bucket.ErrNotFound) {
+			return s, err
 		}
 	}
-	writers := groupByWriter(all)
-	newest := heads[0]
-	heads = filter(heads, func(s Snapshot) bool {
-		return newest.Created.Sub(writers[s.WriterID][0].Created) < abandonedAfter || s.Key == newest.Key
+	return s, nil
+}
+
+// contenders returns the newest snapshot of each installation that no other supersedes, newest first. A restore needs exactly one.
+// The snapshots belong to one cluster. If only one installation has uploaded lately, contenders sends no request.
+func (c *Catalog) contenders(ctx context.Context, snapshots []Snapshot) ([]Snapshot, error) {
+	all := slices.Collect(maps.Values(groupByInstallation(snapshots)))
+	recent := slices.DeleteFunc(slices.Clone(all), func(i []Snapshot) bool {
+		return slices.ContainsFunc(all, func(other []Snapshot) bool { return installation(other).outlasts(i) })
 	})
-	if len(heads) == 1 {
-		return newest, nil
+	if len(recent) == 1 {
+		return recent[0][:1], nil
 	}
-	histories := map[string]history{}
-	for _, head := range heads {
-		h, err := c.readHistory(ctx, writers[head.WriterID])
+	var heads, witnesses []Snapshot
+	for _, i := range recent {
+		head, err := c.withReceipt(ctx, i)
 		if err != nil {
-			return Snapshot{}, err
+			return nil, err
 		}
-		histories[head.WriterID] = h
+		heads, witnesses = append(heads, head), append(witnesses, head)
+		// A writer of an earlier release has its installation's ID. What it superseded is not in the receipts of later writers.
+		if first := slices.IndexFunc(i, func(s Snapshot) bool { return s.WriterID == s.Installation() }); first > 0 {
+			witness, err := c.withReceipt(ctx, i[first:])
+			if err != nil {
+				return nil, err
+			}
+			witnesses = append(witnesses, witness)
+		}
 	}
-	current := filter(heads, func(s Snapshot) bool {
-		return !slices.ContainsFunc(heads, func(other Snapshot) bool { return histories[other.WriterID].continues(histories[s.WriterID]) })
+	current := filter(heads, func(head Snapshot) bool {
+		return !slices.ContainsFunc(witnesses, func(s Snapshot) bool { return s.supersedes(head) })
 	})
 	if len(current) == 0 {
 		current = heads // receipts that form a cycle prove nothing
 	}
-	for _, other := range current[1:] {
-		if histories[current[0].WriterID].overlaps(histories[other.WriterID]) {
-			return Snapshot{}, refuse(ErrAmbiguous, "two copies of the cluster wrote to %s at the same time; specify the snapshot to use: %s or %s",
-				c.URL(), describeHead(current[0], histories), describeHead(other, histories))
+	return newestFirst(current), nil
+}
+
+// others returns the other installations of w's cluster, by ID.
+func (l Listing) others(w Writer) map[string]installation {
+	others := map[string]installation{}
+	for id, snapshots := range groupByInstallation(l.ofCluster(w.ClusterID)) {
+		if id != InstallationOf(w.ID) {
+			others[id] = snapshots
 		}
 	}
-	return current[0], nil
+	return others
 }
 
-func describeHead(s Snapshot, histories map[string]history) string {
-	if restored := histories[s.WriterID].origin.Restored; !restored.IsZero() {
-		return s.URL + " (from the cluster restored at " + restored.UTC().Format(time.RFC3339) + ")"
+func (l Listing) ofCluster(id string) []Snapshot {
+	return filter(l.receipted(), func(s Snapshot) bool { return s.ClusterID == id })
+}
+
+// LastIndexes returns the index of the newest snapshot of each other installation of w's cluster.
+func (l Listing) LastIndexes(w Writer) map[string]uint64 {
+	indexes := map[string]uint64{}
+	for id, snapshots := range l.others(w) {
+		indexes[id] = snapshots[0].Index
 	}
-	return s.URL + " (from the original cluster)"
+	return indexes
 }
 
-// ActiveOriginal tells a restored cluster whether an older copy of it still writes to this prefix.
-// It returns that copy's newest snapshot in l, if that was created after both the restore and since. Otherwise it returns nil.
-// Copies that were restored later than w are ignored, so a drill never stops the cluster that it copied.
-// It sends a request only for each other writer that has such a snapshot.
-func (c *Catalog) ActiveOriginal(ctx context.Context, w Writer, l Listing, since time.Time) (*Snapshot, error) {
-	if w.Origin == nil {
+// Rival returns the URL of a snapshot that keeps a restore from choosing w's newest one in l; "" if there is none.
+func (c *Catalog) Rival(ctx context.Context, w Writer, l Listing) (string, error) {
+	contenders, err := c.contenders(ctx, l.ofCluster(w.ClusterID))
+	for _, s := range contenders {
+		if s.Installation() != InstallationOf(w.ID) {
+			return s.URL, nil
+		}
+	}
+	return "", err
+}
+
+// RunningOriginal tells a restored cluster whether it is a test copy. It returns the newest snapshot of the installation that
+// w was restored from, if that installation is not a copy itself, has passed the index seen, and is still in the Raft term
+// of the restored snapshot. Otherwise it returns nil. A cluster that lost power or its quorum has begun a new term since.
+func (c *Catalog) RunningOriginal(ctx context.Context, w Writer, l Listing, term, seen uint64) (*Snapshot, error) {
+	if w.Origin == nil || !w.Copy || term == 0 {
 		return nil, nil
 	}
-	self := history{origin: *w.Origin}
-	others := filter(l.Snapshots, func(s Snapshot) bool { return s.ClusterID == w.ClusterID && s.WriterID != w.ID })
-	for _, own := range groupByWriter(others) {
-		if !own[0].Created.After(w.Origin.Restored) || !own[0].Created.After(since) || self.continues(history{newest: own[0]}) {
-			continue
-		}
-		h, err := c.readHistory(ctx, own)
-		if err != nil {
-			return nil, err
-		}
-		if h.newest.WriterID == w.Origin.Writer || h.origin.Writer != w.ID && h.origin.Restored.Before(w.Origin.Restored) {
-			return &h.newest, nil
-		}
+	original := l.others(w)[InstallationOf(w.Origin.Writer)]
+	if original == nil || original[0].Index <= seen {
+		return nil, nil
 	}
-	return nil, nil
+	s, err := c.withReceipt(ctx, original[:1])
+	if err != nil || s.Receipt == nil || s.Receipt.Copy || s.Receipt.Term != term {
+		return nil, err
+	}
+	return &s, nil
 }

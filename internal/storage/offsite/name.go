@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"regexp"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -25,25 +26,38 @@ type Writer struct {
 	ID        string  // from NewWriterID; shared by the cluster's nodes and schedules, and new after every restore
 	Schedule  string  // the schedule's name, so that schedules can share a prefix
 	Origin    *Origin // nil if the cluster was never restored
+
+	Supersedes map[string]uint64 // by installation ID, the index up to which that installation's snapshots are obsolete
+	Copy       bool              // the installation began with a restore, and may be a test copy
 }
 
 // Origin says where a restored cluster came from.
 type Origin struct {
 	Writer   string    `json:"writer,omitempty"` // the writer ID in the restored snapshot, if it had one
-	Index    uint64    `json:"index,omitempty"`  // the Raft index of the restored snapshot, if known
+	Index    uint64    `json:"index,omitempty"`  // the Raft index of the restored snapshot; 0 if an earlier release restored it
 	Restored time.Time `json:"restored"`         // when the restore happened
 }
 
-// NewWriterID returns a random writer ID.
-func NewWriterID() string {
-	var id [8]byte
+// NewID returns a random installation ID. An installation is one Raft log: a rollback continues it, and a restore into an
+// empty server starts another. The ID is short, because it is part of file names, and need only be unique within a cluster.
+func NewID() string {
+	var id [4]byte
 	rand.Read(id[:])
 	return hex.EncodeToString(id[:])
 }
 
+// NewWriterID returns a random ID for a writer of an installation.
+func NewWriterID(installation string) string { return installation + "-" + NewID() }
+
+// InstallationOf returns the ID of a writer's installation. Each writer of an earlier release is an installation of its own.
+func InstallationOf(writerID string) string {
+	id, _, _ := strings.Cut(writerID, "-")
+	return id
+}
+
 // Owns reports whether this schedule of this writer uploaded s. Retention must delete nothing else.
 func (w Writer) Owns(s Snapshot) bool {
-	return s.WriterID == w.ID && s.ClusterID == w.ClusterID && s.schedule == scheduleTag(w.Schedule)
+	return s.WriterID == w.ID && s.ClusterID == w.ClusterID && s.OfSchedule(w.Schedule)
 }
 
 func scheduleTag(name string) string {
@@ -51,24 +65,35 @@ func scheduleTag(name string) string {
 	return hex.EncodeToString(sum[:4])
 }
 
-// Snapshot is a snapshot in a bucket. A listing fills it from the object's name.
+// Snapshot is a snapshot in a bucket or a directory. A listing fills it from the object's name.
 // For an object with a foreign name, which only an exact URL selects, Created to Index are zero.
 type Snapshot struct {
 	Key        string
-	URL        string // s3://BUCKET/KEY
+	URL        string // s3://BUCKET/KEY or file://PATH
 	Size       int64
 	Created    time.Time
 	FilePrefix string
 	ClusterID  string
 	WriterID   string
-	Index      uint64 // of the last Raft entry; it orders a writer's snapshots even if the clock was set back
+	Index      uint64 // of the last Raft entry; it orders an installation's snapshots
 
 	Receipt  *Receipt // set by Upload, Select and Find, if there is one
 	Previous string   // set by Select: the URL of the snapshot before, to offer if this one is damaged
 
 	schedule string
 	stored   time.Time // by the bucket's clock; zero if unknown
+
+	version, receiptVersion string // of the objects, if they are behind delete markers
 }
+
+// Installation returns the ID of the installation that took s.
+func (s Snapshot) Installation() string { return InstallationOf(s.WriterID) }
+
+// OfSchedule reports whether a schedule with this name took s.
+func (s Snapshot) OfSchedule(name string) bool { return s.schedule == scheduleTag(name) }
+
+// Deleted reports whether s or its receipt is behind a delete marker.
+func (s Snapshot) Deleted() bool { return s.version != "" || s.receiptVersion != "" }
 
 func formatName(w Writer, filePrefix string, created time.Time, index uint64) string {
 	return fmt.Sprintf("%s-%s_%s_%s_%s_%d%s", filePrefix, created.UTC().Format(timeLayout), w.ClusterID, w.ID, scheduleTag(w.Schedule), index, snapshotSuffix)
@@ -88,13 +113,7 @@ func parseKey(key string) (Snapshot, bool) {
 	return Snapshot{Key: key, FilePrefix: m[1], Created: created, ClusterID: m[3], WriterID: m[4], schedule: m[5], Index: index}, true
 }
 
-// compareWithinWriter orders two snapshots of one writer, the older first.
-// Time goes back with a clock, and the index with a volume that was rolled back. If they disagree, the bucket's clock decides.
-// That clock alone is not enough, because copying a bucket resets it.
-func compareWithinWriter(a, b Snapshot) int {
-	byIndex, byTime := cmp.Compare(a.Index, b.Index), a.Created.Compare(b.Created)
-	if byIndex*byTime < 0 && !a.stored.IsZero() && !b.stored.IsZero() {
-		return cmp.Or(a.stored.Compare(b.stored), byIndex)
-	}
-	return cmp.Or(byIndex, byTime, cmp.Compare(a.Key, b.Key))
+// compareIndex orders two snapshots of one installation, the older first.
+func compareIndex(a, b Snapshot) int {
+	return cmp.Or(cmp.Compare(a.Index, b.Index), a.Created.Compare(b.Created), cmp.Compare(a.Key, b.Key))
 }

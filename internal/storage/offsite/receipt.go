@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"io"
 	"time"
 )
 
@@ -26,15 +27,28 @@ type Receipt struct {
 	Writer        string    `json:"writer"`
 	Schedule      string    `json:"schedule"`
 	Origin        *Origin   `json:"origin,omitempty"`
+
+	Term       uint64            `json:"term,omitempty"`
+	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
+	Copy       bool              `json:"copy,omitempty"`
 }
 
 // Receipt reads the receipt of s. The error matches [bucket.ErrNotFound] if there is none, and [ErrDamaged] if it is invalid.
 func (c *Catalog) Receipt(ctx context.Context, s Snapshot) (*Receipt, error) {
-	content, err := c.bucket.ReadAll(ctx, s.Key+receiptSuffix, maxReceiptSize)
+	content, err := readReceipt(ctx, c.store, s)
 	if err != nil {
 		return nil, err
 	}
 	return parseReceipt(content, s)
+}
+
+func readReceipt(ctx context.Context, from objectReader, s Snapshot) ([]byte, error) {
+	r, _, err := from.Open(ctx, s.Key+receiptSuffix, s.receiptVersion)
+	if err != nil {
+		return nil, err
+	}
+	defer r.Close()
+	return io.ReadAll(io.LimitReader(r, maxReceiptSize))
 }
 
 func parseReceipt(content []byte, s Snapshot) (*Receipt, error) {

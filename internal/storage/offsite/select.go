@@ -29,14 +29,14 @@ func (q Query) matches(s Snapshot) bool {
 // see [ErrEmpty], [ErrNoMatch], [ErrAmbiguous] and [ErrDamaged].
 // If the catalog's prefix names one snapshot, Select returns that one, with or without a receipt.
 func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
-	if key, exact := c.exactKey(); exact {
-		return c.selectExact(ctx, key, q)
+	if c.exact {
+		return c.selectExact(ctx, c.prefix, q)
 	}
-	l, err := c.List(ctx)
+	l, err := c.ListWithDeleted(ctx)
 	if err != nil {
 		return Snapshot{}, err
 	}
-	all := newestFirst(slices.Concat(l.Snapshots, l.Lost))
+	all := l.receipted()
 	if len(all) == 0 {
 		return Snapshot{}, c.explainNone(ctx, l)
 	}
@@ -54,7 +54,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	}
 	s.Previous = previous(s, filter(l.Snapshots, q.matches))
 	if slices.ContainsFunc(l.Lost, func(lost Snapshot) bool { return lost.Key == s.Key }) {
-		return Snapshot{}, damaged(s, "its upload receipt (a .json file) is in the bucket, but the snapshot itself is missing")
+		return Snapshot{}, damaged(s, "its upload receipt (a .json file) exists, but the snapshot itself is missing")
 	}
 	if s.Receipt, err = c.Receipt(ctx, s); errors.Is(err, bucket.ErrNotFound) {
 		err = damaged(s, "its upload receipt (a .json file) has just been deleted")
@@ -65,6 +65,33 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	return s, nil
 }
 
+// newestOfCluster returns the newest of candidates, which belong to one cluster, unless several installations contend.
+// all also has the snapshots after the query's time, which show which installation went on. Both are sorted newest first.
+func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapshot) (Snapshot, error) {
+	matching := groupByInstallation(candidates)
+	contenders, err := c.contenders(ctx, filter(all, func(s Snapshot) bool {
+		return s.ClusterID == candidates[0].ClusterID && matching[s.Installation()] != nil
+	}))
+	if err != nil {
+		return Snapshot{}, err
+	}
+	if len(contenders) == 1 {
+		return matching[contenders[0].Installation()][0], nil
+	}
+	var choices []string
+	for _, s := range contenders {
+		from := "the original cluster"
+		if r := s.Receipt; r == nil {
+			from = "an unknown cluster"
+		} else if r.Origin != nil {
+			from = "the cluster restored at " + r.Origin.Restored.UTC().Format(time.RFC3339)
+		}
+		choices = append(choices, matching[s.Installation()][0].URL+" (from "+from+")")
+	}
+	return Snapshot{}, refuse(ErrAmbiguous, "at least two copies of the cluster wrote to %s, and each may have data that the others lack; specify the snapshot to use: %s",
+		c.URL(), strings.Join(choices, " or "))
+}
+
 func (c *Catalog) selectExact(ctx context.Context, key string, q Query) (Snapshot, error) {
 	s, err := c.find(ctx, key)
 	if err == nil && (!q.matches(s) || !q.At.IsZero() && s.Created.IsZero()) {
@@ -73,25 +100,23 @@ func (c *Catalog) selectExact(ctx context.Context, key string, q Query) (Snapsho
 	return s, err
 }
 
-// previous returns the URL of the snapshot before s: of its own writer if possible.
+// previous returns the URL of the snapshot before s: of its own installation if possible.
 func previous(s Snapshot, valid []Snapshot) string {
 	others := filter(valid, func(other Snapshot) bool { return other.Key != s.Key })
 	if len(others) == 0 {
 		return ""
 	}
-	return others[max(0, slices.IndexFunc(others, func(other Snapshot) bool { return other.WriterID == s.WriterID }))].URL
+	return others[max(0, slices.IndexFunc(others, func(other Snapshot) bool { return other.Installation() == s.Installation() }))].URL
 }
 
 // explainNone says why a listing has no receipt.
 func (c *Catalog) explainNone(ctx context.Context, l Listing) error {
-	if len(l.Unverified) > 0 {
-		l.foreign = l.Unverified[0].Key
-	}
-	if l.foreign != "" {
-		return refuse(ErrNoMatch, "no snapshot in %s has an upload receipt, so the snapshots there may be incomplete; to use one anyway, specify it by name, such as %q", c.URL(), c.bucket.URL(l.foreign))
+	slices.SortFunc(l.Foreign, func(a, b Snapshot) int { return strings.Compare(b.Key, a.Key) })
+	if unverified := slices.Concat(l.Unverified, l.Foreign); len(unverified) > 0 {
+		return refuse(ErrNoMatch, "no snapshot in %s has an upload receipt, so the snapshots there may be incomplete; to use one anyway, specify it by name, such as %q", c.URL(), unverified[0].URL)
 	}
 	if l.directories {
-		below, err := c.Below(ctx)
+		below, err := c.below(ctx)
 		if err != nil {
 			return err
 		}

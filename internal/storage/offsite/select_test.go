@@ -31,6 +31,7 @@ func (f fixture) wantRefused(q offsite.Query, want error, mentions ...string) {
 func restored(id string, from offsite.Snapshot, atHour int) offsite.Writer {
 	w := original()
 	w.ID, w.Origin = id, &offsite.Origin{Writer: from.WriterID, Index: from.Index, Restored: hour(atHour)}
+	w.Supersedes, w.Copy = map[string]uint64{from.Installation(): from.Index}, true
 	return w
 }
 
@@ -121,45 +122,42 @@ func TestExactName(t *testing.T) {
 	}
 }
 
-func TestOrderWithinAWriter(t *testing.T) {
-	for name, uploads := range map[string][3][2]int{ // hour and index, the oldest first
-		"clock set back":     {{5, 1}, {6, 2}, {4, 3}},
-		"volume rolled back": {{1, 5}, {2, 6}, {3, 4}},
-		"no change":          {{1, 5}, {2, 5}, {3, 5}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			f := newFixture(t)
-			var want []offsite.Snapshot
-			for i, u := range uploads {
-				want = slices.Insert(want, 0, f.add(original(), u[0], uint64(u[1])))
-				f.server.SetModified(want[0].Key, hour(i))
-			}
-			f.wantSelected(offsite.Query{}, want[0])
-			if got := keys(f.list().Own(original())...); !slices.Equal(got, keys(want...)) {
-				t.Errorf("listed %q", got)
-			}
-		})
+// The writers' clocks and the bucket's run backwards here.
+func TestIndexOrdersAnInstallation(t *testing.T) {
+	f := newFixture(t)
+	var want []offsite.Snapshot
+	for i, id := range []string{"original", "original", "original-rollback1", "original-rollback2"} {
+		w := original()
+		w.ID = id
+		want = slices.Insert(want, 0, f.add(w, -i*24*30, uint64(i)))
+		f.server.SetModified(want[0].Key, hour(-i))
+		f.wantSelected(offsite.Query{}, want[0])
 	}
-	t.Run("bucket copied in another order", func(t *testing.T) {
-		f := newFixture(t)
-		newest := f.add(original(), 2, 2)
-		f.server.SetModified(newest.Key, hour(0))
-		f.add(original(), 1, 1)
-		f.wantSelected(offsite.Query{}, newest)
-	})
+	if got := keys(f.list().Snapshots...); !slices.Equal(got, keys(want...)) {
+		t.Errorf("listed %q", got)
+	}
 }
 
 func TestSelectAfterRestores(t *testing.T) {
 	f := newFixture(t)
 	first, second := f.add(original(), 1, 10), f.add(original(), 2, 20)
-	earlier := f.add(restored("to-earlier", first, 3), 4, 11)
-	f.wantSelected(offsite.Query{}, earlier)
-	f.wantSelected(offsite.Query{At: hour(3)}, second)
-	last := f.add(restored("to-earlier", first, 3), 8, 12)
-	f.wantSelected(offsite.Query{}, f.add(restored("clock-behind", last, 6), 7, 13))
+	behind := f.add(restored("behind", second, -24*30), -24*30, 3)
+	f.wantSelected(offsite.Query{}, behind)
+	last := f.add(restored("next", behind, 5), 5, 3)
+	f.wantSelected(offsite.Query{}, last)
+
+	// An older snapshot was restored: by a test copy, or to undo a mistake. Only the owner knows.
+	w := restored("earlier", first, 6)
+	earlier := f.add(w, 6, 3)
+	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous, earlier.URL, last.URL)
+	if rival, err := f.Rival(t.Context(), w, f.list()); rival != last.URL || err != nil {
+		t.Errorf("the rival is %q, %v", rival, err)
+	}
+	w.Supersedes = f.list().LastIndexes(w)
+	f.wantSelected(offsite.Query{}, f.add(w, 7, 4))
 }
 
-func TestSelectRefusesConcurrentWriters(t *testing.T) {
+func TestSelectRefusesConcurrentInstallations(t *testing.T) {
 	f := newFixture(t)
 	first := f.add(original(), 1, 10)
 	drill := f.add(restored("drill", first, 2), 3, 11)
@@ -167,35 +165,43 @@ func TestSelectRefusesConcurrentWriters(t *testing.T) {
 	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous, second.URL+" (from the original cluster)", drill.URL+" (from the cluster restored at 2026-03-01T02:00:00Z)")
 	f.wantRefused(offsite.Query{At: hour(3)}, offsite.ErrAmbiguous)
 	f.wantSelected(offsite.Query{At: hour(2)}, first)
-	if err := f.Delete(t.Context(), first); err != nil { // retention removes the visible overlap
-		t.Fatal(err)
-	}
-	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous)
-	f.add(original(), 3+7*24-1, 30)
-	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous)
-	f.wantSelected(offsite.Query{}, f.add(original(), 3+7*24, 40))
+	later := f.add(original(), 3+7*24, 40)
+	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous) // only the writer's clock says that a week has passed
+	f.server.SetModified(later.Key, time.Now().Add(7*24*time.Hour+time.Minute))
+	f.wantSelected(offsite.Query{}, later)
 }
 
-func TestActiveOriginal(t *testing.T) {
+func TestSelectAmongWritersOfEarlierReleases(t *testing.T) {
 	f := newFixture(t)
-	want := func(w offsite.Writer, since time.Time, url string) {
-		t.Helper()
-		got, err := f.ActiveOriginal(t.Context(), w, f.list(), since)
-		if err != nil || (got == nil) != (url == "") || got != nil && got.URL != url {
-			t.Errorf("%s sees %+v, %v; want %q", w.ID, got, err, url)
-		}
+	f.add(original(), 1, 10)
+	w := original()
+	w.ID, w.Origin = "restored", &offsite.Origin{Writer: "original", Restored: hour(2)}
+	f.wantSelected(offsite.Query{}, f.add(w, 2, 3))
+	w.ID, w.Origin = "restored-rollback", &offsite.Origin{Writer: "restored", Index: 3, Restored: hour(3)}
+	f.wantSelected(offsite.Query{}, f.add(w, 3, 9))
+	f.add(original(), 4, 11)
+	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous)
+}
+
+func TestRunningOriginal(t *testing.T) {
+	for name, test := range map[string]struct {
+		term, index uint64
+		copy, want  bool
+	}{
+		"still running":    {term: 2, index: 21, want: true},
+		"nothing new":      {term: 2, index: 20},
+		"got power again":  {term: 3, index: 21},
+		"is itself a copy": {term: 2, index: 21, copy: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFixture(t)
+			w, u := restored("drill", f.add(original(), 1, 10), 2), upload(original(), 3, test.index)
+			u.Term, u.Writer.Copy = test.term, test.copy
+			_, uploadErr := f.Upload(t.Context(), u)
+			got, err := f.RunningOriginal(t.Context(), w, f.list(), 2, 20)
+			if err != nil || uploadErr != nil || (got != nil) != test.want {
+				t.Errorf("got %+v, %v, %v", got, err, uploadErr)
+			}
+		})
 	}
-	var always time.Time
-	first := f.add(original(), 1, 10)
-	production, drill := restored("production", first, 2), restored("drill", first, 4)
-	f.add(offsite.Writer{ClusterID: "unrelated", ID: "unrelated"}, 9, 1)
-	want(production, always, "")
-	want(restored("clock-behind", first, 0), always, "")
-	f.add(drill, 5, 11)
-	want(production, always, "")
-	want(original(), always, "")
-	live := f.add(production, 6, 12)
-	want(drill, always, live.URL)
-	want(drill, hour(6), "")
-	want(production, always, f.add(original(), 7, 20).URL)
 }

@@ -20,19 +20,19 @@ type Upload struct {
 	File io.ReaderAt // usually an *os.File; it is read more than once
 	Size int64
 
-	Writer     Writer
-	FilePrefix string    // starts the object's name
-	Created    time.Time // when the state was captured; stored in milliseconds
-	Index      uint64    // of the last Raft entry in the snapshot
+	Writer      Writer
+	FilePrefix  string    // starts the object's name
+	Created     time.Time // when the state was captured; stored in milliseconds
+	Index, Term uint64    // of the last Raft entry in the snapshot
 
 	ClusterName, ServerVersion string // for the receipt; optional
 
-	// Check receives the snapshot as it is read back from the bucket. An error fails the upload. It may be nil.
+	// Check receives the snapshot as it is read back. An error fails the upload. It may be nil.
 	Check func(io.Reader) error
 }
 
 // URLFor returns the URL that u will have.
-func (c *Catalog) URLFor(u Upload) string { return c.bucket.URL(u.key(c.bucket.Prefix())) }
+func (c *Catalog) URLFor(u Upload) string { return c.store.URL(u.key(c.prefix)) }
 
 func (u Upload) key(prefix string) string {
 	return prefix + formatName(u.Writer, u.FilePrefix, u.Created, u.Index)
@@ -42,11 +42,11 @@ func (u Upload) key(prefix string) string {
 // After a failure it removes the object if it can; [Catalog.Clean] removes the rest later.
 // If only the response to the receipt is lost, Upload fails although the snapshot is valid.
 func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
-	s, ok := parseKey(u.key(c.bucket.Prefix()))
+	s, ok := parseKey(u.key(c.prefix))
 	if !ok || !u.Writer.Owns(s) || strings.Contains(u.FilePrefix, "/") {
 		return Snapshot{}, errors.New("cannot build the snapshot's object name: the file prefix contains a slash, or the cluster ID or writer ID is invalid")
 	}
-	s.URL, s.Size = c.bucket.URL(s.Key), u.Size
+	s.URL, s.Size = c.store.URL(s.Key), u.Size
 	hash := sha256.New()
 	if _, err := io.CopyN(hash, io.NewSectionReader(u.File, 0, u.Size), u.Size); err != nil {
 		return Snapshot{}, fmt.Errorf("read the snapshot's file: %w", err)
@@ -55,15 +55,19 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 		Version: receiptVersion, Size: u.Size, SHA256: hex.EncodeToString(hash.Sum(nil)), Created: s.Created, Index: u.Index,
 		ClusterID: s.ClusterID, ClusterName: u.ClusterName, ServerVersion: u.ServerVersion,
 		Writer: s.WriterID, Schedule: u.Writer.Schedule, Origin: u.Writer.Origin,
+		Term: u.Term, Supersedes: u.Writer.Supersedes, Copy: u.Writer.Copy,
 	}
-	err := c.bucket.Put(ctx, s.Key, u.File, u.Size)
+	if d, ok := c.store.(directory); ok {
+		d.removeTemporary(u.Writer)
+	}
+	err := c.store.Put(ctx, s.Key, u.File, u.Size)
 	if err == nil {
-		err = c.readBack(ctx, s, u.Check)
+		err = readBack(ctx, c.store, s, u.Check)
 	}
 	if err != nil {
 		ctx, cancel := bucket.CleanupContext(ctx)
 		defer cancel()
-		_ = c.bucket.Delete(ctx, s.Key) // without a receipt it is harmless
+		_ = c.store.Delete(ctx, s.Key) // without a receipt it is harmless
 		return Snapshot{}, err
 	}
 	if err := c.writeReceipt(ctx, s); err != nil {
@@ -72,8 +76,8 @@ func (c *Catalog) Upload(ctx context.Context, u Upload) (Snapshot, error) {
 	return s, nil
 }
 
-func (c *Catalog) readBack(ctx context.Context, s Snapshot, check func(io.Reader) error) error {
-	r, err := c.open(ctx, s, nil)
+func readBack(ctx context.Context, from objectReader, s Snapshot, check func(io.Reader) error) error {
+	r, err := openVerified(ctx, from, s, nil)
 	if err != nil {
 		return err
 	}
@@ -100,11 +104,11 @@ func (c *Catalog) writeReceipt(ctx context.Context, s Snapshot) error {
 		return err
 	}
 	content = append(content, '\n')
-	if err = c.bucket.Put(ctx, s.Key+receiptSuffix, bytes.NewReader(content), int64(len(content))); err == nil {
+	if err = c.store.Put(ctx, s.Key+receiptSuffix, bytes.NewReader(content), int64(len(content))); err == nil {
 		var stored []byte
-		stored, err = c.bucket.ReadAll(ctx, s.Key+receiptSuffix, maxReceiptSize)
+		stored, err = readReceipt(ctx, c.store, s)
 		if errors.Is(err, bucket.ErrNotFound) || err == nil && string(stored) != string(content) {
-			err = damaged(s, "its upload receipt (a .json file) was missing or different when it was read back from the bucket")
+			err = damaged(s, "its upload receipt (a .json file) was missing or different when it was read back")
 		}
 	}
 	if err != nil && ctx.Err() == nil && !errors.Is(err, bucket.ErrUnavailable) {

@@ -75,9 +75,11 @@ func keys(snapshots ...offsite.Snapshot) (keys []string) {
 func TestVector(t *testing.T) {
 	f := newFixture(t)
 	u := upload(offsite.Writer{
-		ClusterID: "0b1f6c1e-5d0a-4c57-9a3e-7f2d8c4b6a90", ID: "9f86d081884c7d65", Schedule: "offsite",
-		Origin: &offsite.Origin{Writer: "2c26b46b68ffc68f", Index: 7, Restored: time.Date(2026, 2, 1, 8, 30, 0, 0, time.UTC)},
+		ClusterID: "0b1f6c1e-5d0a-4c57-9a3e-7f2d8c4b6a90", ID: "9f86d081-884c7d65", Schedule: "offsite",
+		Origin:     &offsite.Origin{Writer: "2c26b46b-68ffc68f", Index: 7, Restored: time.Date(2026, 2, 1, 8, 30, 0, 0, time.UTC)},
+		Supersedes: map[string]uint64{"2c26b46b": 7}, Copy: true,
 	}, 12, 42)
+	u.Term = 3
 	u.ClusterName, u.ServerVersion, u.Created = "prod", "1.0.0", u.Created.In(time.FixedZone("", 3600))
 	s, err := f.Upload(t.Context(), u)
 	page, pageErr := os.ReadFile("../../../docs/format/bucket.md")

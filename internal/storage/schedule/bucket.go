@@ -2,15 +2,10 @@ package schedule
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io"
-	"os"
 	"slices"
-	"strings"
 	"time"
 
-	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
@@ -21,6 +16,9 @@ const listTimeout = 20 * time.Second
 // openCatalog sends no request. The caller closes the catalog.
 func (p Plan) openCatalog() (*offsite.Catalog, error) {
 	s := p.S3
+	if s == nil {
+		return offsite.OpenDirectory(p.PathPrefix), nil
+	}
 	c, err := bucket.FromEnv(bucket.Config{Bucket: s.Bucket, Prefix: p.PathPrefix, Endpoint: s.Endpoint, Region: s.Region,
 		AccessKeyID: s.AccessKeyID, SecretAccessKey: s.SecretAccessKey, SessionToken: s.SessionToken, CACert: s.CACertificate,
 		DisableTLS: s.DisableTLS, ForcePathStyle: s.ForcePathStyle, EnableKMS: s.EnableKMS, ServerSideEncryption: s.ServerSideEncryption, KMSKey: s.KMSKey})
@@ -65,67 +63,4 @@ func (s *Scheduler) Probe(ctx context.Context, p Plan) (warnings []string, err e
 			catalog.URL(), other.ClusterID, other.Created.Format(time.RFC3339)))
 	}
 	return warnings, nil
-}
-
-// listObjects lists the valid snapshots under the prefix of the plan called name, of all clusters and writers.
-func (s *Scheduler) listObjects(ctx context.Context, name string, p Plan) ([]Snapshot, error) {
-	w, err := loadWriter(ctx, storage.Begin(s.config.Store))
-	if err != nil {
-		return nil, err
-	}
-	id, err := s.config.ClusterID(ctx)
-	if err != nil {
-		return nil, err
-	}
-	catalog, err := p.openCatalog()
-	if err != nil {
-		return nil, err
-	}
-	defer catalog.Close()
-	ctx, cancel := context.WithTimeout(ctx, listTimeout)
-	defer cancel()
-	listing, err := catalog.List(ctx)
-	return p.describe(listing.Snapshots, w.forPlan(id, name)), err
-}
-
-func (p Plan) describe(objects []offsite.Snapshot, w offsite.Writer) []Snapshot {
-	all := make([]Snapshot, len(objects))
-	for i, o := range objects {
-		all[i] = Snapshot{URL: o.URL, Created: o.Created, Size: o.Size, ClusterID: o.ClusterID, Writer: o.WriterID, Own: w.Owns(o) && o.FilePrefix == p.FilePrefix}
-	}
-	return all
-}
-
-// openObject streams a snapshot. If it has a receipt, a mismatch is an error at the end of the stream.
-func (p Plan) openObject(ctx context.Context, url string) (io.ReadCloser, error) {
-	catalog, err := p.openCatalog()
-	if err != nil {
-		return nil, err
-	}
-	if _, err := bucket.ParseURL(url); err != nil || !strings.HasPrefix(url, catalog.URL()) || !strings.HasSuffix(url, suffix) {
-		return nil, ErrForeignURL
-	}
-	found, err := catalog.Find(ctx, url)
-	if err != nil {
-		catalog.Close()
-		return nil, err
-	}
-	r, w := io.Pipe()
-	go func() { // exits at its next write after r is closed
-		defer catalog.Close()
-		w.CloseWithError(catalog.Download(ctx, found, w, nil))
-	}()
-	return r, nil
-}
-
-// spoolFile creates a file without a name in dir, so that a crash leaves nothing behind.
-func spoolFile(dir string) (*os.File, error) {
-	file, err := os.CreateTemp(dir, ".snapshot-*") // mode 0600
-	if err != nil {
-		return nil, err
-	}
-	if err := os.Remove(file.Name()); err != nil {
-		return nil, errors.Join(err, file.Close())
-	}
-	return file, nil
 }

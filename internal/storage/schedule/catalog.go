@@ -5,16 +5,22 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
-// Snapshot is a stored snapshot that counts.
+// Snapshot is a valid stored snapshot.
 type Snapshot struct {
 	URL       string
 	Created   time.Time
 	Size      int64
-	ClusterID string // "" if the name of a local file is all that is known
-	Writer    string // "" for a local file
+	ClusterID string // "" for an unreadable file of an earlier release
+	Writer    string // "" for a file of an earlier release
 	Own       bool   // the plan's retention applies to it
 }
 
@@ -22,23 +28,84 @@ type Snapshot struct {
 var ErrForeignURL = errors.New("the URL does not name a snapshot in this schedule's storage")
 
 // Snapshots lists the snapshots in the storage of the plan called name, newest first. Of a local plan, it lists this node's directory.
-func (s *Scheduler) Snapshots(ctx context.Context, name string, p Plan) (all []Snapshot, err error) {
-	if p.S3 != nil {
-		return s.listObjects(ctx, name, p)
+// This installation's snapshots come before all others, whatever the clocks said.
+func (s *Scheduler) Snapshots(ctx context.Context, name string, p Plan) ([]Snapshot, error) {
+	w, err := loadWriter(ctx, storage.Begin(s.config.Store))
+	if err != nil {
+		return nil, err
 	}
-	all, err = p.listFiles()
-	for i := range all {
-		all[i].ClusterID = clusterIDOfFile(all[i].URL)
+	id, err := s.config.ClusterID(ctx)
+	if err != nil {
+		return nil, err
 	}
-	slices.SortStableFunc(all, func(a, b Snapshot) int { return b.Created.Compare(a.Created) })
-	return all, err
+	catalog, err := p.openCatalog()
+	if err != nil {
+		return nil, err
+	}
+	defer catalog.Close()
+	ctx, cancel := context.WithTimeout(ctx, listTimeout)
+	defer cancel()
+	listing, err := catalog.ListWithDeleted(ctx)
+	current, _ := listing.SplitExpired()
+	var ours, others []Snapshot
+	for _, one := range p.describe(current, w.forPlan(id, name)) {
+		if offsite.InstallationOf(one.Writer) == offsite.InstallationOf(w.ID) {
+			ours = append(ours, one)
+		} else {
+			others = append(others, one)
+		}
+	}
+	return slices.Concat(ours, others, p.legacyFiles(ctx, listing.Foreign)), err
+}
+
+func (p Plan) describe(objects []offsite.Snapshot, w offsite.Writer) []Snapshot {
+	all := make([]Snapshot, len(objects))
+	for i, o := range objects {
+		all[i] = Snapshot{URL: o.URL, Created: o.Created, Size: o.Size, ClusterID: o.ClusterID, Writer: o.WriterID,
+			Own: w.Owns(o) && o.FilePrefix == p.FilePrefix && !o.Deleted()}
+	}
+	return all
+}
+
+// legacyFiles returns the snapshots that earlier releases wrote to the plan's directory, newest first.
+// Nothing says which schedule or which copy of a cluster wrote them, so they are never deleted.
+func (p Plan) legacyFiles(ctx context.Context, foreign []offsite.Snapshot) (files []Snapshot) {
+	for _, f := range foreign {
+		stamp, ok := strings.CutPrefix(f.Key, p.FilePrefix+"-")
+		created, err := time.Parse("20060102T150405.000Z.snap", stamp)
+		if p.S3 != nil || !ok || err != nil {
+			continue
+		}
+		var meta snapshot.Meta
+		if r, err := p.OpenSnapshot(ctx, f.URL); err == nil {
+			meta, _, _ = snapshot.State(r)
+			r.Close()
+		}
+		files = append(files, Snapshot{URL: f.URL, Created: created, Size: f.Size, ClusterID: meta.ClusterID})
+	}
+	slices.SortFunc(files, func(a, b Snapshot) int { return b.Created.Compare(a.Created) })
+	return files
 }
 
 // OpenSnapshot opens a snapshot in the plan's storage by its URL, as the status and Snapshots show it. For any other URL
-// the error is ErrForeignURL. The caller must check what it reads.
+// the error is ErrForeignURL. If the snapshot has a receipt, a mismatch is an error at the end of the stream.
 func (p Plan) OpenSnapshot(ctx context.Context, url string) (io.ReadCloser, error) {
-	if p.S3 == nil {
-		return p.openFile(url)
+	catalog, err := p.openCatalog()
+	if err != nil {
+		return nil, err
 	}
-	return p.openObject(ctx, url)
+	found, err := catalog.Find(ctx, url)
+	if errors.Is(err, offsite.ErrNoMatch) || p.S3 == nil && errors.Is(err, bucket.ErrNotFound) {
+		err = ErrForeignURL
+	}
+	if err != nil {
+		catalog.Close()
+		return nil, err
+	}
+	r, w := io.Pipe()
+	go func() { // exits at its next write after r is closed
+		defer catalog.Close()
+		w.CloseWithError(catalog.Download(ctx, found, w, nil))
+	}()
+	return r, nil
 }

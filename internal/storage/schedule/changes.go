@@ -20,7 +20,7 @@ func isRoutine(key string) bool {
 	rest, namespaced := strings.CutPrefix(key, "ns/")
 	if !namespaced {
 		return hasAnyPrefix(key, "lease/", basicKeys.status, extendedKeys.status, "core/node/", "core/removed/") ||
-			key == "core/key-usage" || key == "core/leader" || key == anchorKey || key == writerKey
+			key == "core/key-usage" || key == "core/leader" || key == anchorKey || key == writerKey || key == InstallationKey
 	}
 	_, rest, _ = strings.Cut(rest, "/")
 	return hasAnyPrefix(rest, "token/id/", "token/accessor/", "token/child/", "token/broken/", "token/empty/", "token/wrap/", "token/tidy",

@@ -66,13 +66,10 @@ func TestChangeSurvivesRestart(t *testing.T) {
 		c.scheduler.recordChange(0)
 		c.wantAfter(t, time.Minute, 3, 61*time.Second)
 		c.stop()
-		c.slow(0)
+		c.slow(5 * time.Second)
 		c.start(t, store)
-		c.wantAfter(t, time.Second, 3, 62*time.Second)
-		if st := status(); st.URL != "" || st.ConsecutiveErrors != 1 {
-			t.Fatalf("%+v", st)
-		}
-		c.wantAfter(t, firstRetry, 4, 0)
+		c.wantAfter(t, time.Second, 4, 62*time.Second)
+		c.wantAfter(t, 10*time.Second, 4, 0)
 	})
 }
 
@@ -102,14 +99,14 @@ func TestHangingSnapshot(t *testing.T) {
 		p := c.report(t).Plan
 		c.slow(0)
 		other := p
-		other.FilePrefix += "-2" // must not take the other's temporary file for a leftover
+		other.FilePrefix += "-2"
 		save(t, store, "other", other)
 		time.Sleep(2 * time.Second)
 		status()
-		if files, _ := other.listFiles(); len(files) != 1 || status().URL == "" {
+		if files := namesIn(t, dir); len(files) != 1 || status().LastURL != "" {
 			t.Fatalf("%v %+v", files, status())
 		}
-		theirs := filepath.Join(dir, "."+other.FilePrefix+"-123.tmp")
+		theirs := filepath.Join(dir, "."+namesIn(t, dir)[0]+".123.tmp")
 		if err := os.WriteFile(theirs, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -16,6 +16,7 @@ func TestStored(t *testing.T) {
 		&Plan{Interval: time.Hour, Retain: 1, PathPrefix: "vault/", FilePrefix: "vault-snapshot", OnChange: 10 * time.Second, Thinning: DefaultThinning(),
 			S3: &S3{Bucket: "backups", Region: "auto", Endpoint: "https://s3.example.com", AccessKeyID: "ID", SecretAccessKey: "KEY"}},
 		&Status{Start: at, LastError: "paused", ConsecutiveErrors: 1, Since: at, Due: true, RetryAt: at, Changed: at, PaidUntil: at, LastSize: 4096,
-			Bucket: history{Writer: "607c1b401b0cb7b8", Seen: &at, Paused: true}},
-		&writer{ID: "607c1b401b0cb7b8", Parent: "3492dffdd2ceb523", Restored: at, Uploads: map[string]uint64{"r2": 42}})
+			Bucket: history{Writer: "607c1b40-1b0cb7b8", Seen: new(uint64(9)), Paused: true}},
+		&writer{ID: "607c1b40-1b0cb7b8", Parent: "3492dffd-d2ceb523", Index: 7, Restored: at, Uploads: map[string]uint64{"r2": 42}, Supersedes: map[string]uint64{"3492dffd": 7}},
+		&installation{ID: "607c1b40", Index: 7, Term: 3, Copy: true})
 }

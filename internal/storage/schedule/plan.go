@@ -135,25 +135,6 @@ func (p Plan) Save(ctx context.Context, tx *storage.Tx, name string) error {
 	return storage.PutJSON(tx, p.keys().config+name, p)
 }
 
-// Twin names another plan whose snapshots p would take for its own and delete; "" if there is none.
-// In a bucket there never is one, because object names identify their plan.
-func (p Plan) Twin(ctx context.Context, tx *storage.Tx, name string) (string, error) {
-	names, err := Names(ctx, tx)
-	if err != nil {
-		return "", err
-	}
-	for _, other := range names {
-		q, ok, err := LoadPlan(ctx, tx, other)
-		if err != nil {
-			return "", err
-		}
-		if ok && other != name && p.S3 == nil && q.location() == p.location() {
-			return other, nil
-		}
-	}
-	return "", nil
-}
-
 // Delete removes a plan. Its snapshots stay.
 func Delete(tx *storage.Tx, name string) {
 	for _, k := range []keys{basicKeys, extendedKeys} {

@@ -2,7 +2,9 @@ package schedule
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
@@ -77,6 +79,8 @@ func (r Report) Problem() string {
 		return fmt.Sprintf("The schedule %q is %s", r.Name, r.LastError)
 	case r.ConsecutiveErrors > 0:
 		return fmt.Sprintf("The last snapshot of the schedule %q failed: %s", r.Name, r.LastError)
+	case r.Bucket.Rival != "":
+		return fmt.Sprintf("The schedule %q has a warning: %s", r.Name, r.Bucket.warning(r.Name))
 	case r.LastStart.IsZero():
 		return fmt.Sprintf("The schedule %q has not stored a snapshot yet.", r.Name)
 	case r.Age-r.Plan.Interval > max(r.Plan.Interval, time.Minute):
@@ -85,16 +89,26 @@ func (r Report) Problem() string {
 	return ""
 }
 
-// Resume lets a paused plan upload again. It pauses again if the other cluster writes once more. Resume reports whether the plan exists.
+// Resume declares that this cluster is the one to restore. A paused plan uploads again, and the plan's next snapshot, which follows
+// at once, supersedes what other copies of the cluster have stored so far. Resume reports whether the plan exists.
 func Resume(ctx context.Context, tx *storage.Tx, name string) (bool, error) {
 	p, ok, err := LoadPlan(ctx, tx, name)
 	if !ok || err != nil {
 		return false, err
 	}
 	st, err := p.loadStatus(ctx, tx, name)
-	if err != nil || !st.Bucket.Paused {
+	if err != nil {
 		return true, err
 	}
-	st.Bucket.Paused, st.Bucket.Seen, st.Due, st.LastError, st.ConsecutiveErrors = false, nil, true, "", 0
-	return true, storage.PutJSON(tx, p.keys().status+name, st)
+	w, err := loadWriter(ctx, tx)
+	if err != nil {
+		return true, err
+	}
+	if !slices.Contains(w.Resumed, name) {
+		w.Resumed = append(w.Resumed, name)
+	}
+	if st.Due = true; st.Bucket.Paused {
+		st.Bucket.Paused, st.LastError, st.ConsecutiveErrors = false, "", 0
+	}
+	return true, errors.Join(storage.PutJSON(tx, writerKey, w), storage.PutJSON(tx, p.keys().status+name, st))
 }

@@ -23,13 +23,13 @@ const (
 	minKeptOnChange = 10
 )
 
-// expired returns the snapshots to delete, oldest first, after the one of the time newest has counted.
+// expired returns the snapshots to delete, oldest first. all is in the order of the Raft log, newest first, so a wrong clock
+// cannot push out a newer snapshot. The newest is never expired.
 //
 // It reads no clock. The rules count periods that have a snapshot, not periods that have passed, so an outage or a jump
-// of the clock costs each rule one period. Snapshots that claim to be later than newest are neither counted nor deleted.
-func (p Plan) expired(all []Snapshot, newest time.Time) []Snapshot {
-	all = slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return !s.Own || s.Created.After(newest) })
-	slices.SortFunc(all, func(a, b Snapshot) int { return b.Created.Compare(a.Created) })
+// of the clock costs each rule one period.
+func (p Plan) expired(all []Snapshot) []Snapshot {
+	all = slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return !s.Own })
 	keepLast := max(p.Retain, 1)
 	rules := []periodRule{{length: time.Hour, left: p.Thinning.Hourly}, {length: 24 * time.Hour, left: p.Thinning.Daily}, {length: 7 * 24 * time.Hour, left: p.Thinning.Weekly}}
 	if p.OnChange > 0 {
@@ -41,7 +41,7 @@ func (p Plan) expired(all []Snapshot, newest time.Time) []Snapshot {
 	}
 	var expired []Snapshot
 	for i, s := range all {
-		keep := i < keepLast || newest.Sub(s.Created) < p.Thinning.Recent
+		keep := i < keepLast || all[0].Created.Sub(s.Created).Abs() < p.Thinning.Recent
 		for r := range rules {
 			keep = rules[r].keeps(s.Created) || keep
 		}

@@ -14,7 +14,9 @@ type shelf struct {
 
 func (s *shelf) add(at time.Time) {
 	s.all = append(s.all, Snapshot{Created: at, Own: true})
-	expired := s.plan.expired(s.all, at)
+	newestFirst := slices.Clone(s.all)
+	slices.Reverse(newestFirst)
+	expired := s.plan.expired(newestFirst)
 	s.all = slices.DeleteFunc(s.all, func(one Snapshot) bool { return slices.Contains(expired, one) })
 }
 
@@ -96,9 +98,10 @@ func TestClockJumpKeepsHistory(t *testing.T) {
 	}
 }
 
-func TestOnlyOwnSnapshotsExpire(t *testing.T) {
-	all := []Snapshot{{Created: monday}, {Created: monday.Add(day), Own: true}, {Created: monday.Add(2 * day), Own: true}, {Created: monday.Add(3 * day), Own: true}}
-	if got := (Plan{Retain: 1}).expired(all, all[2].Created); !slices.Equal(got, all[1:2]) {
+// The oldest snapshot was taken while the clock was ahead.
+func TestOnlyOwnOlderSnapshotsExpire(t *testing.T) {
+	all := []Snapshot{{Created: monday.Add(2 * day), Own: true}, {Created: monday}, {Created: monday, Own: true}, {Created: monday.Add(day), Own: true}, {Created: monday.Add(9 * day), Own: true}}
+	if got := (Plan{Retain: 2}).expired(all); !slices.Equal(got, []Snapshot{all[4], all[3]}) {
 		t.Errorf("%v", got)
 	}
 }

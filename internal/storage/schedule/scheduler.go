@@ -19,6 +19,8 @@ import (
 type Host struct {
 	// Watch reports writes from below the barrier, where rekeys and rotations are visible too. nil: changes are not detected.
 	Watch func(*storage.Watcher) (stop func())
+	// Raw returns the store below the barrier.
+	Raw func() storage.Store
 	// DataDir is the node's data directory.
 	DataDir   func() string
 	ClusterID func(context.Context) (string, error)

@@ -23,7 +23,7 @@ import (
 
 // fakeCluster is a cluster whose snapshots can be made to fail.
 type fakeCluster struct {
-	archive []byte
+	archive []byte // the latest
 	mu      sync.Mutex
 	failure error
 	torn    bool // snapshots end early, without an error
@@ -46,9 +46,10 @@ func (f *fakeCluster) Snapshot(ctx context.Context, w io.Writer) error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.archive = archiveOf(snapshot.Meta{Created: time.Now()})
 	data := f.archive
 	if f.torn || f.failure != nil {
-		data = data[:len(data)/2]
+		data = data[:len(data)-4]
 	}
 	if _, err := w.Write(data); err != nil {
 		return err
@@ -73,24 +74,28 @@ func (f *fakeCluster) set(failure error, torn bool) {
 	f.failure, f.torn = failure, torn
 }
 
-// emptyArchive is a snapshot of a state without keys.
-func emptyArchive(t *testing.T) []byte {
-	t.Helper()
+// archiveOf returns a snapshot of a state without keys.
+func archiveOf(meta snapshot.Meta) []byte {
 	state := append([]byte("SRSTATE\x01"), make([]byte, 17)...) // index 0, the end mark, no pairs
 	sum := sha256.Sum256(state)
 	state = append(state, sum[:]...)
+	meta.Size, meta.ClusterID = int64(len(state)), "id"
 	var b bytes.Buffer
-	if err := snapshot.Write(&b, snapshot.Meta{Size: int64(len(state)), ClusterID: "id"}, bytes.NewReader(state), func(sums []byte) ([]byte, error) { return sums, nil }); err != nil {
-		t.Fatal(err)
+	if err := snapshot.Write(&b, meta, bytes.NewReader(state), func(sums []byte) ([]byte, error) { return sums, nil }); err != nil {
+		panic(err)
 	}
 	return b.Bytes()
+}
+
+func testHost(store storage.Store) Host {
+	return Host{Raw: func() storage.Store { return store }, DataDir: os.TempDir, ClusterID: func(context.Context) (string, error) { return "id", nil }}
 }
 
 // start runs a scheduler until stop is called.
 func (f *fakeCluster) start(t *testing.T, store storage.Store) {
 	ctx, cancel := context.WithCancel(t.Context())
 	var done sync.WaitGroup
-	f.scheduler = New(Config{Store: store, Source: f, Logger: hclog.NewNullLogger()})
+	f.scheduler = New(Config{Host: testHost(store), Store: store, Source: f, Logger: hclog.NewNullLogger()})
 	done.Go(func() { f.scheduler.Run(ctx) })
 	f.stop = func() { cancel(); done.Wait() }
 }
@@ -115,7 +120,7 @@ func save(t *testing.T, store storage.Store, name string, p Plan) {
 // planned runs a scheduler with one plan in a synctest bubble.
 func planned(t *testing.T, change func(*Plan), f func(t *testing.T, dir string, cluster *fakeCluster, store storage.Store, status func() Status)) {
 	dir := filepath.Join(t.TempDir(), "a", "b")
-	cluster := &fakeCluster{archive: emptyArchive(t)}
+	cluster := &fakeCluster{}
 	synctest.Test(t, func(t *testing.T) {
 		store := storage.NewMem()
 		p := Plan{Interval: time.Hour, Retain: 3, PathPrefix: dir, FilePrefix: "nightly[1]"}
@@ -129,6 +134,7 @@ func planned(t *testing.T, change func(*Plan), f func(t *testing.T, dir string, 
 	})
 }
 
+// namesIn leaves out receipts.
 func namesIn(t *testing.T, dir string) []string {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -137,7 +143,9 @@ func namesIn(t *testing.T, dir string) []string {
 	}
 	var names []string
 	for _, e := range entries {
-		names = append(names, e.Name())
+		if !strings.HasSuffix(e.Name(), ".snap.json") {
+			names = append(names, e.Name())
+		}
 	}
 	return names
 }
@@ -158,7 +166,7 @@ func TestSchedule(t *testing.T) {
 		if got, _ := os.ReadFile(file); !bytes.Equal(got, cluster.archive) {
 			t.Error("the file is not the snapshot")
 		}
-		for name, text := range map[string]string{"nightly[1]-mine.snap": "not the plan's", ".nightly[1]-123.tmp": "left by a crash", "nightly1-20000101T000000.000Z.snap": "another's"} {
+		for name, text := range map[string]string{"nightly[1]-mine.snap": "not the plan's", "." + filepath.Base(file) + ".123.tmp": "left by a crash", "nightly[1]-20000101T000000.000Z.snap": "of an earlier release"} {
 			if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -170,7 +178,7 @@ func TestSchedule(t *testing.T) {
 		}
 		names := namesIn(t, dir)
 		slices.Sort(names)
-		if len(names) != 5 || !slices.Contains(names, "nightly[1]-mine.snap") || !slices.Contains(names, "nightly1-20000101T000000.000Z.snap") || slices.Contains(names, filepath.Base(file)) {
+		if len(names) != 5 || !slices.Contains(names, "nightly[1]-mine.snap") || !slices.Contains(names, "nightly[1]-20000101T000000.000Z.snap") || slices.Contains(names, filepath.Base(file)) {
 			t.Errorf("kept %q", names)
 		}
 	})
@@ -184,12 +192,12 @@ func TestScheduleFailures(t *testing.T) {
 		cluster.set(errors.New("no leader"), false)
 		time.Sleep(time.Hour + time.Minute) // attempts after 0, 5, 15 and 35 seconds
 		st := status()
-		if st.ConsecutiveErrors != 4 || st.LastError != "no leader" || st.LastURL != good.LastURL || cluster.taken != 5 {
+		if st.ConsecutiveErrors != 4 || !strings.HasSuffix(st.LastError, "no leader") || st.LastURL != good.LastURL || cluster.taken != 5 {
 			t.Fatalf("%d taken: %+v", cluster.taken, st)
 		}
 		cluster.set(nil, true) // a torn file, which only reading it again tells
 		time.Sleep(time.Hour)
-		if st = status(); st.ConsecutiveErrors != 18 || !strings.Contains(st.LastError, "failed verification and was deleted") {
+		if st = status(); st.ConsecutiveErrors != 18 || !strings.Contains(st.LastError, "after the upload") {
 			t.Fatalf("%+v", st)
 		}
 		if names := namesIn(t, dir); len(names) != 1 {
@@ -204,14 +212,44 @@ func TestScheduleFailures(t *testing.T) {
 }
 
 func TestScheduleSpace(t *testing.T) {
-	size := int64(len(emptyArchive(t)))
-	planned(t, func(p *Plan) { p.LocalMaxSpace = 2*size + size/2 }, func(t *testing.T, dir string, _ *fakeCluster, _ storage.Store, status func() Status) {
+	size := int64(len(archiveOf(snapshot.Meta{})))
+	planned(t, func(p *Plan) { p.LocalMaxSpace = 2*size + size/2 }, func(t *testing.T, dir string, cluster *fakeCluster, store storage.Store, status func() Status) {
 		time.Sleep(3 * time.Hour)
 		if st := status(); st.ConsecutiveErrors == 0 || !strings.Contains(st.LastError, "local_max_space") {
 			t.Fatalf("%+v", st)
 		}
 		if names := namesIn(t, dir); len(names) != 2 {
 			t.Errorf("kept %q", names)
+		}
+
+		// With a lower retain it recovers. Even then a failure leaves the newest snapshot.
+		p, newest := cluster.report(t).Plan, filepath.Base(status().LastURL)
+		p.Retain, p.LocalMaxSpace = 1, 1
+		save(t, store, "local", p)
+		time.Sleep(time.Minute)
+		if st, names := status(), namesIn(t, dir); st.ConsecutiveErrors == 0 || !slices.Equal(names, []string{newest}) {
+			t.Fatalf("kept %q: %+v", names, st)
+		}
+		p.LocalMaxSpace = 2*size + size/2
+		save(t, store, "local", p)
+		time.Sleep(2 * time.Second)
+		if st := status(); st.ConsecutiveErrors != 0 {
+			t.Fatalf("%+v", st)
+		}
+	})
+}
+
+// A snapshot that an earlier release wrote is listed and can be loaded, but is not the plan's to delete.
+func TestFilesOfEarlierReleases(t *testing.T) {
+	planned(t, nil, func(t *testing.T, dir string, cluster *fakeCluster, _ storage.Store, status func() Status) {
+		file := filepath.Join(dir, "nightly[1]-19990101T000000.000Z.snap")
+		if err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(file, archiveOf(snapshot.Meta{}), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10*time.Hour + time.Minute)
+		all, err := cluster.scheduler.Snapshots(t.Context(), "local", cluster.report(t).Plan)
+		if err != nil || len(all) != 4 || all[0].URL != status().LastURL || !all[0].Own || all[3].URL != "file://"+file || all[3].Own || all[3].ClusterID != "id" {
+			t.Errorf("%+v, %v", all, err)
 		}
 	})
 }
@@ -236,7 +274,7 @@ func TestScheduleChanges(t *testing.T) {
 		time.Sleep(time.Hour)
 		synctest.Wait()
 		for k := range store.Keys(t.Context(), "core/", "") {
-			if k != anchorKey {
+			if k != anchorKey && k != writerKey && k != InstallationKey {
 				t.Errorf("left %s", k)
 			}
 		}

@@ -33,13 +33,8 @@ func (p Plan) loadStatus(ctx context.Context, tx *storage.Tx, name string) (st S
 	if _, err := storage.GetJSON(ctx, tx, key, &st); err != nil {
 		return st, err
 	}
-	restored, err := isRestored(ctx, tx, key)
-	switch {
-	case err != nil || !restored:
+	if restored, err := isRestored(ctx, tx, key); err != nil || !restored {
 		return st, err
-	case p.keys() == basicKeys:
-		// It waits for its interval: a snapshot now could push out the file that was just restored.
-		return Status{Start: st.Start}, nil
 	}
 	return Status{}, nil
 }

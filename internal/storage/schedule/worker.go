@@ -20,15 +20,6 @@ type worker struct {
 	done    chan struct{}
 }
 
-// attempt stores one snapshot in a directory or a bucket.
-type attempt interface {
-	// store takes the snapshot, stores it, reads it back and checks it. Before it stores anything it calls announce, which
-	// commits the URL and h. size is valid after an error too.
-	store(ctx context.Context, h *history, announce func(url string) error) (size int64, err error)
-	// prune deletes the snapshots that the plan no longer keeps. It is called only after store has succeeded.
-	prune(ctx context.Context) error
-}
-
 var errPlanChanged = errors.New("the schedule was changed or deleted")
 
 // stop cancels the worker, and reports whether it has exited. It does not wait long: the worker may hang on a disk.
@@ -62,6 +53,9 @@ func (w *worker) tick(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if version, err := planVersion(ctx, storage.Begin(w.Store), w.name); err != nil || version != w.version {
+		return err // the status is not this worker's
+	}
 	now, changed := time.Now(), w.backlog.oldest()
 	if st.URL != "" {
 		return w.update(ctx, func(st *Status) {
@@ -79,10 +73,7 @@ func (w *worker) tick(ctx context.Context) error {
 
 // snapshot runs one attempt and records its outcome.
 func (w *worker) snapshot(ctx context.Context, h history, start time.Time) error {
-	var a attempt = &localAttempt{plan: w.plan, source: w.Source, created: start.UTC()}
-	if w.plan.S3 != nil {
-		a = &bucketAttempt{Config: w.Config, name: w.name, plan: w.plan}
-	}
+	a := &attempt{Config: w.Config, name: w.name, plan: w.plan}
 	w.backlog.begin()
 	var url string
 	size, failure := a.store(ctx, &h, func(announced string) error {
@@ -105,7 +96,7 @@ func (w *worker) snapshot(ctx context.Context, h history, start time.Time) error
 	// This commit also proves that the node still leads and the plan is unchanged, before anything is deleted.
 	if err := w.update(ctx, func(st *Status) {
 		st.URL, st.LastStart, st.LastEnd, st.LastURL, st.LastSize = "", start.UTC(), end, url, size
-		st.LastError, st.ConsecutiveErrors, st.RetryAt = "", 0, time.Time{}
+		st.Bucket, st.LastError, st.ConsecutiveErrors, st.RetryAt = h, h.warning(w.name), 0, time.Time{}
 		if w.plan.OnChange > 0 {
 			st.charge(end, c)
 		}
@@ -117,7 +108,7 @@ func (w *worker) snapshot(ctx context.Context, h history, start time.Time) error
 	return w.prune(ctx, a)
 }
 
-func (w *worker) prune(ctx context.Context, a attempt) error {
+func (w *worker) prune(ctx context.Context, a *attempt) error {
 	err := a.prune(ctx)
 	if err == nil || ctx.Err() != nil {
 		return nil

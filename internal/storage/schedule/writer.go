@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -16,23 +17,47 @@ const (
 	writerKey = keyPrefix + "writer"
 )
 
-// writer identifies this cluster in buckets, from its creation or its last restore on.
+// writer identifies this cluster in buckets and directories, from its creation or its last restore on.
 type writer struct {
 	ID       string    `json:"id"`
 	Parent   string    `json:"parent,omitempty"`  // the writer whose state was restored
-	Restored time.Time `json:"restored,omitzero"` // when the restored cluster first used a bucket
+	Index    uint64    `json:"index,omitempty"`   // of the restored snapshot
+	Restored time.Time `json:"restored,omitzero"` // when the restored cluster first ran a plan
 	// Uploads has, by plan name, the Raft index of the last snapshot whose upload began.
 	// It is not in the status, because it must outlive a move or deletion of the plan.
 	Uploads map[string]uint64 `json:"uploads,omitempty"`
+	// Supersedes is described at offsite.Writer. It is true of the data, so a restore takes it from the snapshot.
+	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
+	Resumed    []string          `json:"resumed,omitempty"` // the plans whose next attempt carries out a Resume
 }
 
 // forPlan is the identity under which the plan called name uploads.
 func (w writer) forPlan(clusterID, name string) offsite.Writer {
-	out := offsite.Writer{ClusterID: clusterID, ID: w.ID, Schedule: name}
+	out := offsite.Writer{ClusterID: clusterID, ID: w.ID, Schedule: name, Supersedes: w.Supersedes}
 	if w.Parent != "" {
-		out.Origin = &offsite.Origin{Writer: w.Parent, Restored: w.Restored}
+		out.Origin = &offsite.Origin{Writer: w.Parent, Index: w.Index, Restored: w.Restored}
 	}
 	return out
+}
+
+func (w *writer) supersede(installation string, index uint64) {
+	if w.Supersedes == nil {
+		w.Supersedes = map[string]uint64{}
+	}
+	w.Supersedes[installation] = max(w.Supersedes[installation], index)
+}
+
+// forgot reports whether w's installation took s, but has no record of that. lastRestore is the anchor's version.
+func (w writer) forgot(s offsite.Snapshot, lastRestore uint64) bool {
+	if s.WriterID != w.ID {
+		return s.Installation() == offsite.InstallationOf(w.ID) && s.Index > lastRestore
+	}
+	for name, index := range w.Uploads {
+		if s.OfSchedule(name) {
+			return s.Index > index
+		}
+	}
+	return true
 }
 
 func isRestored(ctx context.Context, tx *storage.Tx, key string) (bool, error) {
@@ -61,43 +86,55 @@ func loadWriter(ctx context.Context, tx *storage.Tx) (w writer, err error) {
 	}
 	restored, err := isRestored(ctx, tx, writerKey)
 	if restored {
-		w = writer{Parent: w.ID}
+		w = writer{Parent: cmp.Or(w.ID, w.Parent), Supersedes: w.Supersedes}
 	}
 	return w, err
 }
 
-// ensureWriter returns this cluster's writer. It generates one if there is none, or if the stored one has the ID stale.
-// The anchor must exist.
-func ensureWriter(ctx context.Context, store storage.Store, stale string) (w writer, err error) {
+// ensureWriter returns this cluster's writer and installation. It generates a writer if the installation has none. The anchor must exist.
+func ensureWriter(ctx context.Context, store, raw storage.Store) (w writer, i installation, err error) {
 	err = transact(ctx, store, func(tx *storage.Tx) error {
-		if w, err = loadWriter(ctx, tx); err != nil || w.ID != "" && w.ID != stale {
+		if w, err = loadWriter(ctx, tx); err != nil {
 			return err
 		}
-		if w.ID != "" {
-			w.Parent = w.ID
+		if i, err = ensureInstallation(ctx, raw, w); err != nil || offsite.InstallationOf(w.ID) == i.ID {
+			return err
 		}
-		if w.Parent != "" {
-			w.Restored = time.Now().UTC()
+		if w.Parent = cmp.Or(w.ID, w.Parent); w.Parent != "" {
+			w.Index, w.Restored = i.Index, time.Now().UTC()
+			if parent := offsite.InstallationOf(w.Parent); parent != i.ID && i.Index != 0 {
+				w.supersede(parent, i.Index)
+			}
 		}
-		w.ID, w.Uploads = offsite.NewWriterID(), nil
+		w.ID, w.Uploads = offsite.NewWriterID(i.ID), nil
+		return storage.PutJSON(tx, writerKey, w)
+	})
+	return w, i, err
+}
+
+func updateWriter(ctx context.Context, store storage.Store, change func(*writer)) (w writer, err error) {
+	err = transact(ctx, store, func(tx *storage.Tx) error {
+		if w, err = loadWriter(ctx, tx); err != nil {
+			return err
+		}
+		change(&w)
 		return storage.PutJSON(tx, writerKey, w)
 	})
 	return w, err
 }
 
-// recordUpload must commit before the upload begins. It does nothing if another plan has replaced the writer meanwhile.
+// recordUpload must commit before the upload begins. It records nothing if another plan has replaced the writer meanwhile.
 func recordUpload(ctx context.Context, store storage.Store, by offsite.Writer, index uint64) error {
-	return transact(ctx, store, func(tx *storage.Tx) error {
-		w, err := loadWriter(ctx, tx)
-		if err != nil || w.ID != by.ID {
-			return err
+	_, err := updateWriter(ctx, store, func(w *writer) {
+		if w.ID != by.ID {
+			return
 		}
 		if w.Uploads == nil {
 			w.Uploads = map[string]uint64{}
 		}
 		w.Uploads[by.Schedule] = max(w.Uploads[by.Schedule], index)
-		return storage.PutJSON(tx, writerKey, w)
 	})
+	return err
 }
 
 // transact runs do until its transaction commits without a conflict.

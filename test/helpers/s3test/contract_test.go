@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"github.com/strongroom/strongroom/internal/storage/bucket"
@@ -36,6 +37,7 @@ func TestContract(t *testing.T) {
 			t.Run("abort", func(t *testing.T) { testAbort(t, access) })
 			if name == "MinIO" {
 				t.Run("least permissions", func(t *testing.T) { testLeastPermissions(t, access) })
+				t.Run("delete markers", func(t *testing.T) { testDeleteMarkers(t, access) })
 			}
 		})
 	}
@@ -93,6 +95,9 @@ func testLeastPermissions(t *testing.T, access s3test.Access) {
 		if warnings, err := must(bucket.Open(config)).Probe(t.Context()); err != nil || len(warnings) != wantWarnings {
 			t.Errorf("%s: got %q, %v", actions, warnings, err)
 		}
+		if _, err := must(offsite.Open(config)).Select(t.Context(), offsite.Query{}); !errors.Is(err, offsite.ErrEmpty) {
+			t.Errorf("%s: Select returned %v", actions, err)
+		}
 		config.Prefix = "elsewhere"
 		if _, err := must(bucket.Open(config)).Probe(t.Context()); !errors.Is(err, bucket.ErrPermission) {
 			t.Errorf("another prefix: %v", err)
@@ -104,7 +109,7 @@ func testSnapshots(t *testing.T, access s3test.Access) {
 	const prefix = "prod/ü +&%41=x"
 	ctx := t.Context()
 	catalog, parent, sibling := must(offsite.Open(access.Config(prefix))), must(offsite.Open(access.Config("prod"))), must(offsite.Open(access.Config("pro")))
-	writer := offsite.Writer{ClusterID: "cluster", ID: offsite.NewWriterID(), Schedule: "daily"}
+	writer := offsite.Writer{ClusterID: "cluster", ID: offsite.NewWriterID(offsite.NewID()), Schedule: "daily"}
 	content := make([]byte, bucket.PartSize+12345)
 	rand.NewChaCha8([32]byte{}).Read(content)
 	for i, size := range []int{1000, len(content)} {
@@ -135,6 +140,33 @@ func testSnapshots(t *testing.T, access s3test.Access) {
 	}
 	if _, err := parent.Select(ctx, offsite.Query{}); !errors.Is(err, offsite.ErrEmpty) {
 		t.Errorf("after deleting everything: %v", err)
+	}
+}
+
+// testDeleteMarkers turns on versioning, so it must run last.
+func testDeleteMarkers(t *testing.T, access s3test.Access) {
+	ctx := t.Context()
+	client := must(minio.New(strings.TrimPrefix(access.Endpoint, "http://"), &minio.Options{Creds: credentials.NewStaticV4(access.AccessKeyID, access.SecretAccessKey, ""), Region: access.Region}))
+	if err := client.EnableVersioning(ctx, access.Bucket); err != nil {
+		t.Fatal(err)
+	}
+	catalog := must(offsite.Open(access.Config("versioned/ü +")))
+	var urls []string
+	for i, content := range []string{"older", "newer"} {
+		s := must(catalog.Upload(ctx, offsite.Upload{File: strings.NewReader(content), Size: 5, Writer: offsite.Writer{ClusterID: "c", ID: "w"}, FilePrefix: "p", Created: time.Now(), Index: uint64(i)}))
+		if err := errors.Join(catalog.Delete(ctx, s), catalog.Delete(ctx, s)); err != nil {
+			t.Fatal(err)
+		}
+		urls = append(urls, s.URL)
+	}
+	for want, s := range map[string]offsite.Snapshot{"newer": must(catalog.Select(ctx, offsite.Query{})), "older": must(catalog.Find(ctx, urls[0]))} {
+		var got strings.Builder
+		if err := catalog.Download(ctx, s, &got, nil); err != nil || got.String() != want || s.Receipt == nil || !s.Deleted() {
+			t.Errorf("got %q of %+v, want %q: %v", &got, s, want, err)
+		}
+	}
+	if _, err := must(offsite.Open(access.Config("versioned"))).Select(ctx, offsite.Query{}); !errors.Is(err, offsite.ErrNoMatch) {
+		t.Errorf("the parent: %v", err)
 	}
 }
 

@@ -12,15 +12,16 @@ type Op string
 
 // The operations of the stand-in.
 const (
-	Put         Op = "put" // a whole object or one part
-	Get         Op = "get" // also HEAD
-	List        Op = "list"
-	Delete      Op = "delete"
-	Create      Op = "create" // a multipart upload, like the next three
-	Complete    Op = "complete"
-	Abort       Op = "abort"
-	ListUploads Op = "list-uploads"
-	Other       Op = "other" // ListBuckets, GetBucketLocation and the like, which are denied
+	Put          Op = "put" // a whole object or one part
+	Get          Op = "get" // also HEAD
+	List         Op = "list"
+	Delete       Op = "delete"
+	Create       Op = "create" // a multipart upload, like the next three
+	Complete     Op = "complete"
+	Abort        Op = "abort"
+	ListUploads  Op = "list-uploads"
+	ListVersions Op = "list-versions"
+	Other        Op = "other" // ListBuckets, GetBucketLocation and the like, which are denied
 )
 
 // Request is a request that the stand-in received.

@@ -35,6 +35,8 @@ func operation(method, key string, query url.Values) Op {
 	switch {
 	case key == "" && query.Has("uploads"):
 		return ListUploads
+	case key == "" && query.Has("versions"):
+		return ListVersions
 	case key == "" && query.Get("list-type") == "2":
 		return List
 	case key == "":
@@ -111,7 +113,7 @@ func (s *Server) newObject(content []byte) object {
 
 func (s *Server) get(w http.ResponseWriter, r *http.Request, key string, in *Injection) *failure {
 	s.mu.Lock()
-	o, ok := s.objects[key]
+	o, ok := s.lookup(key, r.URL.Query().Get("versionId"))
 	s.mu.Unlock()
 	if !ok {
 		return fail(404, "NoSuchKey", "The specified key does not exist.")
@@ -148,10 +150,15 @@ func (s *Server) perform(w http.ResponseWriter, c call) *failure {
 	case Put:
 		s.put(w, c, u)
 	case Delete:
-		delete(s.objects, c.Key)
+		s.remove(c.Key)
 		w.WriteHeader(http.StatusNoContent)
 	case List:
 		writeXML(w, 200, "ListBucketResult", s.list(c.query))
+	case ListVersions:
+		if !s.options.Versioned {
+			return fail(501, "NotImplemented", "ListObjectVersions not implemented")
+		}
+		writeXML(w, 200, "ListVersionsResult", s.listVersions(c.query))
 	case Create:
 		id = rand.Text()
 		s.uploads[id] = &upload{c.Key, map[int]object{}}

@@ -72,6 +72,7 @@ type Options struct {
 	Region       string        // behave as Amazon S3 in this region: refuse others, and accept server-side encryption
 	ClockOffset  time.Duration // how far the server's clock is ahead
 	SessionToken string        // require this token
+	Versioned    bool          // keep deleted objects behind delete markers; otherwise listing versions is not implemented
 	PageSize     int           // entries in a page of a listing; 0 means 1000
 }
 
@@ -85,6 +86,7 @@ type Server struct {
 
 	mu       sync.Mutex
 	objects  map[string]object
+	versions map[string][]object // deleted objects, oldest first
 	uploads  map[string]*upload
 	faults   []*Injection
 	requests []Request
@@ -99,7 +101,7 @@ type object struct {
 // New starts a stand-in that stops with the test. It takes at most one Options.
 func New(t testing.TB, options ...Options) *Server {
 	t.Helper()
-	s := &Server{closed: make(chan struct{}), objects: map[string]object{}, uploads: map[string]*upload{}}
+	s := &Server{closed: make(chan struct{}), objects: map[string]object{}, versions: map[string][]object{}, uploads: map[string]*upload{}}
 	s.Access = Access{Region: "auto", Bucket: bucketName, AccessKeyID: accessKeyID, SecretAccessKey: secretAccessKey}
 	if len(options) > 0 {
 		s.options = options[0]
@@ -175,7 +177,7 @@ func (s *Server) SetModified(key string, modified time.Time) {
 func (s *Server) DeleteObject(key string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	delete(s.objects, key)
+	s.remove(key)
 }
 
 // Uploads returns the keys of the unfinished multipart uploads, sorted.

@@ -66,6 +66,44 @@ func list(s shell, arguments string) (l listing) {
 	return l
 }
 
+func TestSnapshotsBehindDeleteMarkers(t *testing.T) {
+	t.Parallel()
+	bucket := s3test.New(t, s3test.Options{Versioned: true})
+	s, url := newReadyServer(t).with(bucket.Environ()...), bucket.URL("vault")
+	s.ok("secrets enable kv")
+	first := upload(t, bucket, "old", "10:00:00", saveWith(s, "first"))
+	upload(t, bucket, "old", "12:00:00", saveWith(s, "second"))
+	for _, key := range bucket.Keys() {
+		bucket.DeleteObject(key)
+	}
+	s.ok(snapshot+"list "+url, `^\* +2020-03-01T12:00:00.*\(behind a delete marker\)$`)
+	s.ok(snapshot+"verify -key-file=keys.txt "+url, `behind a delete marker`)
+	s.ok(snapshot + "restore " + first.URL)
+	hasValue(s, "first")
+	s.ok(snapshot + "restore " + url)
+	hasValue(s, "second")
+}
+
+func TestChoosingASnapshotInADirectory(t *testing.T) {
+	t.Parallel()
+	s, dir := newReadyServer(t), t.TempDir()
+	s.ok("secrets enable kv")
+	s.ok("kv put kv/a v=first")
+	s.ok("write sys/storage/raft/snapshot-auto/config/daily storage_type=local interval=24h path_prefix=" + dir)
+	var url string
+	poll.Until(t, "the first snapshot", func() bool {
+		url = s.ok("read -field=last_snapshot_url sys/storage/raft/snapshot-auto/status/daily").stdout
+		return url != ""
+	})
+	s.ok(snapshot+"list file://"+dir, `A restore would use `+regexp.QuoteMeta(url))
+	s.exits(1, snapshot+"list file://"+dir+"/typo", `no such file or directory`)
+	for _, source := range []string{"file://" + dir, url} {
+		s.ok("kv put kv/a v=second")
+		s.ok(snapshot + "restore " + source)
+		hasValue(s, "first")
+	}
+}
+
 func TestChoosingASnapshot(t *testing.T) {
 	t.Parallel()
 	bucket := s3test.New(t, s3test.Options{TLS: true})

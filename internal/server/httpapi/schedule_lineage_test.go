@@ -1,0 +1,115 @@
+package httpapi_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/test/helpers/poll"
+	"github.com/strongroom/strongroom/test/helpers/s3test"
+)
+
+// wantSelected checks which snapshot a restore would use. An empty url means that the owner must choose.
+func wantSelected(t *testing.T, bucket *s3test.Server, url string) offsite.Snapshot {
+	t.Helper()
+	catalog, err := offsite.Open(bucket.Config("vault"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer catalog.Close()
+	s, err := catalog.Select(t.Context(), offsite.Query{})
+	if s.URL != url || url == "" && !errors.Is(err, offsite.ErrAmbiguous) {
+		t.Fatalf("a restore would use %q, %v; want %q", s.URL, err, url)
+	}
+	return s
+}
+
+// restoredElsewhere restores a snapshot of s into an empty server, and waits for that server's first backup.
+func (s scheduled) restoredElsewhere(t *testing.T, archive []byte) scheduled {
+	t.Helper()
+	restored := scheduled{cluster(t, 1, quickElection)[0], s.keys, s.root}
+	restored.restore(200, "", "snapshot", "", archive)
+	restored.give(s.keys, "", 200, "now serves")
+	restored.awaitBackup()
+	return restored
+}
+
+func TestLostClusterGetsPowerAgain(t *testing.T) {
+	t.Parallel()
+	lost, bucket := aloneWithKV(t), s3test.New(t)
+	lost.configure(bucketSchedule(bucket.Access, "on_change", "1s"))
+	lost.awaitBackup()
+	lost.stop()
+	catalog, _ := offsite.Open(bucket.Config("vault"))
+	defer catalog.Close()
+	source, err := catalog.Select(t.Context(), offsite.Query{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	production := lost.restoredElsewhere(t, objectAt(bucket, source.URL))
+	if got := wantSelected(t, bucket, production.awaitBackup().LastURL).Receipt.Origin; got.Index != source.Index || got.Writer != source.WriterID {
+		t.Fatalf("the origin is %+v, want %+v", got, source)
+	}
+
+	lost.start()
+	lost.unsealActive()
+	lost.write("stale")
+	lost.awaitBackup()
+	wantSelected(t, bucket, "")
+	production.write("goes on")
+	if st := production.awaitBackup(); !strings.Contains(st.Error, "snapshot-auto/resume/r2") {
+		t.Fatalf("no warning: %+v", st)
+	}
+	production.want(200, `"healthy":false`, "GET", autoPath+"summary", production.root, "")
+
+	lost.stop()
+	production.want(204, "", "POST", autoPath+"resume/r2", production.root, "")
+	wantSelected(t, bucket, production.await("snapshot without a warning", func(st scheduleStatus) bool { return st.Error == "" }).LastURL)
+}
+
+func TestTestCopyNeverPausesRolledBackProduction(t *testing.T) {
+	t.Parallel()
+	production, bucket := aloneWithKV(t), s3test.New(t)
+	production.configure(bucketSchedule(bucket.Access, "on_change", "1s"))
+	archive := objectAt(bucket, production.awaitBackup().LastURL)
+	drill := production.restoredElsewhere(t, archive)
+	production.restore(204, "", "snapshot", production.root, archive)
+	production.awaitBackup()
+	drill.write("scratch")
+	drill.await("pause", func(st scheduleStatus) bool { return st.Paused })
+	drill.want(204, "", "POST", autoPath+"resume/r2", drill.root, "")
+	drill.awaitBackup()
+	production.write("matters")
+	production.awaitBackup()
+	wantSelected(t, bucket, "")
+}
+
+func TestFullBucketAcceptsLowerRetain(t *testing.T) {
+	t.Parallel()
+	s, bucket := aloneWithKV(t), s3test.New(t)
+	s.configure(bucketSchedule(bucket.Access, "interval", "1s", "retain", 100))
+	poll.Until(t, "three snapshots", func() bool { return len(s.list()) >= 3 })
+	full := bucket.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Put, Status: 507, Code: "XMinioStorageFull"})
+	newest := s.await("a failure", func(st scheduleStatus) bool { return strings.Contains(st.Error, "bucket is full") }).LastURL
+	s.want(200, "bucket is full", "POST", autoPath+"config/r2", s.root, `{"retain":1}`)
+	poll.Until(t, "only the newest snapshot", func() bool { list := s.list(); return len(list) == 1 && list[0].URL == newest })
+	full.Release()
+	s.await("a good snapshot", func(st scheduleStatus) bool { return st.Errors == 0 })
+}
+
+func TestNewClusterKeepsOldSnapshotsInDirectory(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	old, empty := aloneWithKV(t), aloneWithKV(t)
+	body := fmt.Sprintf(`{"storage_type":"local","path_prefix":%q,"interval":"1s"}`, dir)
+	old.configure(body)
+	old.awaitBackup()
+	old.stop()
+	empty.configure(body)
+	empty.awaitPruned()
+	if list := empty.list(); list[len(list)-1].Own {
+		t.Fatalf("%+v", list)
+	}
+}

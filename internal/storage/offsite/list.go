@@ -1,0 +1,164 @@
+package offsite
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/internal/storage/bucket"
+)
+
+// maxEntries bounds the time and memory of a listing.
+const maxEntries = 500_000
+
+// Listing is what a prefix contains. Each list has the newest first.
+type Listing struct {
+	Snapshots  []Snapshot // with a receipt; only these are valid
+	Unverified []Snapshot // without a receipt: in flight, interrupted or partly deleted
+	Lost       []Snapshot // receipts whose snapshot is missing
+	Foreign    []Snapshot // .snap objects with other names, in no order
+
+	directories bool // whether the prefix has subdirectories
+}
+
+// Own returns the valid snapshots that w owns and has not deleted, newest first.
+func (l Listing) Own(w Writer) []Snapshot {
+	return filter(l.Snapshots, func(s Snapshot) bool { return w.Owns(s) && !s.Deleted() })
+}
+
+// SplitExpired divides the valid snapshots. The expired ones are those that retention may have deleted on purpose:
+// they are behind a delete marker, and a newer snapshot of the same writer and schedule is not.
+func (l Listing) SplitExpired() (current, expired []Snapshot) {
+	replaced := map[[2]string]bool{}
+	for _, s := range l.Snapshots {
+		owner := [2]string{s.WriterID, s.schedule}
+		if s.Deleted() && replaced[owner] {
+			expired = append(expired, s)
+		} else {
+			current, replaced[owner] = append(current, s), !s.Deleted()
+		}
+	}
+	return current, expired
+}
+
+// receipted returns the snapshots that have a receipt, including the lost ones, newest first.
+func (l Listing) receipted() []Snapshot { return newestFirst(slices.Concat(l.Snapshots, l.Lost)) }
+
+func filter(snapshots []Snapshot, keep func(Snapshot) bool) []Snapshot {
+	return slices.DeleteFunc(slices.Clone(snapshots), func(s Snapshot) bool { return !keep(s) })
+}
+
+// List returns the snapshots directly below the prefix, of all clusters and writers. It reads no object.
+func (c *Catalog) List(ctx context.Context) (Listing, error) {
+	return c.collect(c.store.List(ctx, c.prefix))
+}
+
+// ListWithDeleted is like List, but includes the snapshots that a versioned bucket keeps behind delete markers.
+func (c *Catalog) ListWithDeleted(ctx context.Context) (Listing, error) {
+	if c.bucket == nil {
+		return c.List(ctx)
+	}
+	// In this order, an object that is deleted meanwhile is in at least one of the listings.
+	return c.collect(c.bucket.List(ctx, c.prefix), c.bucket.ListDeleted(ctx, c.prefix))
+}
+
+// collect pairs snapshots with their receipts. If a key appears again, the last entry applies.
+func (c *Catalog) collect(listings ...iter.Seq2[bucket.Object, error]) (l Listing, _ error) {
+	objects, receipts := map[string]Snapshot{}, map[string]Snapshot{}
+	for object, err := range concat(c.URL(), listings...) {
+		if err != nil {
+			return Listing{}, err
+		}
+		key, isReceipt := strings.CutSuffix(object.Key, receiptSuffix)
+		s, ours := parseKey(key)
+		s.URL, s.stored = c.store.URL(key), object.Modified
+		switch {
+		case ours && isReceipt:
+			s.receiptVersion = object.Version
+			receipts[key] = s
+		case strings.HasSuffix(object.Key, snapshotSuffix):
+			s.Size, s.version = object.Size, object.Version
+			objects[key] = s
+		case strings.HasSuffix(object.Key, "/") && object.Key != c.prefix:
+			l.directories = true
+		}
+	}
+	for key, s := range objects {
+		if receipt, ok := receipts[key]; ok {
+			s.receiptVersion = receipt.receiptVersion
+			l.Snapshots = append(l.Snapshots, s)
+		} else if s.WriterID != "" {
+			l.Unverified = append(l.Unverified, s)
+		} else {
+			l.Foreign = append(l.Foreign, s)
+		}
+		delete(receipts, key)
+	}
+	// A receipt behind a delete marker is no sign of loss: a lifecycle rule may remove the snapshot's version first.
+	lost := filter(slices.Collect(maps.Values(receipts)), func(s Snapshot) bool { return !s.Deleted() })
+	l.Snapshots, l.Unverified, l.Lost = newestFirst(l.Snapshots), newestFirst(l.Unverified), newestFirst(lost)
+	return l, nil
+}
+
+// concat yields the entries of several listings of url, and fails after maxEntries.
+func concat(url string, listings ...iter.Seq2[bucket.Object, error]) iter.Seq2[bucket.Object, error] {
+	return func(yield func(bucket.Object, error) bool) {
+		entries := 0
+		for _, listing := range listings {
+			for object, err := range listing {
+				if entries++; entries > maxEntries {
+					err = fmt.Errorf("%s has more than %d objects; use a prefix that contains only snapshots, expire old object versions, or name one snapshot", url, maxEntries)
+				}
+				if !yield(object, err) || err != nil {
+					return
+				}
+			}
+		}
+	}
+}
+
+// newestFirst sorts by time. Then it sorts each installation's snapshots by index among their own positions, because clocks can be wrong.
+func newestFirst(snapshots []Snapshot) []Snapshot {
+	slices.SortFunc(snapshots, func(a, b Snapshot) int { return cmp.Or(b.Created.Compare(a.Created), cmp.Compare(b.Key, a.Key)) })
+	groups := groupByInstallation(snapshots)
+	for i, s := range snapshots {
+		id := s.Installation()
+		snapshots[i], groups[id] = groups[id][0], groups[id][1:]
+	}
+	return snapshots
+}
+
+// groupByInstallation returns the snapshots of each installation, newest first.
+func groupByInstallation(snapshots []Snapshot) map[string][]Snapshot {
+	groups := map[string][]Snapshot{}
+	for _, s := range snapshots {
+		groups[s.Installation()] = append(groups[s.Installation()], s)
+	}
+	for _, group := range groups {
+		slices.SortFunc(group, func(a, b Snapshot) int { return compareIndex(b, a) })
+	}
+	return groups
+}
+
+// below returns the URLs of up to five deeper prefixes that contain snapshots, for a user whose prefix is too short.
+func (c *Catalog) below(ctx context.Context) ([]string, error) {
+	var found []string
+	for object, err := range concat(c.URL(), c.bucket.Walk(ctx, c.prefix), c.bucket.WalkDeleted(ctx, c.prefix)) {
+		if len(found) == 5 || err != nil && len(found) > 0 {
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		directory, name := path.Split(strings.TrimSuffix(object.Key, receiptSuffix))
+		if url := c.bucket.URL(directory); strings.HasSuffix(name, snapshotSuffix) && url != c.URL() && !slices.Contains(found, url) {
+			found = append(found, url)
+		}
+	}
+	return found, nil
+}

@@ -1,0 +1,147 @@
+package schedule
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
+)
+
+// attempt stores one snapshot in the plan's bucket or directory.
+type attempt struct {
+	Config
+	name    string
+	plan    Plan
+	catalog *offsite.Catalog
+	writer  offsite.Writer
+	listing offsite.Listing // providers charge for listings, so an attempt makes one, and updates it
+}
+
+// store takes the snapshot, stores it, reads it back and checks it. size is valid after an error too.
+// Before it stores or deletes anything it calls announce, which commits the URL and h. That proves that the node still leads.
+func (a *attempt) store(ctx context.Context, h *history, announce func(url string) error) (size int64, err error) {
+	if a.catalog, err = a.plan.openCatalog(); err != nil {
+		return 0, err
+	}
+	defer a.catalog.Close()
+	if err := a.identify(ctx, h); err != nil {
+		return 0, err
+	}
+	size, err = a.upload(ctx, announce)
+	// Stores report a lack of space in many ways, so any failure is a reason to delete what the plan no longer keeps.
+	if before := len(a.listing.Snapshots); err != nil && len(a.expired()) > 0 && announce("") == nil {
+		if pruneErr := a.prune(ctx); len(a.listing.Snapshots) < before {
+			size, err = a.upload(ctx, announce)
+		} else if pruneErr != nil {
+			err = fmt.Errorf("%w; older snapshots could not be deleted: %v", err, pruneErr)
+		}
+	}
+	if err != nil {
+		return size, err
+	}
+	if rival, err := a.catalog.Rival(ctx, a.writer, a.listing); err != nil {
+		a.Logger.Warn("cannot check whether another copy of this cluster stores snapshots in the same place", "name", a.name, "error", err)
+	} else if h.Rival = rival; rival != "" {
+		a.Logger.Warn(h.warning(a.name))
+	}
+	return size, nil
+}
+
+func (a *attempt) upload(ctx context.Context, announce func(url string) error) (size int64, err error) {
+	file, err := spoolFile(a.DataDir())
+	if err != nil {
+		return 0, fmt.Errorf("create a temporary file in the data directory: %w", err)
+	}
+	defer file.Close()
+	upload, err := a.spool(ctx, file)
+	if err != nil {
+		return 0, fmt.Errorf("write the snapshot to the data directory: %w", err)
+	}
+	if err := a.checkSpace(upload.Size); err != nil {
+		return upload.Size, err
+	}
+	if err := recordUpload(ctx, a.Store, a.writer, upload.Index); err != nil {
+		return 0, err
+	}
+	if err := announce(a.catalog.URLFor(upload)); err != nil {
+		return 0, err
+	}
+	// The client cancels a request that stalls. This is for one that only trickles.
+	limit := 10*time.Minute + time.Duration(upload.Size/10_000)*time.Second
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("the upload took more than %v; check the network", limit))
+	defer cancel()
+	upload.Check = func(r io.Reader) error { return a.Source.CheckSnapshot(ctx, r) }
+	stored, err := a.catalog.Upload(ctx, upload)
+	if err == nil {
+		a.listing.Snapshots = slices.Insert(a.listing.Snapshots, 0, stored)
+	}
+	return upload.Size, err
+}
+
+// spoolFile creates a file without a name in dir, so that a crash leaves nothing behind.
+func spoolFile(dir string) (*os.File, error) {
+	file, err := os.CreateTemp(dir, ".snapshot-*") // mode 0600
+	if err != nil {
+		return nil, err
+	}
+	if err := os.Remove(file.Name()); err != nil {
+		return nil, errors.Join(err, file.Close())
+	}
+	return file, nil
+}
+
+// spool writes a snapshot to file, and describes its upload.
+func (a *attempt) spool(ctx context.Context, file *os.File) (offsite.Upload, error) {
+	if err := a.Source.Snapshot(ctx, file); err != nil {
+		return offsite.Upload{}, err
+	}
+	size, err := file.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return offsite.Upload{}, err
+	}
+	meta, _, err := snapshot.State(io.NewSectionReader(file, 0, size))
+	return offsite.Upload{File: file, Size: size, Writer: a.writer, FilePrefix: a.plan.FilePrefix, Created: meta.Created, Index: meta.Index, Term: meta.Term,
+		ClusterName: meta.ClusterName, ServerVersion: meta.ServerVersion}, err
+}
+
+// checkSpace enforces LocalMaxSpace. It counts only the snapshots that retention may delete, so that a lower Retain always helps.
+func (a *attempt) checkSpace(size int64) error {
+	for _, s := range a.plan.describe(a.listing.Snapshots, a.writer) {
+		if s.Own {
+			size += s.Size
+		}
+	}
+	if limit := a.plan.LocalMaxSpace; limit > 0 && size > limit {
+		return fmt.Errorf("the snapshot does not fit within local_max_space (%d bytes): raise that limit, or keep fewer snapshots", limit)
+	}
+	return nil
+}
+
+func (a *attempt) expired() []Snapshot {
+	return a.plan.expired(a.plan.describe(a.listing.Snapshots, a.writer))
+}
+
+// maxDeletes bounds one pruning, so that a backlog of deletions does not delay the next snapshot.
+const maxDeletes = 50
+
+// prune deletes the snapshots that the plan no longer keeps.
+func (a *attempt) prune(ctx context.Context) (err error) {
+	defer a.catalog.Close()
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	expired := a.expired()
+	for _, s := range expired[:min(len(expired), maxDeletes)] {
+		i := slices.IndexFunc(a.listing.Snapshots, func(o offsite.Snapshot) bool { return o.URL == s.URL })
+		if err = a.catalog.Delete(ctx, a.listing.Snapshots[i]); err != nil {
+			break // in a locked bucket, the later ones are locked too
+		}
+		a.listing.Snapshots = slices.Delete(a.listing.Snapshots, i, i+1)
+	}
+	return errors.Join(err, a.catalog.Clean(ctx, a.writer, a.listing))
+}

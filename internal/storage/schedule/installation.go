@@ -1,0 +1,61 @@
+package schedule
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
+)
+
+// InstallationKey stores the installation. It is outside the barrier, because a rollback keeps it and may replace the keyring.
+const InstallationKey = "core/installation"
+
+// installation identifies one Raft log. A rollback continues the log, and a restore into an empty server starts another.
+type installation struct {
+	ID    string `json:"id,omitempty"`    // empty until a schedule first runs
+	Index uint64 `json:"index,omitempty"` // of the snapshot that was restored last
+	Term  uint64 `json:"term,omitempty"`  // of the snapshot that created this copy; 0 after a rollback
+	Copy  bool   `json:"copy,omitempty"`  // it began with a restore, and no schedule has been resumed since
+}
+
+// RecordRestore records in the unencrypted store that a snapshot was restored into an empty server.
+func RecordRestore(ctx context.Context, raw storage.Store, meta snapshot.Meta) error {
+	_, err := updateInstallation(ctx, raw, func(i *installation) { *i = installation{Index: meta.Index, Term: meta.Term, Copy: true} })
+	return err
+}
+
+// RecordRollback records in the unencrypted store that the running cluster is about to restore a snapshot.
+func RecordRollback(ctx context.Context, raw storage.Store, meta snapshot.Meta) error {
+	_, err := updateInstallation(ctx, raw, func(i *installation) { i.Index, i.Term = meta.Index, 0 })
+	return err
+}
+
+// ensureInstallation returns the installation, and gives it an ID if it has none. w is the stored writer.
+func ensureInstallation(ctx context.Context, raw storage.Store, w writer) (installation, error) {
+	return updateInstallation(ctx, raw, func(i *installation) {
+		if i.ID != "" {
+			return
+		}
+		i.ID, i.Copy = offsite.NewID(), i.Copy || w.Parent != ""
+		if w.ID != "" { // from an earlier release; the writer stays, so that it still owns its snapshots
+			i.ID = offsite.InstallationOf(w.ID)
+		}
+	})
+}
+
+// updateInstallation writes the installation only if change changes it.
+func updateInstallation(ctx context.Context, raw storage.Store, change func(*installation)) (i installation, err error) {
+	err = transact(ctx, raw, func(tx *storage.Tx) error {
+		var stored installation
+		if _, err := storage.GetJSON(ctx, tx, InstallationKey, &stored); err != nil {
+			return err
+		}
+		i = stored
+		if change(&i); i == stored {
+			return nil
+		}
+		return storage.PutJSON(tx, InstallationKey, i)
+	})
+	return i, err
+}

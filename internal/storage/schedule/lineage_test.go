@@ -1,0 +1,201 @@
+package schedule
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
+)
+
+// machine is a cluster in the model: a store, a Raft term and a clock.
+type machine struct {
+	model *model
+	store *storage.Mem
+	term  uint64
+	skew  time.Duration
+	data  []int // the IDs of the writes that it has
+	h     history
+	last  savedState // what its newest snapshot captured
+}
+
+// savedState is the content of a snapshot.
+type savedState struct {
+	meta    snapshot.Meta
+	records map[string][]byte
+	data    []int
+}
+
+// model plays an owner whose clusters share one directory.
+type model struct {
+	t          *testing.T
+	random     *rand.Rand
+	plan       Plan
+	production *machine
+	others     []*machine // test copies, and lost clusters that may get power again
+	snapshots  map[string]savedState
+	backedUp   savedState // production's newest snapshot
+	step       int
+}
+
+func (m *machine) Snapshot(ctx context.Context, w io.Writer) error {
+	// One write stands for the Raft entries since the last snapshot, and reveals the index.
+	tx := storage.Begin(m.store)
+	tx.Put("index", nil)
+	commitErr := tx.Commit(ctx)
+	index, err := m.store.Version(ctx, "index")
+	created := monday.Add(time.Duration(m.model.step)*time.Minute + m.skew)
+	m.last = savedState{snapshot.Meta{Index: index, Term: m.term, Created: created}, map[string][]byte{}, slices.Clone(m.data)}
+	for _, key := range []string{anchorKey, writerKey} {
+		entry, getErr := m.store.Get(ctx, key)
+		m.last.records[key], err = entry.Value, errors.Join(err, getErr)
+	}
+	_, writeErr := w.Write(archiveOf(m.last.meta))
+	return errors.Join(commitErr, err, writeErr)
+}
+
+func (m *machine) CheckSnapshot(context.Context, io.Reader) error { return nil }
+
+func (m *model) must(err error) {
+	m.t.Helper()
+	if err != nil {
+		m.t.Fatalf("step %d: %v", m.step, err)
+	}
+}
+
+// restore gives the records one version, as a real restore does.
+func (m *model) restore(to *machine, s savedState, record func(context.Context, storage.Store, snapshot.Meta) error) *machine {
+	m.must(record(m.t.Context(), to.store, s.meta))
+	m.must(transact(m.t.Context(), to.store, func(tx *storage.Tx) error {
+		for key, value := range s.records {
+			tx.Put(key, value)
+		}
+		return nil
+	}))
+	to.data, to.h = slices.Clone(s.data), history{}
+	return to
+}
+
+func (m *model) newMachine() *machine { return &machine{model: m, store: storage.NewMem(), term: 1} }
+
+// backUp runs one attempt, and checks that it deletes only the snapshots of its own writer.
+func (m *model) backUp(c *machine) {
+	ctx := m.t.Context()
+	m.must(ensureAnchor(ctx, c.store))
+	a := &attempt{name: "local", plan: m.plan, Config: Config{Host: testHost(c.store), Store: c.store, Source: c, Logger: hclog.NewNullLogger()}}
+	before, url := m.list(), ""
+	_, err := a.store(ctx, &c.h, func(announced string) error { url = announced; return nil })
+	if c.h.Paused && c != m.production {
+		return
+	}
+	m.must(err)
+	m.must(a.prune(ctx))
+	if m.snapshots[url] = c.last; c == m.production {
+		m.backedUp = c.last
+	}
+	after := m.list()
+	for _, s := range before {
+		if s.WriterID != a.writer.ID && !slices.ContainsFunc(after, func(kept offsite.Snapshot) bool { return kept.URL == s.URL }) {
+			m.t.Fatalf("step %d: %s deleted %s", m.step, a.writer.ID, s.URL)
+		}
+	}
+}
+
+func (m *model) list() []offsite.Snapshot {
+	l, err := offsite.OpenDirectory(m.plan.PathPrefix).List(m.t.Context())
+	m.must(err)
+	return l.Snapshots
+}
+
+func (m *model) anySnapshot() savedState {
+	if all := m.list(); m.random.IntN(2) == 0 {
+		return m.snapshots[all[m.random.IntN(len(all))].URL]
+	}
+	return m.backedUp
+}
+
+// act plays one action. It reports whether a restore must succeed afterwards without a choice by the owner.
+func (m *model) act() (unambiguous bool) {
+	c := m.production
+	switch action := m.random.IntN(9); {
+	case action == 0:
+		c.skew = time.Duration(m.random.IntN(61)-30) * day
+	case action == 1:
+		if len(m.others) > 0 && m.random.IntN(2) == 0 {
+			c = m.others[m.random.IntN(len(m.others))]
+		}
+		m.backUp(m.restore(c, m.anySnapshot(), RecordRollback))
+	case action == 2: // a test copy, or a cluster that is restored by mistake
+		m.others = append(m.others, m.restore(m.newMachine(), m.anySnapshot(), RecordRestore))
+		m.backUp(m.others[len(m.others)-1])
+	case action == 3: // all is lost
+		c.term++
+		m.others, m.production = append(m.others, c), m.restore(m.newMachine(), m.backedUp, RecordRestore)
+		m.backUp(m.production)
+	case action == 4:
+		_, err := updateWriter(m.t.Context(), c.store, func(w *writer) { w.Resumed = []string{"local"} })
+		m.must(err)
+		m.backUp(c)
+		return true
+	case action <= 6 && len(m.others) > 0:
+		c = m.others[m.random.IntN(len(m.others))]
+		fallthrough
+	default:
+		c.data = append(c.data, m.step)
+		m.backUp(c)
+	}
+	return len(m.others) == 0
+}
+
+// Whatever the order of events and the clocks, production never pauses, and a restore has what production backed up or is refused.
+func TestSelectionNeverLosesBackedUpWrites(t *testing.T) {
+	t.Parallel()
+	for seed := range uint64(20) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			m := &model{t: t, random: rand.New(rand.NewPCG(seed, 0)), plan: Plan{Retain: 2, PathPrefix: t.TempDir(), FilePrefix: "p"}, snapshots: map[string]savedState{}}
+			m.production = m.newMachine()
+			m.backUp(m.production)
+			for m.step = 1; m.step <= 20; m.step++ {
+				unambiguous := m.act()
+				s, err := offsite.OpenDirectory(m.plan.PathPrefix).Select(t.Context(), offsite.Query{})
+				if errors.Is(err, offsite.ErrAmbiguous) && !unambiguous {
+					continue
+				}
+				m.must(err)
+				got, want := m.snapshots[s.URL].data, m.backedUp.data
+				if len(got) < len(want) || !slices.Equal(got[:len(want)], want) {
+					t.Fatalf("step %d: %s has the writes %v, but production backed up %v", m.step, s.URL, got, want)
+				}
+			}
+		})
+	}
+}
+
+// The upgrade keeps the writer of an earlier release, and a rollback continues its installation.
+func TestWriterOfEarlierRelease(t *testing.T) {
+	const id = "607c1b401b0cb7b8"
+	m := &model{t: t, plan: Plan{Retain: 1, PathPrefix: t.TempDir(), FilePrefix: "p"}, snapshots: map[string]savedState{}}
+	m.production = m.newMachine()
+	_, err := updateWriter(t.Context(), m.production.store, func(w *writer) { w.ID = id })
+	m.must(err)
+	m.backUp(m.production)
+	index := m.backedUp.meta.Index
+	m.backUp(m.restore(m.production, m.backedUp, RecordRollback))
+	all := m.list()
+	receipt, err := os.ReadFile(m.plan.PathPrefix + "/" + all[0].Key + ".json")
+	m.must(err)
+	if len(all) != 2 || all[1].WriterID != id || all[0].Installation() != id || !bytes.Contains(receipt, fmt.Appendf(nil, `"origin":{"writer":%q,"index":%d,`, id, index)) {
+		t.Errorf("%+v\n%s", all, receipt)
+	}
+}
