@@ -19,6 +19,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
+	"github.com/strongroom/strongroom/internal/storage/schedule"
 	"github.com/strongroom/strongroom/internal/storage/seal"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
@@ -26,10 +27,10 @@ import (
 // restoreLimit bounds the replacement of the state, once the whole snapshot has been received.
 const restoreLimit = 10 * time.Minute
 
-// isMembership reports whether key describes the cluster's members. No restore replaces these records.
+// isMembership reports whether key describes the cluster's members or their Raft log. No restore replaces these records.
 func isMembership(key string) bool {
 	switch key {
-	case member.TrustPath, member.LeaderPath, membership.AutopilotPath:
+	case member.TrustPath, member.LeaderPath, membership.AutopilotPath, schedule.InstallationKey:
 		return true
 	}
 	return strings.HasPrefix(key, member.RecordPrefix) || strings.HasPrefix(key, member.RemovedPrefix)
@@ -117,6 +118,9 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 	defer cancel()
 	err = s.node.restore(ctx, m, func() error {
 		s.logger.Warn("restoring a snapshot", "id", snap.Meta.ID, "created", snap.Meta.Created, "cluster_id", snap.Meta.ClusterID)
+		if err := schedule.RecordRollback(ctx, m.Store, snap.Meta); err != nil {
+			return err
+		}
 		return m.Store.Restore(ctx, open, func(key string) bool { return isMembership(key) || !foreign && isKeyMaterial(key) })
 	})
 	if err != nil {
