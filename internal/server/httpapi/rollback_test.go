@@ -2,6 +2,9 @@ package httpapi_test
 
 import (
 	"bytes"
+	"fmt"
+	"os"
+	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/cluster/unseal"
@@ -92,4 +95,18 @@ func TestRollbackToASnapshotWithADivergedKeyring(t *testing.T) {
 		n.want(200, `"v":"`+name, "GET", "secret/data/"+name, n.root, "")
 	}
 	n.wantBackupOpensWithShares()
+}
+
+func TestRekeyTriggersASnapshotAndKeepsThePreviousOne(t *testing.T) {
+	t.Parallel()
+	s := aloneWithKV(t)
+	s.configure(fmt.Sprintf(`{"storage_type":"local","path_prefix":%q,"interval":"24h","retain":1}`, t.TempDir()))
+	before := s.awaitBackup().LastURL
+	started := reply[rekeyReply](s.peer, "PUT", "sys/rekey/init", `{"secret_shares":1,"secret_threshold":1}`)
+	give([]*peer{s.peer}, "sys/rekey/update", started.Nonce, s.keys[:3])
+	s.await("a new snapshot", func(st scheduleStatus) bool { return st.LastURL != before })
+	s.stop() // waits for the schedule, so no deletion is still to come
+	if _, err := os.Stat(strings.TrimPrefix(before, "file://")); err != nil {
+		t.Error(err)
+	}
 }

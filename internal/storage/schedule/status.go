@@ -24,6 +24,8 @@ type Status struct {
 	PaidUntil time.Time `json:"paid_until,omitzero"` // see charge
 	LastSize  int64     `json:"last_size,omitempty"` // of the last good snapshot, bytes
 	Bucket    history   `json:"bucket,omitzero"`
+
+	SealVersion uint64 `json:"seal_version,omitempty"` // of sealKey in the last good snapshot
 }
 
 // loadStatus reads the plan's status. A status that a restore brought back describes another time, and perhaps another

@@ -21,6 +21,9 @@ type worker struct {
 	done     chan struct{}
 }
 
+// sealKey is written by every rekey and seal change, and when the unseal key is rewrapped.
+const sealKey = "core/seal"
+
 var errPlanChanged = errors.New("the schedule was changed or deleted")
 
 // stop cancels the worker, and reports whether it has exited. It does not wait long: the worker may hang on a disk.
@@ -65,6 +68,12 @@ func (w *worker) tick(ctx context.Context) error {
 			st.fail(now.UTC(), 0, "the snapshot was interrupted: the active node stopped, was sealed or stepped down")
 		})
 	}
+	// After a rekey or a seal change, the owner may discard the keys of the last snapshot.
+	sealVersion, err := w.Store.Version(ctx, sealKey)
+	if err != nil {
+		return err
+	}
+	st.Due = st.Due || sealVersion != st.SealVersion && st.ConsecutiveErrors == 0
 	if next := w.plan.next(st, changed, now); !next.IsZero() && !now.Before(next) {
 		return w.snapshot(ctx, st.Bucket, now)
 	}
@@ -77,6 +86,10 @@ func (w *worker) tick(ctx context.Context) error {
 // snapshot runs one attempt and records its outcome.
 func (w *worker) snapshot(ctx context.Context, h history, start time.Time) error {
 	a := &attempt{Config: w.Config, name: w.name, plan: w.plan}
+	sealVersion, err := w.Store.Version(ctx, sealKey)
+	if err != nil {
+		return err
+	}
 	w.backlog.begin()
 	var url string
 	size, failure := a.store(ctx, &h, func(announced string) error {
@@ -96,10 +109,12 @@ func (w *worker) snapshot(ctx context.Context, h history, start time.Time) error
 		})
 	}
 	w.backlog.succeed()
+	var newKeys bool
 	// This commit also proves that the node still leads and the plan is unchanged, before anything is deleted.
 	if err := w.update(ctx, func(st *Status) {
 		st.URL, st.LastStart, st.LastEnd, st.LastURL, st.LastSize = "", start.UTC(), end, url, size
 		st.Bucket, st.LastError, st.ConsecutiveErrors, st.RetryAt = h, h.warning(w.name), 0, time.Time{}
+		newKeys, st.SealVersion = st.SealVersion != 0 && st.SealVersion != sealVersion, sealVersion
 		if w.plan.OnChange > 0 {
 			st.charge(end, c)
 		}
@@ -108,6 +123,9 @@ func (w *worker) snapshot(ctx context.Context, h history, start time.Time) error
 	}
 	w.observe(start, false)
 	w.Logger.Info("took a scheduled snapshot", "name", w.name, "file", url)
+	if newKeys { // if the response with the new keys was lost, only the previous snapshot can be restored
+		return nil
+	}
 	return w.prune(ctx, a)
 }
 
