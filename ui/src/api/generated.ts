@@ -3511,11 +3511,15 @@ export interface components {
             /** @description Size in bytes. */
             size: number;
             url: string;
-            /** @description Identifies the cluster that wrote the snapshot. Unlike cluster_id, this ID changes whenever the cluster is restored. Empty for a snapshot in a local directory. */
+            /** @description Identifies the cluster that wrote the snapshot. Unlike cluster_id, this ID changes whenever the cluster is restored. Empty for a file that an earlier release wrote to a directory. */
             writer_id: string;
         };
         SysStoredSnapshots: {
             snapshots: components["schemas"]["SysStoredSnapshot"][];
+        };
+        SysTakenSnapshot: {
+            /** @description URL of the snapshot. It contains every write that was acknowledged before the request. */
+            url: string;
         };
         SysTokenCounter: {
             service_tokens: components["schemas"]["SysTotal"];
@@ -7404,6 +7408,12 @@ export interface components {
                 answers: null;
                 takes: Record<string, never>;
             };
+            "sys/storage/raft/snapshot-auto/run/{name}": {
+                answers: components["schemas"]["Envelope"] & {
+                    data: components["schemas"]["SysTakenSnapshot"];
+                };
+                takes: Record<string, never>;
+            };
             "sys/storage/raft/snapshot-auto/snapshot-load/{name}": {
                 answers: components["schemas"]["Envelope"] & {
                     data: components["schemas"]["LoadedStatus"];
@@ -8183,6 +8193,7 @@ export type SysSnapshotPlan = components['schemas']['SysSnapshotPlan'];
 export type SysSnapshotPlanStatus = components['schemas']['SysSnapshotPlanStatus'];
 export type SysStoredSnapshot = components['schemas']['SysStoredSnapshot'];
 export type SysStoredSnapshots = components['schemas']['SysStoredSnapshots'];
+export type SysTakenSnapshot = components['schemas']['SysTakenSnapshot'];
 export type SysTokenCounter = components['schemas']['SysTokenCounter'];
 export type SysTokenInfo = components['schemas']['SysTokenInfo'];
 export type SysTokenRole = components['schemas']['SysTokenRole'];
