@@ -144,6 +144,9 @@ func (w lockoutWorld) testRestrictedLogin(t *testing.T) {
 	const policiesOnly = `path "sys/policies/acl/*" { capabilities = ["create", "read", "update", "delete"] }`
 	w.addRole(t, "restricted", policiesOnly)
 	w.wantDeleted(t, "restricted", "sys/policies/acl/unused", "policy: '"+rule("a")+"'")
+	user := w.adopt(t, "lockout", "restricted", "sys/policies/acl/of-restricted", "policy: '"+rule("a")+"'")
+	w.wantDeleted(t, "auth", "identity/group/name/unreadable", "policies: [of-group]")
+	w.remove(t, &v1beta1.VaultConfig{}, "lockout", user)
 	w.server.write(t, "auth/kubernetes/role/restricted", map[string]any{"token_policies": "restricted,added-later"})
 	w.wantKept(t, "restricted", "sys/policies/acl/added-later", "policy: '"+rule("a")+"'")
 

@@ -285,7 +285,8 @@ server:
     tag: 0.1.0-dev
     pullPolicy: IfNotPresent
 
-  # With Parallel, the servers do not have to start in order.
+  # With Parallel, the servers do not have to start in order. With OrderedReady and server.initialize, an empty server counts as ready,
+  # because it waits for the others.
   podManagementPolicy: Parallel
 
   # How an upgrade replaces pods. With OnDelete, you delete the standby pods one by one, and then the active pod. Unseal each new pod before you

@@ -41,7 +41,7 @@ server.
 			f.IntVar(&request.RecoveryShares, "recovery-shares", 5, "With an auto seal, the number of recovery keys to generate.")
 			f.IntVar(&request.RecoveryThreshold, "recovery-threshold", 3, "Number of recovery keys needed to approve an operation, such as a rekey.")
 			f.Var(&recoveryKeys, "recovery-pgp-keys", "Comma-separated files with PGP public keys, one per recovery key. Each PGP key encrypts one recovery key.")
-			f.BoolVar(&request.Force, "force", false, "Create a separate cluster even if a node in retry_join already has data.")
+			f.BoolVar(&request.Force, "force", false, "Create a separate cluster even if a node in retry_join has data. A node that has found an active node to join still refuses.")
 			f.BoolVar(&status, "status", false, "Only print whether the server is initialized.")
 			f.Int("stored-shares", 0, "") // it has no effect in Vault either, and old scripts still pass it
 			const noConsul = "Consul discovery is not supported. Set the server's address with -address"

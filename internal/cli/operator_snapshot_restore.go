@@ -107,6 +107,9 @@ func stepsAfterRestore(status *sealStatus) string {
 		where = "this node, and then any others,"
 	}
 	switch {
+	case status.Migration:
+		return sealed + " The snapshot has another seal than this server.\n" +
+			"Unseal every node with \"vault operator unseal -migrate\", and the keys of the cluster that took the snapshot."
 	case status.Type == multiSeal && status.Restore == nil:
 		return sealed + " It unseals itself if it can use one of the seals of the\n" +
 			"cluster that took the snapshot. If that cluster had a \"shamir\" seal, you can also unseal the server with that cluster's key shares. Check with \"vault status\"."

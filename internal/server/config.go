@@ -44,9 +44,7 @@ type Config struct {
 	Plugins     catalog.Catalog
 	PIDFile     string // empty: none
 
-	EmergencyTokenFile string // empty: none
-
-	Declared     *declare.Plan        // nil: nothing
+	SelfInit
 	Restore      *restore.Source      // nil: none
 	Registration *ServiceRegistration // nil: none
 
@@ -54,6 +52,12 @@ type Config struct {
 	DisableMlock    bool
 	DefaultLeaseTTL time.Duration
 	MaxLeaseTTL     time.Duration
+}
+
+// SelfInit is the configuration of a cluster that initializes itself.
+type SelfInit struct {
+	Declared           *declare.Plan // nil: nothing
+	EmergencyTokenFile string        // empty: none
 }
 
 // Storage says where a node keeps its data. All kinds are one engine; "file" and "inmem" are clusters of one.

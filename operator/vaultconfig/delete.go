@@ -14,6 +14,7 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/condition"
+	"github.com/strongroom/strongroom/operator/serverconfig"
 	"github.com/strongroom/strongroom/operator/syncer"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
@@ -94,7 +95,13 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 	if !sameServer(claim, now) || claimKey(claim) != claimKey(now) {
 		return condition.Problemf(v1beta1.ReasonInvalidSpec, "the path was written on the server at %s, but this resource now logs in to another server or Vault namespace", claim.Address)
 	}
-	auth, err := s.dependentAuth(ctx, login)
+	auth, err := s.dependentAuth(ctx, login, func(ctx context.Context) (values serverconfig.Values, err error) {
+		err = s.Pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) (err error) {
+			values, err = server{client: client, login: login, namespace: now.Namespace, path: claim.Path}.read(ctx)
+			return err
+		})
+		return values, err
+	})
 	if err != nil {
 		return err
 	}

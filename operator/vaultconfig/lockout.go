@@ -19,10 +19,10 @@ const lookupSelf = "auth/token/lookup-self"
 // dependentAuth returns the name of a VaultAuth whose login needs the claimed path, or "" if there is none. It checks
 // the resource's own login, and those of the other resources in its Kubernetes namespace. Other namespaces are not
 // checked, because a tenant could then prevent the removal of its own access.
-func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login) (string, error) {
+func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login, readTarget readFunc) (string, error) {
 	namespace, key := s.object.GetNamespace(), claimKey(s.status.Claim)
 	name := s.Auths.AuthName(namespace, s.spec.VaultAuthRef).String()
-	if needed, err := (loginProbe{s.Pool, own}).needs(ctx, key); needed || err != nil {
+	if needed, err := (loginProbe{s.Pool, own, readTarget}).needs(ctx, key); needed || err != nil {
 		return name, checkFailed(err, name, "")
 	}
 	refs, err := s.otherAuthRefs(ctx)
@@ -37,7 +37,7 @@ func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login) (str
 			return "", err
 		}
 		name := s.Auths.AuthName(namespace, ref).String()
-		if needed, err := (loginProbe{s.Pool, login}).needs(ctx, key); needed || err != nil {
+		if needed, err := (loginProbe{s.Pool, login, readTarget}).needs(ctx, key); needed || err != nil {
 			// canRetry would take this login's reason for that of the resource's own.
 			return name, checkFailed(err, name, v1beta1.ReasonLoginFailed)
 		}
@@ -77,7 +77,11 @@ func (s *syncRun) otherAuthRefs(ctx context.Context) ([]string, error) {
 type loginProbe struct {
 	pool  *vaultclient.Pool
 	login vaultclient.Login
+	// readTarget reads the path that is to be deleted. It uses the resource's own login, because this one may lack the permission.
+	readTarget readFunc
 }
+
+type readFunc func(context.Context) (serverconfig.Values, error)
 
 // needs reports whether deleting the path with this claim key could break the login, or reduce its permissions.
 func (p loginProbe) needs(ctx context.Context, key string) (bool, error) {
@@ -99,7 +103,7 @@ func (p loginProbe) needs(ctx context.Context, key string) (bool, error) {
 		policies, err := p.policies(ctx)
 		return slices.ContainsFunc(policies, func(name string) bool { return strings.EqualFold(serverconfig.PolicyPrefix+name, path) }), err
 	case strings.HasPrefix(path, "identity/entity"), strings.HasPrefix(path, "identity/group"):
-		return p.hasIdentity(ctx, path)
+		return p.hasIdentity(ctx)
 	}
 	return false, nil
 }
@@ -146,8 +150,8 @@ func (p loginProbe) policies(ctx context.Context) ([]string, error) {
 	return stringsIn(token["policies"], token["identity_policies"], next["policies"], next["token_policies"]), err
 }
 
-// hasIdentity reports whether the path is the login's entity, one of its groups, or an alias of either.
-func (p loginProbe) hasIdentity(ctx context.Context, path string) (bool, error) {
+// hasIdentity reports whether the target is the login's entity, one of its groups, or an alias of either.
+func (p loginProbe) hasIdentity(ctx context.Context) (bool, error) {
 	token, err := p.token(ctx, p.pool.Do)
 	entityID, _ := token["entity_id"].(string)
 	if err != nil || entityID == "" {
@@ -157,7 +161,7 @@ func (p loginProbe) hasIdentity(ctx context.Context, path string) (bool, error) 
 	if err != nil {
 		return false, err
 	}
-	target, err := p.read(ctx, p.pool.Do, path)
+	target, err := p.readTarget(ctx)
 	own := append(stringsIn(entity["group_ids"]), entityID) // group_ids includes inherited groups
 	return slices.ContainsFunc(own, func(id string) bool { return target["id"] == id || target["canonical_id"] == id }), err
 }

@@ -90,8 +90,10 @@ func TestScaleOfTokens(t *testing.T) {
 	s := activetest.StartOn(t, activetest.NewLazy())
 	s.Prepare()
 	s.Session.Close()
-	keys := func() []string { // background jobs write their own records under core/, depending on how long the test takes
-		return slices.DeleteFunc(slices.Collect(activetest.Keys(t, s.Store)), func(key string) bool { return strings.HasPrefix(key, "core/") })
+	keys := func() []string { // after a minute, background jobs store the count of encryptions and the last reads of secrets
+		return slices.DeleteFunc(slices.Collect(activetest.Keys(t, s.Store)), func(key string) bool {
+			return strings.HasPrefix(key, "core/") || strings.HasPrefix(key, "mount/") && strings.Contains(key, "/r/")
+		})
 	}
 	stored := keys()
 	table, err := mount.Load(t.Context(), storage.Begin(s.Store), "root")

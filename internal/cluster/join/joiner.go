@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -75,8 +76,9 @@ type Joiner struct {
 	lock   member.Lock
 	config Config
 
-	emptyID  string // see EmptyHeader
-	surveyed atomic.Pointer[Survey]
+	emptyID   string // see EmptyHeader
+	surveying sync.Mutex
+	surveyed  atomic.Pointer[Survey]
 
 	pending atomic.Pointer[invitation]
 	order   atomic.Pointer[Order]  // what sys/storage/raft/join has asked for

@@ -21,6 +21,9 @@ type Survey struct {
 	Empty    int      // different nodes without data, this one included
 	WithData []string // addresses of nodes that have data, sealed or not, or that a cluster has invited
 	Unknown  []string // the other addresses, each with its error
+	// DataSeen is true if a node has data now, or had data at an earlier survey and may be the one that does not respond.
+	// Recovering a lost quorum stops the last node that has data.
+	DataSeen bool
 }
 
 // EmptyID is this process's value of EmptyHeader.
@@ -29,6 +32,8 @@ func (j *Joiner) EmptyID() string { return j.emptyID }
 // Survey asks every node of retry_join whether it has data. This node may be among them. It never asks an address that
 // a request has named: a stranger's server could pose as an empty peer.
 func (j *Joiner) Survey(ctx context.Context) Survey {
+	j.surveying.Lock() // so that a slow survey cannot overwrite the result of a newer one
+	defer j.surveying.Unlock()
 	var s Survey
 	var mu sync.Mutex
 	var all sync.WaitGroup
@@ -57,16 +62,17 @@ func (j *Joiner) Survey(ctx context.Context) Survey {
 	s.Empty = len(empty)
 	slices.Sort(s.WithData)
 	slices.Sort(s.Unknown)
+	s.DataSeen = len(s.WithData) > 0 || len(s.Unknown) > 0 && j.PeerHasData()
 	if ctx.Err() == nil {
 		j.surveyed.Store(&s)
 	}
 	return s
 }
 
-// PeerHasData reports whether a node of retry_join had data at the last survey.
+// PeerHasData reports whether a node of retry_join has data, as far as the last survey knows.
 func (j *Joiner) PeerHasData() bool {
 	s := j.surveyed.Load()
-	return s != nil && len(s.WithData) > 0
+	return s != nil && s.DataSeen
 }
 
 // NextStep tells anyone who asks an uninitialized node what to do. It advises "operator init" only if no peer may have data.
@@ -77,7 +83,7 @@ func (j *Joiner) NextStep() string {
 	if s := j.surveyed.Load(); len(j.targets()) > 0 && (s == nil || len(s.Unknown) > 0 || j.order.Load() != nil) {
 		return "this node is waiting for its peers, which may already have data. Start them, and check that this node can reach their API addresses"
 	}
-	return "run \"vault operator init\" on one node of the cluster. Every other node needs a retry_join block that names that node"
+	return "run \"vault operator init\" on one node of the cluster. Each node needs a retry_join block for every node"
 }
 
 func askInitialized(ctx context.Context, t Target) (initialized bool, emptyID string, err error) {

@@ -31,7 +31,8 @@ const (
 	emergencyTimeout = 10 * time.Second
 )
 
-var errHasKeyHolders = errors.New("this cluster has key holders, or an earlier release created it without recording that it has none. Remove the setting, and use \"vault operator generate-root\"")
+var errHasKeyHolders = errors.New("this cluster may have key holders: remove the setting, and use their keys with \"vault operator generate-root\". " +
+	"A cluster that initialized itself under an earlier release has no record that it lacks key holders, so the setting cannot help it")
 
 // emergencyToken lets the owner of a cluster without key holders back in. A node that starts with emergency_token_file,
 // and whose own seal opens the cluster, writes a short-lived root token to that file.

@@ -88,7 +88,7 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 	if err != nil {
 		return "", err
 	}
-	reencrypt, err := m.Barrier.Reencrypter(snap.keyring, snap.rootKey)
+	reencrypt, err := barrier.Reencrypter(m.Barrier, snap.keyring, snap.rootKey)
 	foreign := errors.Is(err, barrier.ErrCorrupt)
 	switch {
 	case foreign && !force:
@@ -199,9 +199,13 @@ func (s scannedSnapshot) describeKeys() string {
 	case c.SharesUnseal():
 		keys += ", or one of the seals " + c.Describe() + ","
 	case c.Type == seal.Multi:
-		keys = "one of the seals " + c.Describe() + ", with the keys and recovery keys"
+		keys = "one of the seals " + c.Describe() + ", with the keys"
 	default:
-		keys = "the seal " + c.Describe() + ", with the key and recovery keys"
+		keys = "the seal " + c.Describe() + ", with the key"
 	}
-	return fmt.Sprintf("%s that cluster %.64q had at %s", keys, s.Meta.ClusterName, s.Meta.Created.UTC().Format(time.RFC3339))
+	keys += fmt.Sprintf(" that cluster %.64q had at %s", s.Meta.ClusterName, s.Meta.Created.UTC().Format(time.RFC3339))
+	if !c.SharesUnseal() {
+		keys += ". Only that cluster's recovery keys are valid, if it had any"
+	}
+	return keys
 }

@@ -24,6 +24,7 @@ func (f *founder) selfInitialize(ctx context.Context) {
 		}
 		return
 	}
+	defer f.warnOfUnlistedMembers(ctx)
 	var logged string
 	for start := time.Now(); ; {
 		if _, invited := f.joiner.Invitation(); invited || f.node.Member() != nil {
@@ -46,11 +47,22 @@ func (f *founder) selfInitialize(ctx context.Context) {
 	}
 }
 
+// warnOfUnlistedMembers logs once if the cluster outgrows this node's retry_join. It returns then, or when ctx is done.
+func (f *founder) warnOfUnlistedMembers(ctx context.Context) {
+	listed, known := f.joiner.Addresses()
+	for known && wait.Pause(ctx, peerGrace, nil) {
+		if m := f.node.Member(); m != nil && len(m.Others()) >= max(listed, 1) {
+			f.logger.Warn("retry_join does not list every member, so this node could create a second cluster if it lost its disk: add a retry_join block for each member, with this node first")
+			return
+		}
+	}
+}
+
 // allPeersEmpty is false with auto_join, which may not find every node yet.
 func (f *founder) allPeersEmpty(ctx context.Context) bool {
 	_, known := f.joiner.Addresses()
 	s := f.joiner.Survey(ctx)
-	return known && len(s.WithData) == 0 && s.Empty >= f.countNodes(s)
+	return known && !s.DataSeen && s.Empty >= f.countNodes(s)
 }
 
 // countNodes returns the size of the cluster that retry_join describes, if no node has data.
@@ -65,20 +77,22 @@ func (f *founder) countNodes(s join.Survey) int {
 // checkPeers refuses to create a second cluster beside one that exists, or may exist.
 func (f *founder) checkPeers(ctx context.Context, r InitRequest) error {
 	if _, invited := f.joiner.Invitation(); invited || f.joiner.Look(ctx) {
-		return engine.Invalidf("Vault is already initialized: a node in retry_join belongs to a cluster; unseal this node to join that cluster")
+		return engine.Invalidf("Vault is already initialized: a node in retry_join belongs to a cluster; unseal this node to join that cluster. To create a separate cluster, remove retry_join and restart this node")
 	}
 	if address := f.joiner.VaultDataAt(); address != "" {
 		return engine.Invalidf("Vault is already initialized: the node at %s is waiting for an import because it has Vault's data. Run \"vault operator import -in-place\" there, then unseal this node", address)
 	}
 	s := f.joiner.Survey(ctx)
-	withData := strings.Join(s.WithData, " and ")
+	evidence := "the node at " + strings.Join(s.WithData, " and ") + " has data"
+	if len(s.WithData) == 0 {
+		evidence = "a node in retry_join had data, and does not respond now"
+	}
 	switch nodes := f.countNodes(s); {
-	case withData != "" && r.alone:
-		return fmt.Errorf("the node at %s has data, so this node is waiting to join its cluster. Start and unseal that cluster's nodes. If most of them are lost, recover the quorum", withData)
-	case withData != "" && !r.Force:
-		return engine.Invalidf("Vault is already initialized: the node at %s belongs to a cluster. Start and unseal that cluster's nodes, then unseal this node to join it. To create a separate cluster instead, add -force", withData)
+	case s.DataSeen && r.alone:
+		return fmt.Errorf("%s, so this node is waiting to join its cluster. Start and unseal that cluster's nodes. If most of them are lost, recover the quorum. If all are lost, restart this node", evidence)
+	case s.DataSeen && !r.Force:
+		return engine.Invalidf("Vault is already initialized: %s. Start and unseal that cluster's nodes, then unseal this node to join them. To create a separate cluster instead, add -force", evidence)
 	case r.alone && s.Empty <= nodes/2:
-		// A cluster needs a majority to serve, so none can be serving beside an empty majority.
 		// A person may initialize the first node before the others exist, as with Vault.
 		return fmt.Errorf("only %d of %d nodes have confirmed that they are empty, and the others may have data. Start them, or remove them from retry_join. Unconfirmed: [%s]", s.Empty, nodes, strings.Join(s.Unknown, "; "))
 	}

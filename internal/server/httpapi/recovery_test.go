@@ -126,7 +126,7 @@ func TestRestoreWithAutoSeal(t *testing.T) {
 		p.want(200, `"v":1`, "GET", "secret/data/k", root, "")
 	}
 	peers[1].restore(400, "did not sign the snapshot", "snapshot", root, foreign)
-	peers[1].restore(200, `the seal \"static\", with the key and recovery keys that cluster`, "snapshot-force", root, foreign)
+	peers[1].restore(200, `the seal \"static\", with the key that cluster`, "snapshot-force", root, foreign)
 	poll.Until(t, "every node to serve the other cluster's data", func() bool {
 		for _, p := range peers {
 			if code, answer := p.call("GET", "secret/data/k", otherRoot, ""); code != 200 || !strings.Contains(answer, `"v":"other"`) {

@@ -75,6 +75,33 @@ func TestEmptyFounderNeverCreatesASecondCluster(t *testing.T) {
 	poll.Until(t, "the empty node to join", func() bool { return peers[0].node.State().ClusterID == id })
 }
 
+// The recovery of a lost quorum stops the survivor, while the empty nodes are a majority.
+func TestEmptyMajorityRemembersThatAPeerHasData(t *testing.T) {
+	t.Parallel()
+	log := new(sealLog)
+	peers := cluster(t, 3, selfInitializing(t, log))
+	awaitVoters(t, peers)
+	for _, p := range peers {
+		p.stop()
+	}
+	peers[2].start()
+	peers[0].wipe()
+	peers[1].wipe()
+	log.await(t, "the node at "+peers[2].api.URL+" has data")
+	peers[2].stop()
+	log.await(t, "had data, and does not respond")
+	peers[0].wantEmpty()
+	peers[2].wipe()
+	awaitVoters(t, peers)
+}
+
+func TestFounderWarnsOfMembersThatItDoesNotList(t *testing.T) {
+	t.Parallel()
+	log := new(sealLog)
+	cluster(t, 2, selfInitializing(t, log), func(c *node.Config) { c.Join.Targets = c.Join.Targets[:1] })
+	log.await(t, "retry_join does not list every member")
+}
+
 func TestFounderNeedsOnlyAnEmptyMajority(t *testing.T) {
 	t.Parallel()
 	peers := cluster(t, 2, selfInitializing(t, new(sealLog)), func(c *node.Config) {
@@ -116,14 +143,16 @@ func TestInitIsRefusedBesideAnInitializedPeer(t *testing.T) {
 		})
 	}
 	wantAdvice("operator init")
+	first.stop()
+	wantAdvice("may already have data")
+	first.start()
 	first.initialize() // and it stays sealed, so it invites nobody
 	second.want(400, "-force", "PUT", "sys/init", "", oneShare)
 	second.wantEmpty()
 	wantAdvice("already has data")
 	second.awaitStatus("Do not initialize")
 	first.stop()
-	wantAdvice("may already have data")
-	first.start()
+	second.want(400, "does not respond", "PUT", "sys/init", "", oneShare)
 	second.want(200, "root_token", "PUT", "sys/init", "", `{"secret_shares":1,"secret_threshold":1,"force":true}`)
 }
 

@@ -10,7 +10,7 @@ import (
 //
 // Usually b has every key of the snapshot, and the function is nil. But two clusters that were restored from one snapshot share
 // only their older keys. The function then reencrypts the values that b cannot decrypt, and returns all others unchanged.
-func (b *Barrier) Reencrypter(keyringBox, rootKeyBox []byte) (func(key string, value []byte) []byte, error) {
+func Reencrypter(b *Barrier, keyringBox, rootKeyBox []byte) (func(key string, value []byte) []byte, error) {
 	root, err := b.Decrypt(RootKeyPath, rootKeyBox)
 	if err != nil {
 		return nil, err
