@@ -2,7 +2,7 @@
 
 .DEFAULT_GOAL := help
 .PHONY: help build pkcs11 ui licences ui-types demo check test test-all test-rest test-race test-integration need-root fuzz e2e \
-	vet lint lint-go lint-ui generated fmt generate bench chaos soak image package terraform takeover compare plugins kubelogin clean
+	vet lint lint-go lint-ui generated fmt generate bench chaos lifecycle soak image package terraform takeover compare plugins kubelogin clean
 
 VERSION ?= 0.1.0-dev
 ARCH    ?= amd64,arm64
@@ -149,6 +149,10 @@ bench: build ## measure beside a bare net/http server, or with VAULT=FILE beside
 # CHAOS_SEED=N repeats a run's choices; test/integration/chaos/chaos_test.go says what else can be set.
 chaos: ## break a cluster for CHAOS_MINUTES (10) while clients work, and check what they saw; needs root
 	CHAOS_MINUTES=$${CHAOS_MINUTES:-10} go test -tags integration -count=1 -timeout 0 -v -run TestChaos ./test/integration/chaos
+
+# LIFECYCLE_SEED=N alone repeats one run. test/integration/lifecycle/main_test.go lists the other variables.
+lifecycle: ## play a cluster's owner for LIFECYCLE_MINUTES (10), and check that no action costs the keys or a backup
+	LIFECYCLE_MINUTES=$${LIFECYCLE_MINUTES:-$(if $(LIFECYCLE_SEED),0,10)} go test -tags integration -count=1 -timeout 0 -v ./test/integration/lifecycle
 
 soak: ## work the operator for SOAK_MINUTES (10) while everything around it fails, and look at every revision of every Secret
 	SOAK_MINUTES=$${SOAK_MINUTES:-10} go test -tags integration -count=1 -timeout 0 -v ./test/integration/soak

@@ -1,0 +1,348 @@
+//go:build integration
+
+package lifecycle
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/test/helpers/poll"
+)
+
+type action struct {
+	name     string
+	weight   int
+	do       func(*owner, *choice)
+	possible func(*owner) bool // nil: always
+}
+
+func actions() []action {
+	hasBackup := func(o *owner) bool { return len(o.schedules) > 0 }
+	hasPeers := func(o *owner) bool { return len(o.nodes) > 1 }
+	return []action{
+		{"write", 3, write, nil},
+		{"revoke", 2, revoke, func(o *owner) bool { c := o.current(); return slices.Contains(c.Revoked[:], false) }},
+		{"rekey", 3, rekey, nil},
+		{"rotate", 2, func(o *owner, _ *choice) { o.retry("PUT", "sys/rotate", nil, nil) }, nil},
+		{"add a seal", 2, addSeal, func(o *owner) bool { return len(o.keys.seals) < 3 }},
+		{"remove a seal", 3, removeSeal, func(o *owner) bool { return len(o.keys.seals) > 1 }},
+		{"rotate a seal's key", 3, rotateSealKey, func(o *owner) bool { return o.keys.has("static") }},
+		{"back up to a bucket", 5, backUpTo(bucket), nil},
+		{"back up to a directory", 3, backUpTo(directory), nil},
+		{"roll back", 5, rollBack, nil},
+		{"start a test copy", 3, startTestCopy, hasBackup},
+		{"lose one disk", 5, loseOneDisk, hasPeers},
+		{"lose all disks", 4, loseAllDisks, hasBackup},
+		{"power on a lost cluster", 4, powerOnLostNode, func(o *owner) bool { return o.lost != nil }},
+		{"cut the power", 2, cutPower, nil},
+		{"change an address", 2, changeAddress, nil},
+		{"add a node", 1, addNode, func(o *owner) bool { return len(o.nodes) < 4 }},
+		{"remove a node", 2, removeNode, hasPeers},
+		{"skew the clock", 2, skewClock, nil},
+		{"install again", 2, installAgain, nil},
+	}
+}
+
+// write and revoke may start from a status with no waiting changes, which they must then change.
+func write(o *owner, c *choice) {
+	if c.of(2) == 0 {
+		backUpAll(o)
+	}
+	writeSecret(o, o.current())
+}
+
+func revoke(o *owner, _ *choice) {
+	backUpAll(o)
+	now := o.current()
+	i := slices.Index(now.Revoked[:], false)
+	o.retry("PUT", "auth/token/revoke", object{"token": o.tokens[i]}, nil)
+	now.Revoked[i] = true
+	o.history = append(o.history, now)
+}
+
+func backUpTo(name string) func(*owner, *choice) {
+	return func(o *owner, _ *choice) {
+		if findSchedule(o, name) == nil {
+			o.schedules = append(o.schedules, newSchedule(o, name))
+		}
+		backUp(o, findSchedule(o, name))
+	}
+}
+
+func rollBack(o *owner, c *choice) {
+	i := c.of(len(o.saved))
+	to := o.saved[i]
+	o.logf("    to snapshot %d of %d, with %+v", i+1, len(o.saved), to.contents)
+	writeSecret(o, o.current()) // the mistake to undo
+	restore := func(force string) (string, error) {
+		o.settle()
+		return o.site.cli(o.token, "operator", "raft", "snapshot", "restore", "-address="+o.active.addr(), "-force="+force, to.path)
+	}
+	var refusal error
+	o.site.await("roll back", func() error {
+		out, err := restore("false")
+		if err != nil && strings.Contains(out, "-force") {
+			refusal, err = err, nil
+		}
+		return err
+	})
+	forced := refusal != nil
+	switch {
+	case forced && to.restores == o.restores:
+		o.t.Fatalf("the cluster refused a snapshot of its own past: %v", refusal)
+	case forced:
+		o.refused("rollback without -force", refusal)
+		checkUnchanged(o)
+		out, err := restore("true")
+		if err != nil || !strings.Contains(out, "keys") {
+			o.t.Fatalf("a forced rollback must succeed, and say which keys it brings back: %v\n%s", err, out)
+		}
+		o.keys, o.clusterID, o.tokens = to.keys, to.clusterID, to.tokens
+		for _, m := range o.nodes { // the snapshot may need other seals
+			m.stop()
+		}
+		o.startAll()
+	default:
+		if to.keys.shares != nil && o.keys.has("shamir") && !slices.Equal(to.keys.shares, o.keys.shares) {
+			o.reached(rollbackAfterRekey)
+		}
+		if then, now := to.keys.seals, o.keys.seals; len(then) == 1 && len(now) == 1 && then[0].name == now[0].name && then[0].keyID != now[0].keyID {
+			o.reached(rollbackAfterSealKey)
+		}
+	}
+	o.restores++
+	o.history = append(o.history, to.contents)
+	o.settle()
+	if ensureSchedules(o); forced {
+		backUpAll(o)
+	}
+}
+
+func startTestCopy(o *owner, c *choice) {
+	s, m := o.schedules[c.of(len(o.schedules))], replaceTestCopy(o)
+	o.logf("    %s, from the %s", m.name, s.name)
+	restoreNewest(o, s, []*machine{m}, false)
+	checkPromise(o, s, readContents(o, m))
+}
+
+func replaceTestCopy(o *owner) *machine {
+	if o.testCopy != nil {
+		o.testCopy.powerOff()
+	}
+	o.testCopy = o.site.newMachine("copy")
+	return o.testCopy
+}
+
+// exerciseTestCopy makes the copy's schedules due. They may refuse to take a snapshot.
+func exerciseTestCopy(o *owner) {
+	if o.testCopy == nil {
+		return
+	}
+	var token string
+	o.site.await("write to the test copy", func() (err error) {
+		if token, err = o.testCopy.login(); err != nil {
+			return err
+		}
+		return o.testCopy.call(token, "PUT", "secret/experiment", object{"value": len(o.journal)}, nil)
+	})
+	for _, s := range o.schedules {
+		_ = o.testCopy.call(token, "PUT", schedulesPath+"run/"+s.name, nil, nil)
+	}
+}
+
+// lostNode was a cluster of one node. The owner has replaced it, but its disk still works.
+type lostNode struct {
+	name, disk string
+	keys       keys
+}
+
+// powerOnLostNode runs the lost node away from the clients, but with access to the backups.
+func powerOnLostNode(o *owner, _ *choice) {
+	m, lost := replaceTestCopy(o), o.lost
+	m.name, o.lost = lost.name, nil
+	o.site.must(errors.Join(os.Remove(m.data()), os.Rename(lost.disk, m.data())))
+	m.configure(nil, lost.keys.blocks())
+	m.start()
+	o.site.await("unseal the lost node", func() error { return m.unseal(lost.keys.manualShares()) })
+	exerciseTestCopy(o)
+	writeSecret(o, o.current())
+	backUpAll(o)
+}
+
+// loseOneDisk may replace the disk while other nodes are off.
+func loseOneDisk(o *owner, c *choice) {
+	i := max(0, c.of(len(o.nodes)+2)-2) // the first node matters most, because it may create a cluster
+	m, others := o.nodes[i], slices.Delete(slices.Clone(o.nodes), i, i+1)
+	off := others[:c.of(len(others)+1)]
+	o.logf("    of %s, while %d other nodes are off", m.name, len(off))
+	m.replaceDisk()
+	for _, peer := range off {
+		peer.powerOff()
+	}
+	if len(off) > 0 {
+		startWithoutQuorum(o, m, others[len(off):])
+	}
+	m.powerOff()
+	if o.nodes = others; len(others) == 1 { // docs/operations/lost-quorum.md
+		others[0].powerOff()
+		peers, _ := json.Marshal([]object{{"id": others[0].name, "address": others[0].clusterAddr(), "non_voter": false}})
+		o.site.must(os.WriteFile(filepath.Join(others[0].data(), "raft", "peers.json"), peers, 0o600))
+		o.startAll()
+		o.settle()
+	} else { // docs/operations/nodes.md
+		o.startAll()
+		removePeer(o, m)
+	}
+	o.nodes = slices.Insert(others, i, m)
+	o.startAll()
+}
+
+// selfInitWindow is how long an empty first node is watched. Servers that created a second cluster did so after ten seconds.
+const selfInitWindow = 13 * time.Second
+
+// startWithoutQuorum starts an empty node that has no cluster to join. It must not create one.
+func startWithoutQuorum(o *owner, m *machine, running []*machine) {
+	for _, peer := range running {
+		o.site.await(peer.name+" must notice that the quorum is lost", func() error {
+			var leader struct {
+				Address string `json:"leader_address"`
+			}
+			if err := peer.call("", "GET", "sys/leader", nil, &leader); err != nil || leader.Address == "" {
+				return err
+			}
+			return errors.New("it still follows " + leader.Address)
+		})
+	}
+	o.configure()
+	m.start()
+	if len(running) > 0 {
+		err := m.call("", "PUT", "sys/init", initRequest(o.keys), nil)
+		if !hasStatus(err, http.StatusBadRequest) {
+			o.t.Fatalf("invariant 2: operator init on %s must be refused, because %s has data: %v", m.name, running[0].name, err)
+		}
+		o.refused("operator init beside a node with data", err)
+	}
+	var window time.Duration
+	if m == o.nodes[0] && (o.selfInitializes() || o.setup.RestoreBlock) {
+		window = selfInitWindow
+		if len(running) > 0 && !o.setup.RestoreBlock {
+			o.reached(emptyFirstNode)
+		}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), window)
+	defer cancel()
+	_ = poll.Wait(ctx, func(context.Context) error {
+		if st, _ := m.status(); st.Initialized {
+			o.t.Fatalf("invariant 2: %s created a second cluster, although other nodes have the data", m.name)
+		}
+		return errors.New("still empty")
+	})
+}
+
+// removePeer takes m, which is no longer in o.nodes, off the member list.
+func removePeer(o *owner, m *machine) {
+	o.site.await("remove "+m.name, func() error {
+		var errs []error
+		for _, peer := range o.nodes {
+			errs = append(errs, peer.unseal(o.keys.manualShares()))
+		}
+		if err := errors.Join(errs...); err != nil {
+			return err
+		}
+		if o.active = o.nodes[0]; checkMembers(o) == nil {
+			return nil
+		}
+		return o.call("PUT", "sys/storage/raft/remove-peer", object{"server_id": m.name}, nil)
+	})
+	m.powerOff()
+	o.settle()
+}
+
+func replaceAllDisks(o *owner) {
+	for _, m := range o.nodes {
+		disk := m.replaceDisk()
+		if m.skew = 0; len(o.nodes) == 1 {
+			o.lost = &lostNode{m.name, disk, o.keys}
+		}
+	}
+}
+
+func loseAllDisks(o *owner, c *choice) {
+	s := o.schedules[c.of(len(o.schedules))]
+	o.logf("    and restore from the %s", s.name)
+	replaceAllDisks(o)
+	restoreCluster(o, s)
+}
+
+func restoreCluster(o *owner, s *schedule) {
+	restoreNewest(o, s, o.nodes, o.setup.RestoreBlock && s.name == bucket)
+	restored := readContents(o, o.nodes[0])
+	checkPromise(o, s, restored)
+	o.restores++
+	o.history = append(o.history, restored)
+	o.startAll()
+	o.settle()
+	ensureSchedules(o)
+}
+
+// installAgain starts empty machines with the same configuration. Only a restore block brings the data back.
+func installAgain(o *owner, _ *choice) {
+	replaceAllDisks(o)
+	if s := findSchedule(o, bucket); s != nil && o.setup.RestoreBlock {
+		restoreCluster(o, s)
+	} else {
+		install(o)
+	}
+}
+
+// cutPower kills all servers right after a write. The kernel's page cache survives; test/integration/powercut loses that too.
+func cutPower(o *owner, _ *choice) {
+	writeSecret(o, o.current())
+	for _, m := range o.nodes {
+		m.powerOff()
+	}
+	o.startAll()
+}
+
+func changeAddress(o *owner, c *choice) {
+	m := o.nodes[c.of(len(o.nodes))]
+	m.clusterPort = o.site.port()
+	o.logf("    of %s to %s", m.name, m.clusterAddr())
+	o.restart(m)
+}
+
+func addNode(o *owner, _ *choice) {
+	o.nodes = append(o.nodes, o.site.newMachine("vault"))
+	o.startAll()
+}
+
+func removeNode(o *owner, c *choice) {
+	i := c.of(len(o.nodes))
+	m := o.nodes[i]
+	o.logf("    %s", m.name)
+	o.nodes = slices.Delete(o.nodes, i, i+1)
+	removePeer(o, m)
+}
+
+// skewClock reboots the nodes with a wrong clock, or with a corrected one. S3 tolerates 15 minutes.
+func skewClock(o *owner, c *choice) {
+	skews := slices.DeleteFunc([]time.Duration{14 * time.Minute, -14 * time.Minute, 0}, func(d time.Duration) bool { return d == o.nodes[0].skew })
+	skew := skews[c.of(len(skews))]
+	o.logf("    to %v", skew)
+	for _, m := range o.nodes {
+		m.skew = skew
+	}
+	o.restart(o.nodes...)
+	if _, meta := saveSnapshot(o); os.Getenv(binaryVariable) == "" && (time.Until(meta.Created)-skew).Abs() > 5*time.Minute {
+		o.t.Fatalf("a snapshot is dated %v, so the clock is not skewed by %v: update skewedFiles", meta.Created, skew)
+	}
+	writeSecret(o, o.current())
+	backUpAll(o)
+}

@@ -1,0 +1,238 @@
+//go:build integration
+
+// Package lifecycle plays the owner of a cluster of real server processes. A seed determines the setup and the actions.
+// The owner follows the manual and the product's messages, and uses only the keys that the product last said to keep.
+// After every action:
+//
+//  1. The owner's keys open the cluster and its newest backup, and an administrator can log in.
+//  2. At most one cluster serves.
+//  3. A restore has every change that the status reported as backed up.
+//  4. No schedule has deleted another cluster's snapshot.
+//
+// An action may be refused, if the refusal changes nothing and its advice works.
+//
+//	LIFECYCLE_MINUTES   start new runs for this long, instead of running the fixed seeds
+//	LIFECYCLE_SEED      run only this seed, or with LIFECYCLE_MINUTES start at this seed
+//	LIFECYCLE_PARALLEL  number of concurrent runs with LIFECYCLE_MINUTES (default: 4)
+//	LIFECYCLE_SHRINK    if set, remove the steps that the failing run of LIFECYCLE_SEED does not need
+//	LIFECYCLE_BINARY    test this server binary. Its clock cannot be skewed
+package lifecycle
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"github.com/strongroom/strongroom/test/helpers/testenv"
+)
+
+func TestMain(m *testing.M) { testenv.Main(m) }
+
+// fixedSeeds together reach every action and scenario. After a change to the generator, choose new ones from the
+// output of make lifecycle, which lists each run's scenarios.
+var fixedSeeds = []int{44169, 13554, 25219, 11964}
+
+// The scenarios in which owners once lost everything.
+const (
+	rollbackAfterRekey   = "rollback to before a rekey"
+	rollbackAfterSealKey = "rollback to before a rotation of the only seal's key"
+	inheritedDirectory   = "new cluster backs up to a lost cluster's directory"
+	emptyFirstNode       = "self-initializing first node loses its disk while a peer is off"
+)
+
+var scenarios = []string{rollbackAfterRekey, rollbackAfterSealKey, inheritedDirectory, emptyFirstNode}
+
+func TestLifecycle(t *testing.T) {
+	binary, total := serverBinary(t), &tally{}
+	runSeed := func(seed int) {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { run(t, binary, plans().Example(seed), total) })
+	}
+	var wg sync.WaitGroup
+	switch seed, minutes := envInt(t, "LIFECYCLE_SEED"), envInt(t, "LIFECYCLE_MINUTES"); {
+	case os.Getenv("LIFECYCLE_SHRINK") != "":
+		shrink(t, binary, plans().Example(seed))
+	case minutes > 0:
+		var next atomic.Int64
+		next.Store(int64(cmp.Or(seed, int(time.Now().Unix()))))
+		end := time.Now().Add(time.Duration(minutes) * time.Minute)
+		for range cmp.Or(envInt(t, "LIFECYCLE_PARALLEL"), 4) {
+			wg.Go(func() {
+				for time.Now().Before(end) && !t.Failed() {
+					runSeed(int(next.Add(1) - 1))
+				}
+			})
+		}
+	case seed != 0:
+		runSeed(seed)
+	default:
+		for _, seed := range fixedSeeds {
+			wg.Go(func() { runSeed(seed) })
+		}
+		if wg.Wait(); !t.Failed() && total.counts["runs"] == len(fixedSeeds) {
+			checkCoverage(t, total)
+		}
+	}
+	wg.Wait()
+	t.Logf("in total:\n%s", total)
+}
+
+func checkCoverage(t *testing.T, total *tally) {
+	for _, a := range actions() {
+		if total.counts["action: "+a.name] == 0 {
+			t.Errorf("no fixed seed has the action %q", a.name)
+		}
+	}
+	for _, name := range scenarios {
+		if total.counts["scenario: "+name] == 0 {
+			t.Errorf("no fixed seed has the scenario %q", name)
+		}
+	}
+}
+
+// shrink drops each step without which the plan still fails. The shrinker of rapid needs hundreds of runs, which would take hours.
+func shrink(t *testing.T, binary string, p plan) {
+	fails := func(name string) bool { return !t.Run(name, func(t *testing.T) { run(t, binary, p, &tally{}) }) }
+	if !fails("all steps") {
+		return
+	}
+	for i, s := range slices.Backward(p.Steps) {
+		if p.Steps[i] = (step{}); !fails(fmt.Sprint("without step ", i)) {
+			p.Steps[i] = s
+		}
+	}
+	t.Logf("these steps are enough: %v", slices.DeleteFunc(p.Steps, func(s step) bool { return s.Action == "" }))
+}
+
+func envInt(t *testing.T, name string) int {
+	n, err := strconv.Atoi(cmp.Or(os.Getenv(name), "0"))
+	if err != nil {
+		t.Fatalf("%s: %v", name, err)
+	}
+	return n
+}
+
+// setup is what the owner installs first.
+type setup struct {
+	Nodes        int
+	Seals        string // "shamir", "static" or "static+shamir"
+	SelfInit     bool   // initialize blocks, and so no key holders
+	RestoreBlock bool
+	Schedules    []string
+	OnChange     bool // of the bucket's schedule
+}
+
+// step is an action, and the source of its choices. A step that is empty or not possible is skipped.
+type step struct {
+	Action string
+	Choice choice
+}
+
+type plan struct {
+	Setup setup
+	Steps []step
+}
+
+// choice is a random number that is used up digit by digit.
+type choice int
+
+// of returns a number from 0 to n-1.
+func (c *choice) of(n int) int {
+	digit := int(*c) % n
+	*c /= choice(n)
+	return digit
+}
+
+const stepsPerRun = 16
+
+func plans() *rapid.Generator[plan] {
+	// The integers of rapid favour small values, which would override the weights. Its booleans are uniform.
+	uniform := rapid.Map(rapid.SliceOfN(rapid.Bool(), 24, 24), func(bits []bool) (c choice) {
+		for _, bit := range bits {
+			if c *= 2; bit {
+				c++
+			}
+		}
+		return c
+	})
+	names := []string{""}
+	for _, a := range actions() {
+		names = append(names, slices.Repeat([]string{a.name}, a.weight)...)
+	}
+	steps := rapid.Map(uniform, func(c choice) step {
+		name := names[c.of(len(names))]
+		return step{name, c}
+	})
+	return rapid.Custom(func(t *rapid.T) plan {
+		c := uniform.Draw(t, "setup")
+		s := []setup{{Seals: "shamir"}, {Seals: "static"}, {Seals: "static", SelfInit: true}, {Seals: "static+shamir"}}[c.of(4)]
+		s.Nodes, s.RestoreBlock, s.OnChange = 1+2*c.of(2), c.of(3) == 1, c.of(2) == 1
+		s.Schedules = [][]string{nil, {bucket}, {directory}, {bucket, directory}}[c.of(4)]
+		return plan{s, rapid.SliceOfN(steps, stepsPerRun, stepsPerRun).Draw(t, "steps")}
+	})
+}
+
+// run plays one plan. It reports a violation to t, and then keeps the servers' files.
+func run(t *testing.T, binary string, p plan, total *tally) {
+	o := newOwner(t, newSite(t, binary), p.Setup)
+	defer func() {
+		o.site.close()
+		o.tally.add("runs", 1)
+		for name, n := range o.tally.counts {
+			total.add(name, n)
+		}
+		if t.Failed() {
+			t.Logf("history:\n%s\nThe servers' logs and data are in %s", strings.Join(o.journal, "\n"), o.site.dir)
+			return
+		}
+		os.RemoveAll(o.site.dir)
+		t.Logf("%+v, scenarios: %q", p.Setup, slices.DeleteFunc(slices.Clone(scenarios), func(name string) bool { return o.tally.counts["scenario: "+name] == 0 }))
+	}()
+	o.logf("install %+v", p.Setup)
+	install(o)
+	checkInvariants(o, 0)
+	all := actions()
+	for i, s := range p.Steps {
+		at := slices.IndexFunc(all, func(a action) bool { return a.name == s.Action })
+		if at < 0 || all[at].possible != nil && !all[at].possible(o) {
+			continue
+		}
+		o.logf("%d: %s", i, s.Action)
+		o.tally.add("actions", 1)
+		o.tally.add("action: "+s.Action, 1)
+		all[at].do(o, &s.Choice)
+		checkInvariants(o, i)
+	}
+}
+
+// tally counts runs, actions, refusals and scenarios.
+type tally struct {
+	mu     sync.Mutex
+	counts map[string]int
+}
+
+func (t *tally) add(name string, n int) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.counts == nil {
+		t.counts = map[string]int{}
+	}
+	t.counts[name] += n
+}
+
+func (t *tally) String() string {
+	var b strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(t.counts)) {
+		fmt.Fprintf(&b, "%6d  %s\n", t.counts[name], name)
+	}
+	return b.String()
+}
