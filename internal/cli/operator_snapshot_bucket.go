@@ -101,6 +101,13 @@ func (b *snapshotBucket) failure(attempt string, err error) error {
 	return answerf("%s: %s", attempt, text)
 }
 
+// warnSkipped names a deleted snapshot that the selection ignored, because it may have been deleted by mistake.
+func warnSkipped(c *call, url string) {
+	if url != "" {
+		c.complain(ansiYellow, "WARNING! A restore ignores a deleted snapshot that is newer, or belongs to another cluster. To use it, pass its URL: "+printable(url))
+	}
+}
+
 // downloadSnapshot selects a snapshot and downloads it. Only a complete and checked download is returned.
 func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (_ *snapshotSource, err error) {
 	b, err := openBucket(c, selection)
@@ -119,6 +126,7 @@ func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection
 	if chosen.Deleted() {
 		fmt.Fprintln(c.Stderr, "This snapshot was deleted, but the bucket still has it behind a delete marker.")
 	}
+	warnSkipped(c, chosen.Skipped)
 	if chosen.Receipt == nil {
 		fmt.Fprintln(c.Stderr, "The command found no record that a server verified this upload. The snapshot is therefore checked only against the checksums that it contains.")
 	}

@@ -61,6 +61,8 @@ type snapshotList struct {
 	Missing    []listedSnapshot `json:"missing"`           // receipts without their snapshot
 	Selected   string           `json:"selected"`          // the URL that a restore takes; "" if it refuses
 	Problem    string           `json:"problem"`           // why it refuses
+
+	skipped string // see offsite.Snapshot
 }
 
 type listedSnapshot struct {
@@ -78,7 +80,7 @@ func (b *snapshotBucket) list(ctx context.Context) (*snapshotList, error) {
 	chosen, err := b.Select(ctx, b.query)
 	switch refusals := []error{offsite.ErrEmpty, offsite.ErrNoMatch, offsite.ErrAmbiguous, offsite.ErrDamaged}; {
 	case err == nil:
-		list.Selected = chosen.URL
+		list.Selected, list.skipped = chosen.URL, chosen.Skipped
 	case slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) }):
 		list.Problem = err.Error()
 	default:
@@ -89,6 +91,7 @@ func (b *snapshotBucket) list(ctx context.Context) (*snapshotList, error) {
 		return nil, err
 	}
 	current, expired := found.SplitExpired()
+	current = append(current, b.Legacy(ctx, found)...)
 	unverified := slices.DeleteFunc(found.Unverified, offsite.Snapshot.Deleted) // failed uploads, which the server removed
 	list.Snapshots, list.Expired, list.Unverified, list.Missing = b.describe(current), b.describe(expired), b.describe(unverified), b.describe(found.Lost)
 	return list, nil
@@ -125,6 +128,7 @@ func printSnapshots(c *call, list *snapshotList) error {
 	if n := len(list.Missing); n > 0 {
 		c.complain(ansiYellow, fmt.Sprintf("\nWARNING! The bucket is missing %s that the server had uploaded and verified. The newest was %s", countOf(n, "snapshot"), printable(list.Missing[0].URL)))
 	}
+	warnSkipped(c, list.skipped)
 	if list.Problem != "" {
 		c.complain(ansiYellow, "\nWARNING! A restore would be refused: "+printable(list.Problem))
 	}
@@ -143,7 +147,7 @@ func (l *snapshotList) table() string {
 		if s.Deleted {
 			name += " (behind a delete marker)"
 		}
-		rows = append(rows, row(mark, formatTime(s.Created), formatAge(time.Since(s.Created)), byteSize(s.Size), s.ClusterID, name))
+		rows = append(rows, row(mark, formatTime(s.Created), formatAge(time.Since(s.Created)), byteSize(s.Size), printable(s.ClusterID), name))
 	}
 	if len(rows) > 1 {
 		parts = append(parts, strings.Replace(table(rows), "\n-", "\n ", 1)) // the marks have no heading to underline

@@ -87,6 +87,9 @@ func (r *Restorer) restoreFromBucket(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if s.Skipped != "" {
+		r.config.Logger.Warn("ignoring a deleted snapshot that is newer or belongs to another cluster; to restore it, name it in the restore block", "url", s.Skipped)
+	}
 	r.config.Logger.Info("downloading a snapshot", "url", s.URL, "bytes", s.Size)
 	a, err := r.download(ctx, s)
 	if err == nil {

@@ -75,7 +75,7 @@ func TestProbeNamesTheCause(t *testing.T) {
 		"no read":           {fault: fault{Action: s3test.Refuse, Op: s3test.Get}, cause: bucket.ErrPermission, text: "permission to read"},
 		"no list":           {fault: fault{Action: s3test.Refuse, Op: s3test.List}, cause: bucket.ErrPermission, text: "permission to list"},
 		"failing":           {fault: fault{Action: s3test.Refuse, Status: 500}, cause: bucket.ErrUnavailable, text: "failing"},
-		"full":              {fault: fault{Action: s3test.Refuse, Status: 507, Code: "XMinioStorageFull"}, cause: bucket.ErrRefused, text: "full"},
+		"full":              {fault: fault{Action: s3test.Refuse, Status: 507, Code: "XMinioStorageFull"}, cause: bucket.ErrFull, text: "full"},
 		"lost":              {fault: fault{Action: s3test.Lose}, cause: bucket.ErrRefused, text: "just written"},
 		"corrupt":           {fault: fault{Action: s3test.Corrupt, Op: s3test.Get}, cause: bucket.ErrRefused, text: "just written"},
 		"KMS on R2":         {change: func(c *config) { c.EnableKMS = true }, cause: bucket.ErrRefused, text: "server-side encryption"},

@@ -29,6 +29,7 @@ var (
 	ErrEndpoint    = errors.New("endpoint is not an S3 API")
 	ErrUnavailable = errors.New("server is unreachable or failing") // temporary; a write may have taken effect
 	ErrRefused     = errors.New("request refused")                  // any other cause
+	ErrFull        = fmt.Errorf("%w for lack of space", ErrRefused)
 )
 
 // causeError is one of the Err values with a message for the user.
@@ -103,7 +104,7 @@ func (b *Bucket) explainResponse(verb string, r minio.ErrorResponse) *causeError
 	case r.StatusCode == http.StatusForbidden && !mentions("quota"):
 		return fail(ErrPermission, "the access key has no permission to %s objects here; check the key's permissions and the bucket's name", strings.Fields(verb)[0])
 	case r.StatusCode == http.StatusInsufficientStorage, mentions("quota"):
-		return fail(ErrRefused, "the bucket is full; free up space, or keep fewer snapshots")
+		return fail(ErrFull, "the bucket is full; free up space, or keep fewer snapshots")
 	case b.encryption != nil && verb == "write" && (is("NotImplemented") || mentions("encryption", "kms")):
 		return fail(ErrRefused, "the object store refused server-side encryption; check the KMS key, or turn off server-side encryption")
 	}

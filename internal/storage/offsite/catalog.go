@@ -19,6 +19,7 @@ type Catalog struct {
 	bucket *bucket.Bucket // for object versions and multipart uploads; nil for a directory
 	prefix string         // of the keys
 	exact  bool           // prefix is the key of one snapshot
+	limit  int            // on the entries of a listing; 0 means maxEntries
 }
 
 // Open returns the catalog at the prefix of c. It sends no request.

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"syscall"
 
 	"github.com/strongroom/strongroom/internal/atomicfile"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
@@ -74,10 +75,14 @@ func (d directory) Put(_ context.Context, key string, content io.ReaderAt, size 
 	if err := os.MkdirAll(string(d), 0o700); err != nil {
 		return err
 	}
-	return atomicfile.WriteFunc(d.path(key), 0o600, func(file *os.File) error {
+	err := atomicfile.WriteFunc(d.path(key), 0o600, func(file *os.File) error {
 		_, err := io.CopyN(file, io.NewSectionReader(content, 0, size), size)
 		return err
 	})
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		return refuse(bucket.ErrFull, "%v; free up space, or keep fewer snapshots", err)
+	}
+	return err
 }
 
 // Delete implements objectWriter.

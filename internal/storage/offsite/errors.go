@@ -18,6 +18,8 @@ var (
 	ErrDamaged = errors.New("damaged snapshot")
 )
 
+var errTooManyObjects = errors.New("too many objects")
+
 // reasonError is one of the Err values with a message for the user.
 type reasonError struct {
 	reason  error

@@ -46,7 +46,9 @@ func (c *Catalog) withReceipt(ctx context.Context, i installation) (s Snapshot, 
 		if s.Receipt != nil || earlier.WriterID != s.WriterID {
 			break
 		}
-		if s.Receipt, err = c.Receipt(ctx, earlier); err != nil && !errors.Is(err, ErrDamaged) && !errors.Is(err, bucket.ErrNotFound) {
+		s.Receipt, err = c.Receipt(ctx, earlier)
+		unreadable := errors.Is(err, ErrDamaged) || errors.Is(err, bucket.ErrNotFound) || earlier.Deleted() && errors.Is(err, bucket.ErrPermission)
+		if err != nil && !unreadable {
 			return s, err
 		}
 	}
@@ -55,8 +57,9 @@ func (c *Catalog) withReceipt(ctx context.Context, i installation) (s Snapshot, 
 
 // contenders returns the newest snapshot of each installation that no other supersedes, newest first. A restore needs exactly one.
 // The snapshots belong to one cluster. If only one installation has uploaded lately, contenders sends no request.
+// Deleted snapshots count only if all are deleted. So deleting a test copy's works, and a schedule need not list versions.
 func (c *Catalog) contenders(ctx context.Context, snapshots []Snapshot) ([]Snapshot, error) {
-	all := slices.Collect(maps.Values(groupByInstallation(snapshots)))
+	all := slices.Collect(maps.Values(groupByInstallation(prefer(snapshots, isLive))))
 	recent := slices.DeleteFunc(slices.Clone(all), func(i []Snapshot) bool {
 		return slices.ContainsFunc(all, func(other []Snapshot) bool { return installation(other).outlasts(i) })
 	})

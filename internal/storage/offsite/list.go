@@ -3,7 +3,7 @@ package offsite
 import (
 	"cmp"
 	"context"
-	"fmt"
+	"errors"
 	"iter"
 	"maps"
 	"path"
@@ -53,24 +53,41 @@ func filter(snapshots []Snapshot, keep func(Snapshot) bool) []Snapshot {
 	return slices.DeleteFunc(slices.Clone(snapshots), func(s Snapshot) bool { return !keep(s) })
 }
 
+// prefer is like filter, but returns all snapshots if none would remain.
+func prefer(snapshots []Snapshot, keep func(Snapshot) bool) []Snapshot {
+	if kept := filter(snapshots, keep); len(kept) > 0 {
+		return kept
+	}
+	return snapshots
+}
+
+func isLive(s Snapshot) bool { return !s.Deleted() }
+
 // List returns the snapshots directly below the prefix, of all clusters and writers. It reads no object.
 func (c *Catalog) List(ctx context.Context) (Listing, error) {
 	return c.collect(c.store.List(ctx, c.prefix))
 }
 
 // ListWithDeleted is like List, but includes the snapshots that a versioned bucket keeps behind delete markers.
+// If there are too many of those, it returns only the live snapshots, provided that there are any.
 func (c *Catalog) ListWithDeleted(ctx context.Context) (Listing, error) {
 	if c.bucket == nil {
 		return c.List(ctx)
 	}
 	// In this order, an object that is deleted meanwhile is in at least one of the listings.
-	return c.collect(c.bucket.List(ctx, c.prefix), c.bucket.ListDeleted(ctx, c.prefix))
+	l, err := c.collect(c.bucket.List(ctx, c.prefix), c.bucket.ListDeleted(ctx, c.prefix))
+	if errors.Is(err, errTooManyObjects) {
+		if live, err := c.List(ctx); err != nil || len(live.Snapshots) > 0 {
+			return live, err
+		}
+	}
+	return l, err
 }
 
 // collect pairs snapshots with their receipts. If a key appears again, the last entry applies.
 func (c *Catalog) collect(listings ...iter.Seq2[bucket.Object, error]) (l Listing, _ error) {
 	objects, receipts := map[string]Snapshot{}, map[string]Snapshot{}
-	for object, err := range concat(c.URL(), listings...) {
+	for object, err := range c.concat(listings...) {
 		if err != nil {
 			return Listing{}, err
 		}
@@ -100,19 +117,19 @@ func (c *Catalog) collect(listings ...iter.Seq2[bucket.Object, error]) (l Listin
 		delete(receipts, key)
 	}
 	// A receipt behind a delete marker is no sign of loss: a lifecycle rule may remove the snapshot's version first.
-	lost := filter(slices.Collect(maps.Values(receipts)), func(s Snapshot) bool { return !s.Deleted() })
+	lost := filter(slices.Collect(maps.Values(receipts)), isLive)
 	l.Snapshots, l.Unverified, l.Lost = newestFirst(l.Snapshots), newestFirst(l.Unverified), newestFirst(lost)
 	return l, nil
 }
 
-// concat yields the entries of several listings of url, and fails after maxEntries.
-func concat(url string, listings ...iter.Seq2[bucket.Object, error]) iter.Seq2[bucket.Object, error] {
+// concat yields the entries of several listings, and fails if there are too many.
+func (c *Catalog) concat(listings ...iter.Seq2[bucket.Object, error]) iter.Seq2[bucket.Object, error] {
 	return func(yield func(bucket.Object, error) bool) {
-		entries := 0
+		entries, limit := 0, cmp.Or(c.limit, maxEntries)
 		for _, listing := range listings {
 			for object, err := range listing {
-				if entries++; entries > maxEntries {
-					err = fmt.Errorf("%s has more than %d objects; use a prefix that contains only snapshots, expire old object versions, or name one snapshot", url, maxEntries)
+				if entries++; entries > limit {
+					err = refuse(errTooManyObjects, "%s has more than %d objects; use a prefix that contains only snapshots, expire old object versions, or name one snapshot", c.URL(), limit)
 				}
 				if !yield(object, err) || err != nil {
 					return
@@ -148,7 +165,7 @@ func groupByInstallation(snapshots []Snapshot) map[string][]Snapshot {
 // below returns the URLs of up to five deeper prefixes that contain snapshots, for a user whose prefix is too short.
 func (c *Catalog) below(ctx context.Context) ([]string, error) {
 	var found []string
-	for object, err := range concat(c.URL(), c.bucket.Walk(ctx, c.prefix), c.bucket.WalkDeleted(ctx, c.prefix)) {
+	for object, err := range c.concat(c.bucket.Walk(ctx, c.prefix), c.bucket.WalkDeleted(ctx, c.prefix)) {
 		if len(found) == 5 || err != nil && len(found) > 0 {
 			break
 		}

@@ -36,33 +36,72 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	if err != nil {
 		return Snapshot{}, err
 	}
+	s, err := c.selectFrom(ctx, l, q)
+	if !s.Deleted() || !errors.Is(err, bucket.ErrPermission) {
+		return s, err
+	}
+	// The credentials may list versions, but not read them.
+	if l.Snapshots = filter(l.Snapshots, isLive); !slices.ContainsFunc(l.Snapshots, q.matches) {
+		return Snapshot{}, refuse(ErrNoMatch, "the snapshot %s is behind a delete marker, and the access key may not read it; grant s3:GetObjectVersion, or remove the delete markers", s.URL)
+	}
+	live, err := c.selectFrom(ctx, l, q)
+	live.Skipped = s.URL
+	return live, err
+}
+
+// selectFrom also returns the snapshot if it cannot read its receipt.
+func (c *Catalog) selectFrom(ctx context.Context, l Listing, q Query) (Snapshot, error) {
 	all := l.receipted()
 	if len(all) == 0 {
 		return Snapshot{}, c.explainNone(ctx, l)
 	}
-	candidates := filter(all, q.matches)
-	if len(candidates) == 0 {
-		return Snapshot{}, refuse(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; that location has snapshots of these clusters: %s", c.URL(), describeClusters(all))
-	}
-	if slices.ContainsFunc(candidates, func(s Snapshot) bool { return s.ClusterID != candidates[0].ClusterID }) {
-		return Snapshot{}, refuse(ErrAmbiguous, "%s has snapshots of several clusters: %s; choose one with -cluster-id (cluster_id in a restore block), or name a snapshot",
-			c.URL(), describeClusters(candidates))
+	candidates, err := c.ofOneCluster(all, c.Legacy(ctx, l), q)
+	if err != nil {
+		return Snapshot{}, err
 	}
 	s, err := c.newestOfCluster(ctx, candidates, all)
 	if err != nil {
 		return Snapshot{}, err
 	}
-	s.Previous = previous(s, filter(l.Snapshots, q.matches))
+	s.Previous, s.Skipped = previous(s, filter(l.Snapshots, q.matches)), skipped(s, filter(all, q.matches))
 	if slices.ContainsFunc(l.Lost, func(lost Snapshot) bool { return lost.Key == s.Key }) {
 		return Snapshot{}, damaged(s, "its upload receipt (a .json file) exists, but the snapshot itself is missing")
 	}
 	if s.Receipt, err = c.Receipt(ctx, s); errors.Is(err, bucket.ErrNotFound) {
 		err = damaged(s, "its upload receipt (a .json file) has just been deleted")
 	}
-	if err != nil {
-		return Snapshot{}, err
+	return s, err
+}
+
+// ofOneCluster returns the snapshots of all that match q, unless they and the legacy files belong to several clusters.
+// A cluster whose snapshots are all deleted counts only if that is true of every cluster.
+func (c *Catalog) ofOneCluster(all, legacy []Snapshot, q Query) ([]Snapshot, error) {
+	known := slices.Concat(all, filter(legacy, func(s Snapshot) bool { return s.ClusterID != "" }))
+	hasLive := map[string]bool{}
+	for _, s := range filter(known, isLive) {
+		hasLive[s.ClusterID] = true
 	}
-	return s, nil
+	matching := prefer(filter(known, q.matches), func(s Snapshot) bool { return hasLive[s.ClusterID] })
+	switch {
+	case len(matching) == 0:
+		return nil, refuse(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; that location has snapshots of these clusters: %s", c.URL(), describeClusters(known))
+	case slices.ContainsFunc(matching, func(s Snapshot) bool { return s.ClusterID != matching[0].ClusterID }):
+		return nil, refuse(ErrAmbiguous, "%s has snapshots of several clusters: %s; choose one with -cluster-id (cluster_id in a restore block), or name a snapshot",
+			c.URL(), describeClusters(matching))
+	case matching[0].WriterID == "":
+		return nil, refuse(ErrNoMatch, "only files of an earlier release match, and they have no upload receipt; specify one by name, such as %q", matching[0].URL)
+	}
+	return filter(matching, func(s Snapshot) bool { return s.WriterID != "" }), nil
+}
+
+// skipped returns the URL of the newest snapshot of another cluster, or of a later one of another installation, if it is deleted.
+func skipped(chosen Snapshot, matching []Snapshot) string {
+	for _, s := range matching {
+		if s.Deleted() && (s.ClusterID != chosen.ClusterID || s.Installation() != chosen.Installation() && s.Created.After(chosen.Created)) {
+			return s.URL
+		}
+	}
+	return ""
 }
 
 // newestOfCluster returns the newest of candidates, which belong to one cluster, unless several installations contend.

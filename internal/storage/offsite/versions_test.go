@@ -2,6 +2,7 @@ package offsite_test
 
 import (
 	"bytes"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"slices"
@@ -47,8 +48,59 @@ func TestSnapshotsBehindDeleteMarkers(t *testing.T) {
 	if err != nil || s.Receipt == nil || f.Download(t.Context(), s, &content, nil) != nil || content.String() != "snapshot" {
 		t.Errorf("found %+v with %q: %v", s, &content, err)
 	}
-	f.add(offsite.Writer{ClusterID: "new", ID: "empty"}, 4, 1)
+
+	// A new cluster does not hide the deleted one silently.
+	empty := f.add(offsite.Writer{ClusterID: "new", ID: "empty"}, 4, 1)
+	f.wantSkipped(empty, third)
+	f.wantSelected(offsite.Query{ClusterID: "old"}, third)
+}
+
+func (f fixture) wantSkipped(selected, skipped offsite.Snapshot) {
+	f.t.Helper()
+	if got, err := f.Select(f.t.Context(), offsite.Query{}); err != nil || got.URL != selected.URL || got.Skipped != skipped.URL {
+		f.t.Errorf("selected %s and skipped %s: %v", got.URL, got.Skipped, err)
+	}
+}
+
+func (f fixture) remove(s offsite.Snapshot) offsite.Snapshot {
+	f.server.DeleteObject(s.Key + ".json")
+	f.server.DeleteObject(s.Key)
+	return s
+}
+
+func TestDeletedCopyIsIgnored(t *testing.T) {
+	f := newVersionedFixture(t)
+	first := f.add(original(), 1, 1)
+	f.wantSkipped(first, f.remove(f.add(restored("copy", first, 2), 2, 2)))
+	f.wantSkipped(f.add(original(), 3, 3), offsite.Snapshot{})
+}
+
+func TestVersionsThatCannotBeRead(t *testing.T) {
+	f := newVersionedFixture(t)
+	first := f.add(original(), 1, 1)
+	second := f.remove(f.add(original(), 2, 2))
+	deny := func(s offsite.Snapshot) {
+		f.server.Inject(s3test.Fault{Action: s3test.Refuse, Op: s3test.Get, Suffix: s.Key + ".json"})
+	}
+	deny(second)
+	f.wantSkipped(first, second)
+	deny(f.remove(first))
+	f.wantRefused(offsite.Query{}, offsite.ErrNoMatch, "s3:GetObjectVersion")
+	deny(f.remove(f.add(restored("copy", first, 3), 3, 3)))
 	f.wantRefused(offsite.Query{}, offsite.ErrAmbiguous)
+}
+
+func TestTooManyDeletedVersions(t *testing.T) {
+	f := newVersionedFixture(t)
+	f.remove(f.add(original(), 1, 1))
+	f.remove(f.add(original(), 2, 2))
+	live := f.add(original(), 3, 3)
+	f.SetLimit(4)
+	f.wantSelected(offsite.Query{}, live)
+	f.remove(live)
+	if _, err := f.Select(t.Context(), offsite.Query{}); err == nil || errors.Is(err, offsite.ErrEmpty) {
+		t.Errorf("without a live snapshot: %v", err)
+	}
 }
 
 func TestVersionsThatCannotBeListed(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
@@ -18,6 +19,8 @@ type attempt struct {
 	Config
 	name    string
 	plan    Plan
+	extra   bool // it comes before the next interval snapshot is due
+	history *history
 	catalog *offsite.Catalog
 	writer  offsite.Writer
 	listing offsite.Listing // providers charge for listings, so an attempt makes one, and updates it
@@ -30,17 +33,22 @@ func (a *attempt) store(ctx context.Context, h *history, announce func(url strin
 		return 0, err
 	}
 	defer a.catalog.Close()
+	a.history = h
 	if err := a.identify(ctx, h); err != nil {
 		return 0, err
 	}
 	size, err = a.upload(ctx, announce)
 	// Stores report a lack of space in many ways, so any failure is a reason to delete what the plan no longer keeps.
-	if before := len(a.listing.Snapshots); err != nil && len(a.expired()) > 0 && announce("") == nil {
-		if pruneErr := a.prune(ctx); len(a.listing.Snapshots) < before {
+	makeRoom := isFull(err) && !a.extra
+	if before := len(a.listing.Snapshots); err != nil && len(a.expired(makeRoom)) > 0 && announce("") == nil {
+		if pruneErr := a.prune(ctx, makeRoom); len(a.listing.Snapshots) < before {
 			size, err = a.upload(ctx, announce)
 		} else if pruneErr != nil {
 			err = fmt.Errorf("%w; older snapshots could not be deleted: %v", err, pruneErr)
 		}
+	}
+	if isFull(err) {
+		return size, fmt.Errorf("%w. To keep fewer snapshots, lower retain and the retain_* parameters; if that is not enough, set on_change=0 retain_recent=0", err)
 	}
 	if err != nil {
 		return size, err
@@ -51,6 +59,14 @@ func (a *attempt) store(ctx context.Context, h *history, announce func(url strin
 		a.Logger.Warn(h.warning(a.name))
 	}
 	return size, nil
+}
+
+// errMaxSpace means that LocalMaxSpace is reached.
+var errMaxSpace = errors.New("the snapshot does not fit within local_max_space")
+
+// isFull reports whether the plan's bucket or directory certainly lacks space.
+func isFull(err error) bool {
+	return errors.Is(err, bucket.ErrFull) || errors.Is(err, errMaxSpace)
 }
 
 func (a *attempt) upload(ctx context.Context, announce func(url string) error) (size int64, err error) {
@@ -69,6 +85,7 @@ func (a *attempt) upload(ctx context.Context, announce func(url string) error) (
 	if err := recordUpload(ctx, a.Store, a.writer, upload.Index); err != nil {
 		return 0, err
 	}
+	a.markExtra(upload.Created)
 	if err := announce(a.catalog.URLFor(upload)); err != nil {
 		return 0, err
 	}
@@ -112,30 +129,53 @@ func (a *attempt) spool(ctx context.Context, file *os.File) (offsite.Upload, err
 
 // checkSpace enforces LocalMaxSpace. It counts only the snapshots that retention may delete, so that a lower Retain always helps.
 func (a *attempt) checkSpace(size int64) error {
-	for _, s := range a.plan.describe(a.listing.Snapshots, a.writer) {
+	for _, s := range a.describe() {
 		if s.Own {
 			size += s.Size
 		}
 	}
 	if limit := a.plan.LocalMaxSpace; limit > 0 && size > limit {
-		return fmt.Errorf("the snapshot does not fit within local_max_space (%d bytes): raise that limit, or keep fewer snapshots", limit)
+		return fmt.Errorf("%w (%d bytes): raise that limit, or keep fewer snapshots", errMaxSpace, limit)
 	}
 	return nil
 }
 
-func (a *attempt) expired() []Snapshot {
-	return a.plan.expired(a.plan.describe(a.listing.Snapshots, a.writer))
+// markExtra records whether the snapshot of this time is an extra one, and forgets those that are gone.
+func (a *attempt) markExtra(created time.Time) {
+	var extra []int64
+	if a.extra {
+		extra = append(extra, created.UnixMilli())
+	}
+	for _, s := range a.describe() {
+		if s.Own && s.extra && len(extra) < a.plan.Retain+maxUndeleted {
+			extra = append(extra, s.Created.UnixMilli())
+		}
+	}
+	a.history.Extra = extra
 }
+
+// maxUndeleted bounds the status of a plan that may not delete.
+const maxUndeleted = 1000
+
+func (a *attempt) describe() []Snapshot {
+	all := a.plan.describe(a.listing.Snapshots, a.writer)
+	for i, s := range all {
+		all[i].extra = slices.Contains(a.history.Extra, s.Created.UnixMilli())
+	}
+	return all
+}
+
+func (a *attempt) expired(makeRoom bool) []Snapshot { return a.plan.expired(a.describe(), makeRoom) }
 
 // maxDeletes bounds one pruning, so that a backlog of deletions does not delay the next snapshot.
 const maxDeletes = 50
 
-// prune deletes the snapshots that the plan no longer keeps.
-func (a *attempt) prune(ctx context.Context) (err error) {
+// prune deletes the snapshots that the plan no longer keeps. See Plan.expired for makeRoom.
+func (a *attempt) prune(ctx context.Context, makeRoom bool) (err error) {
 	defer a.catalog.Close()
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	expired := a.expired()
+	expired := a.expired(makeRoom)
 	for _, s := range expired[:min(len(expired), maxDeletes)] {
 		i := slices.IndexFunc(a.listing.Snapshots, func(o offsite.Snapshot) bool { return o.URL == s.URL })
 		if err = a.catalog.Delete(ctx, a.listing.Snapshots[i]); err != nil {

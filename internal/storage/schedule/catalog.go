@@ -5,13 +5,11 @@ import (
 	"errors"
 	"io"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/bucket"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
-	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
 // Snapshot is a valid stored snapshot.
@@ -22,6 +20,8 @@ type Snapshot struct {
 	ClusterID string // "" for an unreadable file of an earlier release
 	Writer    string // "" for a file of an earlier release
 	Own       bool   // the plan's retention applies to it
+
+	extra bool // see history.Extra; set only for retention
 }
 
 // ErrForeignURL means that a URL does not name a snapshot in a plan's directory, or under its bucket and prefix.
@@ -55,7 +55,8 @@ func (s *Scheduler) Snapshots(ctx context.Context, name string, p Plan) ([]Snaps
 			others = append(others, one)
 		}
 	}
-	return slices.Concat(ours, others, p.legacyFiles(ctx, listing.Foreign)), err
+	legacy := slices.DeleteFunc(catalog.Legacy(ctx, listing), func(o offsite.Snapshot) bool { return o.FilePrefix != p.FilePrefix })
+	return slices.Concat(ours, others, p.describe(legacy, w.forPlan(id, name))), err
 }
 
 func (p Plan) describe(objects []offsite.Snapshot, w offsite.Writer) []Snapshot {
@@ -65,26 +66,6 @@ func (p Plan) describe(objects []offsite.Snapshot, w offsite.Writer) []Snapshot 
 			Own: w.Owns(o) && o.FilePrefix == p.FilePrefix && !o.Deleted()}
 	}
 	return all
-}
-
-// legacyFiles returns the snapshots that earlier releases wrote to the plan's directory, newest first.
-// Nothing says which schedule or which copy of a cluster wrote them, so they are never deleted.
-func (p Plan) legacyFiles(ctx context.Context, foreign []offsite.Snapshot) (files []Snapshot) {
-	for _, f := range foreign {
-		stamp, ok := strings.CutPrefix(f.Key, p.FilePrefix+"-")
-		created, err := time.Parse("20060102T150405.000Z.snap", stamp)
-		if p.S3 != nil || !ok || err != nil {
-			continue
-		}
-		var meta snapshot.Meta
-		if r, err := p.OpenSnapshot(ctx, f.URL); err == nil {
-			meta, _, _ = snapshot.State(r)
-			r.Close()
-		}
-		files = append(files, Snapshot{URL: f.URL, Created: created, Size: f.Size, ClusterID: meta.ClusterID})
-	}
-	slices.SortFunc(files, func(a, b Snapshot) int { return b.Created.Compare(a.Created) })
-	return files
 }
 
 // OpenSnapshot opens a snapshot in the plan's storage by its URL, as the status and Snapshots show it. For any other URL

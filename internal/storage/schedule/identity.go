@@ -11,13 +11,15 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
-// history is what a plan remembers about the other installations in its bucket or directory. It is valid for one writer.
+// history is what a plan remembers about the snapshots in its bucket or directory. It is valid for one writer.
 type history struct {
 	Writer string `json:"writer"`
 	// Seen is the original's last index when this copy first listed the snapshots. Only a later snapshot shows that it still runs.
 	Seen   *uint64 `json:"seen_index,omitempty"`
 	Paused bool    `json:"paused,omitempty"`
 	Rival  string  `json:"rival,omitempty"` // see offsite.Catalog.Rival
+	// Extra identifies the stored snapshots that were taken between two interval snapshots, by their time in Unix milliseconds.
+	Extra []int64 `json:"extra,omitempty"`
 }
 
 // warning says why a restore would not choose the snapshots of the plan called name; "" if it would.
@@ -39,11 +41,8 @@ func (a *attempt) identify(ctx context.Context, h *history) error {
 	if err != nil {
 		return err
 	}
-	list, resumed := a.catalog.List, slices.Contains(w.Resumed, a.name)
-	if resumed || h.Rival != "" { // a restore also sees a rival whose snapshots are behind delete markers
-		list = a.catalog.ListWithDeleted
-	}
-	if a.listing, err = list(ctx); err != nil {
+	resumed := slices.Contains(w.Resumed, a.name)
+	if a.listing, err = a.catalog.List(ctx); err != nil {
 		return err
 	}
 	w, i, err := a.currentWriter(ctx)
@@ -85,13 +84,11 @@ func (a *attempt) currentWriter(ctx context.Context) (w writer, i installation, 
 
 // takeOver carries out a Resume: this installation is no longer a copy, and supersedes the others up to the given indexes.
 func (a *attempt) takeOver(ctx context.Context, indexes map[string]uint64) (w writer, i installation, err error) {
-	if i, err = updateInstallation(ctx, a.Raw(), func(i *installation) { i.Copy = false }); err != nil {
+	if i, err = updateInstallation(ctx, a.Raw(), func(i *installation) { i.Copy, i.Supersedes = false, mergeIndexes(i.Supersedes, indexes) }); err != nil {
 		return w, i, err
 	}
 	w, err = updateWriter(ctx, a.Store, func(w *writer) {
-		for id, index := range indexes {
-			w.supersede(id, index)
-		}
+		w.Supersedes = mergeIndexes(w.Supersedes, indexes)
 		w.Resumed = slices.DeleteFunc(w.Resumed, func(name string) bool { return name == a.name })
 	})
 	return w, i, err

@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"context"
+	"reflect"
 
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
@@ -17,6 +18,8 @@ type installation struct {
 	Index uint64 `json:"index,omitempty"` // of the snapshot that was restored last
 	Term  uint64 `json:"term,omitempty"`  // of the snapshot that created this copy; 0 after a rollback
 	Copy  bool   `json:"copy,omitempty"`  // it began with a restore, and no schedule has been resumed since
+	// Supersedes is what a Resume declared obsolete. Unlike what a restore supersedes, that is still true after a rollback.
+	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
 }
 
 // RecordRestore records in the unencrypted store that a snapshot was restored into an empty server.
@@ -44,7 +47,7 @@ func ensureInstallation(ctx context.Context, raw storage.Store, w writer) (insta
 	})
 }
 
-// updateInstallation writes the installation only if change changes it.
+// updateInstallation writes the installation only if change changes it. change must not modify the map in place.
 func updateInstallation(ctx context.Context, raw storage.Store, change func(*installation)) (i installation, err error) {
 	err = transact(ctx, raw, func(tx *storage.Tx) error {
 		var stored installation
@@ -52,7 +55,7 @@ func updateInstallation(ctx context.Context, raw storage.Store, change func(*ins
 			return err
 		}
 		i = stored
-		if change(&i); i == stored {
+		if change(&i); reflect.DeepEqual(i, stored) {
 			return nil
 		}
 		return storage.PutJSON(tx, InstallationKey, i)

@@ -100,7 +100,7 @@ func (m *model) backUp(c *machine) {
 		return
 	}
 	m.must(err)
-	m.must(a.prune(ctx))
+	m.must(a.prune(ctx, false))
 	if m.snapshots[url] = c.last; c == m.production {
 		m.backedUp = c.last
 	}
@@ -197,5 +197,21 @@ func TestWriterOfEarlierRelease(t *testing.T) {
 	m.must(err)
 	if len(all) != 2 || all[1].WriterID != id || all[0].Installation() != id || !bytes.Contains(receipt, fmt.Appendf(nil, `"origin":{"writer":%q,"index":%d,`, id, index)) {
 		t.Errorf("%+v\n%s", all, receipt)
+	}
+}
+
+func TestResumeSurvivesRollback(t *testing.T) {
+	m := &model{t: t, plan: Plan{Retain: 2, PathPrefix: t.TempDir(), FilePrefix: "p"}, snapshots: map[string]savedState{}}
+	m.production = m.newMachine()
+	m.backUp(m.production)
+	early := m.backedUp
+	m.backUp(m.production)
+	m.production = m.restore(m.newMachine(), m.backedUp, RecordRestore)
+	_, err := updateWriter(t.Context(), m.production.store, func(w *writer) { w.Resumed = []string{"local"} })
+	m.must(err)
+	m.backUp(m.production)
+	m.backUp(m.restore(m.production, early, RecordRollback))
+	if _, err := offsite.OpenDirectory(m.plan.PathPrefix).Select(t.Context(), offsite.Query{}); err != nil || m.production.h.Rival != "" {
+		t.Errorf("rival %q: %v", m.production.h.Rival, err)
 	}
 }

@@ -125,7 +125,7 @@ func (w *worker) snapshotNow(ctx context.Context) (Status, error) {
 	if paused := w.plan.next(st, time.Time{}, start).IsZero(); paused {
 		return st, errors.New(st.LastError)
 	}
-	if err := w.snapshot(ctx, st.Bucket, start); err != nil {
+	if err := w.snapshot(ctx, st, start); err != nil {
 		return st, err
 	}
 	switch st, err = w.plan.loadStatus(ctx, storage.Begin(w.Store), w.name); {

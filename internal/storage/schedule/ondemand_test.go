@@ -2,11 +2,15 @@ package schedule
 
 import (
 	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
 // A snapshot in flight may lack a write that precedes the request, so it does not count. Queued requests share the next one.
@@ -40,6 +44,76 @@ func TestSnapshotNowWhenInterrupted(t *testing.T) {
 		time.AfterFunc(time.Second, c.stop)
 		if _, err := c.scheduler.SnapshotNow(t.Context(), "local"); !errors.Is(err, storage.ErrNotLeader) {
 			t.Errorf("after a stop: %v", err)
+		}
+	})
+}
+
+func TestExtraSnapshotsKeepIntervalSnapshots(t *testing.T) {
+	planned(t, nil, func(t *testing.T, dir string, c *fakeCluster, store storage.Store, status func() Status) {
+		time.Sleep(2*time.Hour + time.Minute)
+		next, history := c.report(t).Next, namesIn(t, dir)
+		for range 7 {
+			time.Sleep(time.Minute)
+			c.stop()
+			c.start(t, store)
+			if _, err := c.scheduler.SnapshotNow(t.Context(), "local"); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if r, names := c.report(t), namesIn(t, dir); len(names) != 6 || !slices.Equal(names[:3], history) || !r.Next.Equal(next) {
+			t.Fatalf("kept %q of %q; next at %v, want %v", names, history, r.Next, next)
+		}
+		time.Sleep(3 * time.Hour)
+		if st, names := status(), namesIn(t, dir); len(names) != 3 {
+			t.Fatalf("kept %q: %+v", names, st)
+		}
+
+		// Snapshots of a shorter interval are no extra ones.
+		p := c.report(t).Plan
+		p.Interval = day
+		save(t, store, "local", p)
+		time.Sleep(day)
+		if st, names := status(), namesIn(t, dir); len(names) != 3 {
+			t.Fatalf("kept %q: %+v", names, st)
+		}
+	})
+}
+
+// A store with room for retain+1 snapshots is enough for the interval snapshots.
+func TestExtraSnapshotsMakeRoom(t *testing.T) {
+	size := int64(len(archiveOf(snapshot.Meta{})))
+	planned(t, func(p *Plan) { p.LocalMaxSpace = 4*size + size/2 }, func(t *testing.T, dir string, c *fakeCluster, _ storage.Store, status func() Status) {
+		time.Sleep(2*time.Hour + time.Minute)
+		oldest := status().LastURL
+		for _, fits := range []bool{true, false} {
+			time.Sleep(time.Minute)
+			if _, err := c.scheduler.SnapshotNow(t.Context(), "local"); (err == nil) != fits || len(namesIn(t, dir)) != 4 {
+				t.Fatalf("%v: %q", err, namesIn(t, dir))
+			}
+		}
+		time.Sleep(2*time.Hour + 10*time.Minute)
+		if st, names := status(), namesIn(t, dir); st.ConsecutiveErrors != 0 || len(names) != 3 || names[0] != filepath.Base(oldest) {
+			t.Fatalf("kept %q: %+v", names, st)
+		}
+	})
+}
+
+func TestAdviceForFullStoreWorksWithOnChange(t *testing.T) {
+	size := int64(len(archiveOf(snapshot.Meta{})))
+	planned(t, func(p *Plan) { onChange(p); p.LocalMaxSpace = 4*size + size/2 }, func(t *testing.T, _ string, c *fakeCluster, store storage.Store, status func() Status) {
+		for range 5 {
+			c.scheduler.recordChange(0)
+			time.Sleep(6 * time.Minute)
+		}
+		if st := status(); !strings.Contains(st.LastError, "lower retain and the retain_* parameters") {
+			t.Fatalf("%+v", st)
+		}
+		p := c.report(t).Plan
+		p.Thinning = Thinning{Recent: MinRecent}
+		save(t, store, "local", p)
+		time.Sleep(2 * time.Second)
+		if st := status(); st.ConsecutiveErrors != 0 {
+			t.Fatalf("%+v", st)
 		}
 	})
 }

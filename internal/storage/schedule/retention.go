@@ -28,7 +28,10 @@ const (
 //
 // It reads no clock. The rules count periods that have a snapshot, not periods that have passed, so an outage or a jump
 // of the clock costs each rule one period.
-func (p Plan) expired(all []Snapshot) []Snapshot {
+//
+// Extra snapshots do not displace the Retain newest interval snapshots. With makeRoom, which is for a full store, the plan keeps
+// only Retain snapshots besides those of Thinning: the newest, and the interval snapshots before it.
+func (p Plan) expired(all []Snapshot, makeRoom bool) []Snapshot {
 	all = slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return !s.Own })
 	keepLast := max(p.Retain, 1)
 	rules := []periodRule{{length: time.Hour, left: p.Thinning.Hourly}, {length: 24 * time.Hour, left: p.Thinning.Daily}, {length: 7 * 24 * time.Hour, left: p.Thinning.Weekly}}
@@ -39,9 +42,17 @@ func (p Plan) expired(all []Snapshot) []Snapshot {
 		// Retain snapshots reach back that many intervals. Snapshots after changes must not shorten that, even once on_change is off.
 		rules = append(rules, periodRule{length: p.Interval, left: int64(p.Retain)})
 	}
+	if makeRoom && len(all) > 0 {
+		keepLast, all[0].extra = 1, false
+	}
 	var expired []Snapshot
+	intervals := 0
 	for i, s := range all {
 		keep := i < keepLast || all[0].Created.Sub(s.Created).Abs() < p.Thinning.Recent
+		if !s.extra {
+			intervals++
+			keep = keep || intervals <= p.Retain
+		}
 		for r := range rules {
 			keep = rules[r].keeps(s.Created) || keep
 		}

@@ -18,6 +18,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/offsite"
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
@@ -250,6 +251,20 @@ func TestFilesOfEarlierReleases(t *testing.T) {
 		all, err := cluster.scheduler.Snapshots(t.Context(), "local", cluster.report(t).Plan)
 		if err != nil || len(all) != 4 || all[0].URL != status().LastURL || !all[0].Own || all[3].URL != "file://"+file || all[3].Own || all[3].ClusterID != "id" {
 			t.Errorf("%+v, %v", all, err)
+		}
+
+		// A new cluster's snapshot does not hide the file of a lost one.
+		catalog := offsite.OpenDirectory(t.TempDir())
+		_, err = catalog.Upload(t.Context(), offsite.Upload{File: strings.NewReader(""), Writer: offsite.Writer{ClusterID: "new", ID: "w"}, Created: time.Now()})
+		moved := catalog.URL() + filepath.Base(file)
+		if err := errors.Join(err, os.Rename(file, strings.TrimPrefix(moved, offsite.FileScheme))); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := catalog.Select(t.Context(), offsite.Query{}); !errors.Is(err, offsite.ErrAmbiguous) {
+			t.Errorf("with two clusters: %v", err)
+		}
+		if _, err := catalog.Select(t.Context(), offsite.Query{ClusterID: "id"}); err == nil || !strings.Contains(err.Error(), moved) {
+			t.Errorf("with the lost cluster's ID: %v", err)
 		}
 	})
 }

@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -26,6 +27,8 @@ type Status struct {
 	Bucket    history   `json:"bucket,omitzero"`
 
 	SealVersion uint64 `json:"seal_version,omitempty"` // of sealKey in the last good snapshot
+	// IntervalStart is the start of the last interval snapshot, if extra snapshots have followed it.
+	IntervalStart time.Time `json:"interval_start,omitzero"`
 }
 
 // loadStatus reads the plan's status. A status that a restore brought back describes another time, and perhaps another
@@ -86,8 +89,20 @@ func (p Plan) next(st Status, changed, now time.Time) time.Time {
 		return earliest(next, st.RetryAt)
 	case p.OnChange > 0 && !changed.IsZero():
 		return earliest(next, latest(changed.Add(p.OnChange), st.PaidUntil.Add(-burst)))
+	case st.ConsecutiveErrors == 0 && !st.IntervalStart.IsZero(): // extra snapshots do not postpone it
+		return st.IntervalStart.Add(p.Interval)
 	}
 	return next
+}
+
+// extraAfter returns the start of the last interval snapshot if a snapshot at now is an extra one, and otherwise zero.
+// A plan with OnChange has no extra snapshots, because its retention goes by time.
+func (p Plan) extraAfter(st Status, now time.Time) time.Time {
+	last := cmp.Or(st.IntervalStart, st.LastStart)
+	if p.OnChange > 0 || now.Before(last) || !now.Before(last.Add(p.Interval)) {
+		return time.Time{}
+	}
+	return last
 }
 
 func earliest(a, b time.Time) time.Time {

@@ -75,7 +75,7 @@ func (w *worker) tick(ctx context.Context) error {
 	}
 	st.Due = st.Due || sealVersion != st.SealVersion && st.ConsecutiveErrors == 0
 	if next := w.plan.next(st, changed, now); !next.IsZero() && !now.Before(next) {
-		return w.snapshot(ctx, st.Bucket, now)
+		return w.snapshot(ctx, st, now)
 	}
 	if st.Since.IsZero() || st.Changed.IsZero() && !w.backlog.oldestSeen().IsZero() {
 		return w.update(ctx, func(*Status) {})
@@ -84,8 +84,9 @@ func (w *worker) tick(ctx context.Context) error {
 }
 
 // snapshot runs one attempt and records its outcome.
-func (w *worker) snapshot(ctx context.Context, h history, start time.Time) error {
-	a := &attempt{Config: w.Config, name: w.name, plan: w.plan}
+func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) error {
+	h, intervalStart := before.Bucket, w.plan.extraAfter(before, start)
+	a := &attempt{Config: w.Config, name: w.name, plan: w.plan, extra: !intervalStart.IsZero()}
 	sealVersion, err := w.Store.Version(ctx, sealKey)
 	if err != nil {
 		return err
@@ -109,12 +110,11 @@ func (w *worker) snapshot(ctx context.Context, h history, start time.Time) error
 		})
 	}
 	w.backlog.succeed()
-	var newKeys bool
 	// This commit also proves that the node still leads and the plan is unchanged, before anything is deleted.
 	if err := w.update(ctx, func(st *Status) {
 		st.URL, st.LastStart, st.LastEnd, st.LastURL, st.LastSize = "", start.UTC(), end, url, size
 		st.Bucket, st.LastError, st.ConsecutiveErrors, st.RetryAt = h, h.warning(w.name), 0, time.Time{}
-		newKeys, st.SealVersion = st.SealVersion != 0 && st.SealVersion != sealVersion, sealVersion
+		st.SealVersion, st.IntervalStart = sealVersion, intervalStart
 		if w.plan.OnChange > 0 {
 			st.charge(end, c)
 		}
@@ -123,14 +123,11 @@ func (w *worker) snapshot(ctx context.Context, h history, start time.Time) error
 	}
 	w.observe(start, false)
 	w.Logger.Info("took a scheduled snapshot", "name", w.name, "file", url)
-	if newKeys { // if the response with the new keys was lost, only the previous snapshot can be restored
-		return nil
-	}
 	return w.prune(ctx, a)
 }
 
 func (w *worker) prune(ctx context.Context, a *attempt) error {
-	err := a.prune(ctx)
+	err := a.prune(ctx, false)
 	if err == nil || ctx.Err() != nil {
 		return nil
 	}

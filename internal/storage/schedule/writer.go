@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
@@ -26,7 +27,7 @@ type writer struct {
 	// Uploads has, by plan name, the Raft index of the last snapshot whose upload began.
 	// It is not in the status, because it must outlive a move or deletion of the plan.
 	Uploads map[string]uint64 `json:"uploads,omitempty"`
-	// Supersedes is described at offsite.Writer. It is true of the data, so a restore takes it from the snapshot.
+	// Supersedes is described at offsite.Writer. A restore takes it from the snapshot, and adds the installation's.
 	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
 	Resumed    []string          `json:"resumed,omitempty"` // the plans whose next attempt carries out a Resume
 }
@@ -40,11 +41,14 @@ func (w writer) forPlan(clusterID, name string) offsite.Writer {
 	return out
 }
 
-func (w *writer) supersede(installation string, index uint64) {
-	if w.Supersedes == nil {
-		w.Supersedes = map[string]uint64{}
+// mergeIndexes returns a new map with the higher index of each installation in a and b.
+func mergeIndexes(a, b map[string]uint64) map[string]uint64 {
+	merged := map[string]uint64{}
+	maps.Copy(merged, a)
+	for id, index := range b {
+		merged[id] = max(merged[id], index)
 	}
-	w.Supersedes[installation] = max(w.Supersedes[installation], index)
+	return merged
 }
 
 // forgot reports whether w's installation took s, but has no record of that. lastRestore is the anchor's version.
@@ -103,10 +107,10 @@ func ensureWriter(ctx context.Context, store, raw storage.Store) (w writer, i in
 		if w.Parent = cmp.Or(w.ID, w.Parent); w.Parent != "" {
 			w.Index, w.Restored = i.Index, time.Now().UTC()
 			if parent := offsite.InstallationOf(w.Parent); parent != i.ID && i.Index != 0 {
-				w.supersede(parent, i.Index)
+				w.Supersedes = mergeIndexes(w.Supersedes, map[string]uint64{parent: i.Index})
 			}
 		}
-		w.ID, w.Uploads = offsite.NewWriterID(i.ID), nil
+		w.ID, w.Uploads, w.Supersedes = offsite.NewWriterID(i.ID), nil, mergeIndexes(w.Supersedes, i.Supersedes)
 		return storage.PutJSON(tx, writerKey, w)
 	})
 	return w, i, err
