@@ -91,7 +91,7 @@ func (b *snapshotBucket) list(ctx context.Context) (*snapshotList, error) {
 		return nil, err
 	}
 	current, expired := found.SplitExpired()
-	current = append(current, b.Legacy(ctx, found)...)
+	current = append(current, found.Legacy(ctx, b.Catalog)...)
 	unverified := slices.DeleteFunc(found.Unverified, offsite.Snapshot.Deleted) // failed uploads, which the server removed
 	list.Snapshots, list.Expired, list.Unverified, list.Missing = b.describe(current), b.describe(expired), b.describe(unverified), b.describe(found.Lost)
 	return list, nil

@@ -19,7 +19,7 @@ type Catalog struct {
 	bucket *bucket.Bucket // for object versions and multipart uploads; nil for a directory
 	prefix string         // of the keys
 	exact  bool           // prefix is the key of one snapshot
-	limit  int            // on the entries of a listing; 0 means maxEntries
+	limit  int            // on the entries of a listing
 }
 
 // Open returns the catalog at the prefix of c. It sends no request.
@@ -29,7 +29,7 @@ func Open(c bucket.Config) (*Catalog, error) {
 	if err != nil {
 		return nil, err
 	}
-	catalog := &Catalog{store: bucketStore{b}, bucket: b, prefix: b.Prefix()}
+	catalog := &Catalog{store: bucketStore{b}, bucket: b, prefix: b.Prefix(), limit: maxEntries}
 	if key := strings.TrimSuffix(b.Prefix(), "/"); strings.HasSuffix(key, snapshotSuffix) {
 		catalog.prefix, catalog.exact = key, true
 	}
@@ -37,7 +37,9 @@ func Open(c bucket.Config) (*Catalog, error) {
 }
 
 // OpenDirectory returns the catalog in a directory. The first upload creates the directory.
-func OpenDirectory(path string) *Catalog { return &Catalog{store: directory(filepath.Clean(path))} }
+func OpenDirectory(path string) *Catalog {
+	return &Catalog{store: directory(filepath.Clean(path)), limit: maxEntries}
+}
 
 // Close closes idle connections.
 func (c *Catalog) Close() {

@@ -11,9 +11,9 @@ import (
 
 var legacyName = regexp.MustCompile(`^(.*)-(\d{8}T\d{6}\.\d{3}Z)\.snap$`)
 
-// Legacy returns the snapshots in l that earlier releases wrote to a directory, newest first. They have no receipt and no writer ID.
+// Legacy returns the snapshots in l, a listing of c, that earlier releases wrote to a directory, newest first. They have no receipt and no writer ID.
 // It reads the cluster ID from the start of each file, and leaves it empty if the file is unreadable.
-func (c *Catalog) Legacy(ctx context.Context, l Listing) (files []Snapshot) {
+func (l Listing) Legacy(ctx context.Context, c *Catalog) (files []Snapshot) {
 	for _, s := range l.Foreign {
 		m := legacyName.FindStringSubmatch(s.Key)
 		if m == nil || c.bucket != nil {

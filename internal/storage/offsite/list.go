@@ -87,7 +87,7 @@ func (c *Catalog) ListWithDeleted(ctx context.Context) (Listing, error) {
 // collect pairs snapshots with their receipts. If a key appears again, the last entry applies.
 func (c *Catalog) collect(listings ...iter.Seq2[bucket.Object, error]) (l Listing, _ error) {
 	objects, receipts := map[string]Snapshot{}, map[string]Snapshot{}
-	for object, err := range c.concat(listings...) {
+	for object, err := range concat(c.URL(), c.limit, listings...) {
 		if err != nil {
 			return Listing{}, err
 		}
@@ -122,14 +122,14 @@ func (c *Catalog) collect(listings ...iter.Seq2[bucket.Object, error]) (l Listin
 	return l, nil
 }
 
-// concat yields the entries of several listings, and fails if there are too many.
-func (c *Catalog) concat(listings ...iter.Seq2[bucket.Object, error]) iter.Seq2[bucket.Object, error] {
+// concat yields the entries of several listings of url, and fails after limit.
+func concat(url string, limit int, listings ...iter.Seq2[bucket.Object, error]) iter.Seq2[bucket.Object, error] {
 	return func(yield func(bucket.Object, error) bool) {
-		entries, limit := 0, cmp.Or(c.limit, maxEntries)
+		entries := 0
 		for _, listing := range listings {
 			for object, err := range listing {
 				if entries++; entries > limit {
-					err = refuse(errTooManyObjects, "%s has more than %d objects; use a prefix that contains only snapshots, expire old object versions, or name one snapshot", c.URL(), limit)
+					err = refuse(errTooManyObjects, "%s has more than %d objects; use a prefix that contains only snapshots, expire old object versions, or name one snapshot", url, limit)
 				}
 				if !yield(object, err) || err != nil {
 					return
@@ -165,7 +165,7 @@ func groupByInstallation(snapshots []Snapshot) map[string][]Snapshot {
 // below returns the URLs of up to five deeper prefixes that contain snapshots, for a user whose prefix is too short.
 func (c *Catalog) below(ctx context.Context) ([]string, error) {
 	var found []string
-	for object, err := range c.concat(c.bucket.Walk(ctx, c.prefix), c.bucket.WalkDeleted(ctx, c.prefix)) {
+	for object, err := range concat(c.URL(), c.limit, c.bucket.Walk(ctx, c.prefix), c.bucket.WalkDeleted(ctx, c.prefix)) {
 		if len(found) == 5 || err != nil && len(found) > 0 {
 			break
 		}

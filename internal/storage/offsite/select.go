@@ -36,7 +36,7 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	if err != nil {
 		return Snapshot{}, err
 	}
-	s, err := c.selectFrom(ctx, l, q)
+	s, err := l.choose(ctx, c, q)
 	if !s.Deleted() || !errors.Is(err, bucket.ErrPermission) {
 		return s, err
 	}
@@ -44,18 +44,18 @@ func (c *Catalog) Select(ctx context.Context, q Query) (Snapshot, error) {
 	if l.Snapshots = filter(l.Snapshots, isLive); !slices.ContainsFunc(l.Snapshots, q.matches) {
 		return Snapshot{}, refuse(ErrNoMatch, "the snapshot %s is behind a delete marker, and the access key may not read it; grant s3:GetObjectVersion, or remove the delete markers", s.URL)
 	}
-	live, err := c.selectFrom(ctx, l, q)
+	live, err := l.choose(ctx, c, q)
 	live.Skipped = s.URL
 	return live, err
 }
 
-// selectFrom also returns the snapshot if it cannot read its receipt.
-func (c *Catalog) selectFrom(ctx context.Context, l Listing, q Query) (Snapshot, error) {
+// choose selects from l, which is a listing of c. It also returns the snapshot if it cannot read its receipt.
+func (l Listing) choose(ctx context.Context, c *Catalog, q Query) (Snapshot, error) {
 	all := l.receipted()
 	if len(all) == 0 {
 		return Snapshot{}, c.explainNone(ctx, l)
 	}
-	candidates, err := c.ofOneCluster(all, c.Legacy(ctx, l), q)
+	candidates, err := ofOneCluster(c.URL(), all, l.Legacy(ctx, c), q)
 	if err != nil {
 		return Snapshot{}, err
 	}
@@ -75,7 +75,7 @@ func (c *Catalog) selectFrom(ctx context.Context, l Listing, q Query) (Snapshot,
 
 // ofOneCluster returns the snapshots of all that match q, unless they and the legacy files belong to several clusters.
 // A cluster whose snapshots are all deleted counts only if that is true of every cluster.
-func (c *Catalog) ofOneCluster(all, legacy []Snapshot, q Query) ([]Snapshot, error) {
+func ofOneCluster(url string, all, legacy []Snapshot, q Query) ([]Snapshot, error) {
 	known := slices.Concat(all, filter(legacy, func(s Snapshot) bool { return s.ClusterID != "" }))
 	hasLive := map[string]bool{}
 	for _, s := range filter(known, isLive) {
@@ -84,10 +84,10 @@ func (c *Catalog) ofOneCluster(all, legacy []Snapshot, q Query) ([]Snapshot, err
 	matching := prefer(filter(known, q.matches), func(s Snapshot) bool { return hasLive[s.ClusterID] })
 	switch {
 	case len(matching) == 0:
-		return nil, refuse(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; that location has snapshots of these clusters: %s", c.URL(), describeClusters(known))
+		return nil, refuse(ErrNoMatch, "no snapshot in %s matches the requested time or cluster ID; that location has snapshots of these clusters: %s", url, describeClusters(known))
 	case slices.ContainsFunc(matching, func(s Snapshot) bool { return s.ClusterID != matching[0].ClusterID }):
 		return nil, refuse(ErrAmbiguous, "%s has snapshots of several clusters: %s; choose one with -cluster-id (cluster_id in a restore block), or name a snapshot",
-			c.URL(), describeClusters(matching))
+			url, describeClusters(matching))
 	case matching[0].WriterID == "":
 		return nil, refuse(ErrNoMatch, "only files of an earlier release match, and they have no upload receipt; specify one by name, such as %q", matching[0].URL)
 	}

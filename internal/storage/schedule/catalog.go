@@ -55,7 +55,7 @@ func (s *Scheduler) Snapshots(ctx context.Context, name string, p Plan) ([]Snaps
 			others = append(others, one)
 		}
 	}
-	legacy := slices.DeleteFunc(catalog.Legacy(ctx, listing), func(o offsite.Snapshot) bool { return o.FilePrefix != p.FilePrefix })
+	legacy := slices.DeleteFunc(listing.Legacy(ctx, catalog), func(o offsite.Snapshot) bool { return o.FilePrefix != p.FilePrefix })
 	return slices.Concat(ours, others, p.describe(legacy, w.forPlan(id, name))), err
 }
 

@@ -2,7 +2,7 @@ package schedule
 
 import (
 	"context"
-	"reflect"
+	"maps"
 
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
@@ -20,6 +20,10 @@ type installation struct {
 	Copy  bool   `json:"copy,omitempty"`  // it began with a restore, and no schedule has been resumed since
 	// Supersedes is what a Resume declared obsolete. Unlike what a restore supersedes, that is still true after a rollback.
 	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
+}
+
+func (i installation) equal(o installation) bool {
+	return i.ID == o.ID && i.Index == o.Index && i.Term == o.Term && i.Copy == o.Copy && maps.Equal(i.Supersedes, o.Supersedes)
 }
 
 // RecordRestore records in the unencrypted store that a snapshot was restored into an empty server.
@@ -55,7 +59,7 @@ func updateInstallation(ctx context.Context, raw storage.Store, change func(*ins
 			return err
 		}
 		i = stored
-		if change(&i); reflect.DeepEqual(i, stored) {
+		if change(&i); i.equal(stored) {
 			return nil
 		}
 		return storage.PutJSON(tx, InstallationKey, i)
