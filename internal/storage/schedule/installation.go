@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"context"
+	"maps"
 
 	"github.com/strongroom/strongroom/internal/storage"
 	"github.com/strongroom/strongroom/internal/storage/offsite"
@@ -17,6 +18,12 @@ type installation struct {
 	Index uint64 `json:"index,omitempty"` // of the snapshot that was restored last
 	Term  uint64 `json:"term,omitempty"`  // of the snapshot that created this copy; 0 after a rollback
 	Copy  bool   `json:"copy,omitempty"`  // it began with a restore, and no schedule has been resumed since
+	// Supersedes is what a Resume declared obsolete. Unlike what a restore supersedes, that is still true after a rollback.
+	Supersedes map[string]uint64 `json:"supersedes,omitempty"`
+}
+
+func (i installation) equal(o installation) bool {
+	return i.ID == o.ID && i.Index == o.Index && i.Term == o.Term && i.Copy == o.Copy && maps.Equal(i.Supersedes, o.Supersedes)
 }
 
 // RecordRestore records in the unencrypted store that a snapshot was restored into an empty server.
@@ -44,7 +51,7 @@ func ensureInstallation(ctx context.Context, raw storage.Store, w writer) (insta
 	})
 }
 
-// updateInstallation writes the installation only if change changes it.
+// updateInstallation writes the installation only if change changes it. change must not modify the map in place.
 func updateInstallation(ctx context.Context, raw storage.Store, change func(*installation)) (i installation, err error) {
 	err = transact(ctx, raw, func(tx *storage.Tx) error {
 		var stored installation
@@ -52,7 +59,7 @@ func updateInstallation(ctx context.Context, raw storage.Store, change func(*ins
 			return err
 		}
 		i = stored
-		if change(&i); i == stored {
+		if change(&i); i.equal(stored) {
 			return nil
 		}
 		return storage.PutJSON(tx, InstallationKey, i)
