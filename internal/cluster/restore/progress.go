@@ -145,6 +145,9 @@ func (r *Restorer) AllowInit(ctx context.Context) error {
 		}
 	}
 	if empty, reason, _ := r.progress.get(); !empty && r.config.Node.Member() == nil {
+		if r.config.Joiner.PeerHasData() {
+			return engine.Invalidf("This server is waiting for the restore, but %s", r.config.Joiner.NextStep())
+		}
 		return engine.Invalidf("%s To initialize an empty cluster or upload a snapshot instead, remove the restore block and restart the servers", waitingText(reason))
 	}
 	return nil

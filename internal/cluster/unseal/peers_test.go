@@ -184,8 +184,8 @@ func podsAreFound(t *testing.T, client *kube.Client, kubectl func(...string) str
 		}
 		return strings.Join(all, " ")
 	}
-	if got := found(); got != "" {
-		t.Errorf("pods that do not run are found: %s", got)
+	if got := found(); got != "pod vault-0 pod web-1" {
+		t.Errorf("pods that do not run must be found without an address: %s", got)
 	}
 	for name, ip := range map[string]string{"vault-0": "10.1.0.1", "web-1": "fd00::2"} {
 		kubectl("patch", "pod", name, "-n=vault", "--subresource=status", "--type=merge", `-p={"status":{"phase":"Running","podIP":"`+ip+`","podIPs":[{"ip":"`+ip+`"}]}}`)

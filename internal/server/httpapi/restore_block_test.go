@@ -77,9 +77,13 @@ func (p *peer) wantWaiting(reason string) {
 	if status := p.awaitStatus(reason); !strings.Contains(status, `"initialized":false`) || strings.Contains(status, "s3://") || strings.Contains(status, "127.0.0.1") {
 		p.t.Errorf("the public status is %s", status)
 	}
-	p.want(400, "remove the restore block", "PUT", "sys/init", "", oneShare)
+	advice := "remove the restore block"
+	if reason == "another node has data" {
+		advice = "unseal that cluster's nodes"
+	}
+	p.want(400, advice, "PUT", "sys/init", "", oneShare)
 	p.want(400, "is waiting for the restore", "PUT", "sys/unseal", "", `{"key":"abcd"}`)
-	p.restore(400, "remove the restore block", "snapshot-force", "", nil)
+	p.restore(400, advice, "snapshot-force", "", nil)
 }
 
 // wipe restarts p with a new volume.

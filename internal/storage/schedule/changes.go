@@ -79,3 +79,6 @@ func (b *backlog) oldestSeen() time.Time {
 	}
 	return time.Time{}
 }
+
+// oldestWaiting is the first change since the latest attempt began, or zero.
+func (b *backlog) oldestWaiting() time.Time { return *cmp.Or(b.waiting.Load(), new(time.Time)) }

@@ -1,12 +1,14 @@
 package schedule
 
 import (
+	"context"
 	"errors"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/storage"
@@ -114,6 +116,35 @@ func TestAdviceForFullStoreWorksWithOnChange(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		if st := status(); st.ConsecutiveErrors != 0 {
 			t.Fatalf("%+v", st)
+		}
+	})
+}
+
+// observedStore calls beforeApply before each commit.
+type observedStore struct {
+	storage.Store
+	beforeApply func()
+}
+
+func (s observedStore) Apply(ctx context.Context, b storage.Batch) error {
+	s.beforeApply()
+	return s.Store.Apply(ctx, b)
+}
+
+func TestReportIsBehindUntilItNamesTheSnapshot(t *testing.T) {
+	dir, cluster := t.TempDir(), &fakeCluster{}
+	synctest.Test(t, func(t *testing.T) {
+		store := storage.NewMem()
+		save(t, store, "local", Plan{Interval: time.Hour, Retain: 1, PathPrefix: dir, FilePrefix: "x"})
+		cluster.start(t, observedStore{store, func() {
+			if r, _, err := cluster.scheduler.Report(t.Context(), "local"); err == nil && r.Behind == 0 && r.LastURL == "" {
+				t.Error("the report says that nothing is missing, but names no snapshot")
+			}
+		}})
+		defer cluster.stop()
+		time.Sleep(5 * time.Second)
+		if r := cluster.report(t); r.Behind != 0 || r.LastURL == "" || !r.Changed.IsZero() {
+			t.Errorf("after the snapshot: %+v", r)
 		}
 	})
 }

@@ -22,6 +22,12 @@ type Report struct {
 
 // Report returns the state of a plan; false if there is none of that name.
 func (s *Scheduler) Report(ctx context.Context, name string) (r Report, ok bool, err error) {
+	// The backlog is read before the status, because the worker writes them in the opposite order.
+	w := (*s.workers.Load())[name]
+	var changed time.Time
+	if w != nil {
+		changed = w.backlog.oldest()
+	}
 	tx := storage.Begin(s.config.Store)
 	if r.Plan, ok, err = LoadPlan(ctx, tx, name); !ok || err != nil {
 		return r, false, err
@@ -33,11 +39,11 @@ func (s *Scheduler) Report(ctx context.Context, name string) (r Report, ok bool,
 	if err != nil {
 		return r, false, err
 	}
-	now, changed := time.Now(), r.Changed
-	if w := (*s.workers.Load())[name]; w != nil && w.version == version {
-		changed = w.backlog.oldest()
-	} else if changed.IsZero() {
-		changed = now // as its worker will assume
+	now := time.Now()
+	if w == nil || w.version != version {
+		if changed = r.Changed; changed.IsZero() {
+			changed = now // as its worker will assume
+		}
 	}
 	r.Name, r.Next = name, r.Plan.next(r.Status, changed, now).UTC()
 	if !changed.IsZero() {

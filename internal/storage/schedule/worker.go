@@ -109,18 +109,19 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 			st.fail(end, c, failure.Error())
 		})
 	}
-	w.backlog.succeed()
 	// This commit also proves that the node still leads and the plan is unchanged, before anything is deleted.
 	if err := w.update(ctx, func(st *Status) {
 		st.URL, st.LastStart, st.LastEnd, st.LastURL, st.LastSize = "", start.UTC(), end, url, size
 		st.Bucket, st.LastError, st.ConsecutiveErrors, st.RetryAt = h, h.warning(w.name), 0, time.Time{}
 		st.SealVersion, st.IntervalStart = sealVersion, intervalStart
+		st.Changed = w.backlog.oldestWaiting().UTC()
 		if w.plan.OnChange > 0 {
 			st.charge(end, c)
 		}
 	}); err != nil {
 		return err
 	}
+	w.backlog.succeed() // only now, so that no Report says "up to date" with the previous snapshot's URL
 	w.observe(start, false)
 	w.Logger.Info("took a scheduled snapshot", "name", w.name, "file", url)
 	return w.prune(ctx, a)
