@@ -30,6 +30,9 @@ type Source struct {
 	*Request
 	Copy         bool // the path differs from the target's
 	KeepExisting bool // a live value is not replaced
+
+	// Compared, if set, receives the JSON forms that Compare was given. live is nil if there is no live value.
+	Compared func(live, old []byte)
 }
 
 // Recovered is the result of a recover.
@@ -37,6 +40,9 @@ type Recovered struct {
 	Outcome  Outcome  `json:"outcome"`
 	Version  uint64   `json:"version,omitempty"` // of a KV 2 secret: the live version that has the value
 	Warnings []string `json:"-"`
+
+	// AlreadyRecovered means that an earlier recovery wrote the live value. The server sets it, and only in a dry run.
+	AlreadyRecovered bool `json:"already_recovered,omitempty"`
 }
 
 // Outcome says what a recover did.
@@ -53,26 +59,34 @@ const (
 // Writes reports whether the live data changes.
 func (r Recovered) Writes() bool { return r.Outcome == Created || r.Outcome == Updated }
 
-// ErrNothingToRecover: the snapshot has no value at the path. The command line matches the words before the colon.
-var ErrNothingToRecover = Invalidf("nothing to recover: the snapshot has no value at this path. Check the path by listing its folder in the snapshot, or load an earlier snapshot")
+// NothingToRecover begins every error that means that the snapshot lacks the path. It is part of the API: clients match it.
+const NothingToRecover = "nothing to recover: "
+
+// ErrNothingToRecover means that the snapshot has no value at the path.
+var ErrNothingToRecover = Invalidf(NothingToRecover + "the snapshot has no value at this path. Check the path by listing its folder in the snapshot, or load an earlier snapshot")
 
 // Compare returns the result of replacing live with old, by their JSON forms. live is ignored unless it exists.
 func (s Source) Compare(exists bool, live, old any) (Recovered, error) {
-	if !exists {
-		return Recovered{Outcome: Created}, nil
+	var a []byte
+	b, err := json.Marshal(old)
+	if err == nil && exists {
+		a, err = json.Marshal(live)
 	}
-	a, err := json.Marshal(live)
 	if err != nil {
 		return Recovered{}, err
 	}
-	b, err := json.Marshal(old)
-	switch {
-	case subtle.ConstantTimeCompare(a, b) == 1:
-		return Recovered{Outcome: Unchanged}, err
-	case s.KeepExisting:
-		return Recovered{Outcome: Skipped}, err
+	if s.Compared != nil {
+		s.Compared(a, b)
 	}
-	return Recovered{Outcome: Updated}, err
+	switch {
+	case !exists:
+		return Recovered{Outcome: Created}, nil
+	case subtle.ConstantTimeCompare(a, b) == 1:
+		return Recovered{Outcome: Unchanged}, nil
+	case s.KeepExisting:
+		return Recovered{Outcome: Skipped}, nil
+	}
+	return Recovered{Outcome: Updated}, nil
 }
 
 // CopyEntry recovers a record that stands alone: it writes the snapshot's entry at sourceKey to key.

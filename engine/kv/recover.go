@@ -99,9 +99,9 @@ func (s *secret) recoverable(ctx context.Context, req *engine.Request) (uint64, 
 	case !s.found:
 		return 0, v, nil, engine.ErrNothingToRecover
 	case err != nil:
-		return 0, v, nil, engine.Invalidf("nothing to recover: the snapshot does not have that version. To see the available versions, read the secret's metadata from the snapshot")
+		return 0, v, nil, engine.Invalidf(engine.NothingToRecover + "the snapshot does not have that version. To see the available versions, read the secret's metadata from the snapshot")
 	case !v.readable(time.Now().UnixNano()):
-		return 0, v, nil, engine.Invalidf("nothing to recover: version %d is already deleted or destroyed in the snapshot. Specify another version, or load an earlier snapshot", n)
+		return 0, v, nil, engine.Invalidf(engine.NothingToRecover+"version %d is already deleted or destroyed in the snapshot. Specify another version, or load an earlier snapshot", n)
 	}
 	data, err := s.load(ctx, n)
 	return n, v, data, err

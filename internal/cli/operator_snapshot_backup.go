@@ -34,6 +34,7 @@ if a snapshot fails, or if there is no schedule.
 func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // the responses have no secrets, and this command reads them
 	client.SetClientTimeout(0)                                           // the server's max_request_duration applies
+	client.ClearNamespace()                                              // the schedules are in the root namespace
 	names := c.args
 	if len(names) == 0 {
 		alsoNeeds(c, snapshotAutoPath+"run/*", "update", "sudo")

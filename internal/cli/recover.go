@@ -21,8 +21,8 @@ the recover capability.
     $ {cmd} -snapshot-id=ID sys/policies/acl/app
 
 The command searches the snapshots of the cluster's schedules, and uses the newest one whose value differs from the
-live data. A second run can therefore undo the first. To choose the snapshot yourself, load it with
-"{program} operator raft snapshot load", and pass -snapshot-id.
+live data. It refuses to replace a value that was itself recovered. The search needs a token of the root namespace.
+To choose the snapshot yourself, load it with "{program} operator raft snapshot load", and pass -snapshot-id.
 
 In KV version 2, the snapshot's value becomes a new version. A secret that no longer exists is restored with its
 history. You can write the path as secret/app or as secret/data/app. For anything other than a KV version 2
@@ -81,7 +81,7 @@ func (o *recoverOptions) run(ctx context.Context, c *call, client *api.Client) e
 	case err != nil:
 		return err
 	case c.options.policy:
-		c.println(o.policy(source, target))
+		c.println(o.policy(cleanPath(client.Namespace()), source, target))
 		return nil
 	case !o.recursive && (target.key == "" || strings.HasSuffix(c.args[0], "/")):
 		return usagef("%s is a folder: add -recursive", c.args[0])
@@ -187,7 +187,7 @@ func (o *recoverOptions) send(ctx context.Context, client *api.Client, source, t
 }
 
 // policy returns the rules that the command needs, for -output-policy. The client library does not know the recover capability.
-func (o *recoverOptions) policy(source, target kvTarget) string {
+func (o *recoverOptions) policy(namespace string, source, target kvTarget) string {
 	below := ""
 	if o.recursive {
 		below = "/*"
@@ -201,12 +201,18 @@ func (o *recoverOptions) policy(source, target kvTarget) string {
 	} else if o.recursive {
 		last.capabilities = append(last.capabilities, "list")
 	}
+	var texts []string
 	if o.snapshotID == "" {
+		if namespace != "" {
+			texts = append(texts, "# Write this policy in the root namespace: the search needs a token of that namespace.")
+			for i := range rules {
+				rules[i].path = namespace + "/" + rules[i].path
+			}
+		}
 		rules = append(rules, o.searchRules()...)
 	}
-	texts := make([]string, len(rules))
-	for i, rule := range rules {
-		texts[i] = rule.String()
+	for _, rule := range rules {
+		texts = append(texts, rule.String())
 	}
 	return strings.Join(texts, "\n")
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/engine"
 )
 
 // recoveredPath is a line of the report of recover -recursive.
@@ -71,7 +73,7 @@ func (p *recoveredPath) record(secret *api.Secret, err error) error {
 	switch {
 	case strings.HasPrefix(text, "no snapshot with this ID"):
 		return err
-	case strings.HasPrefix(text, "nothing to recover"):
+	case strings.HasPrefix(text, engine.NothingToRecover):
 		p.Outcome = "deleted"
 	default:
 		p.Outcome, p.Error = "failed", strings.TrimPrefix(text, "1 error occurred: * ")

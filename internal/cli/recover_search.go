@@ -13,7 +13,11 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/engine"
 )
+
+const searchTokenAdvice = "The search needs a token of the root namespace, with the policy that -output-policy prints"
 
 // scheduledSnapshot is a snapshot in the storage of one of the cluster's schedules.
 type scheduledSnapshot struct {
@@ -40,9 +44,15 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *
 	if err != nil {
 		return err
 	}
-	for _, snapshot := range snapshots {
-		if found, err := s.try(ctx, snapshot); found || err != nil {
+	for i, snapshot := range snapshots {
+		paths, err := s.try(ctx, snapshot, snapshotSearch.recoverFrom)
+		switch {
+		case err != nil:
 			return err
+		case len(paths) > 0 && o.recursive:
+			return s.checkOlder(ctx, snapshots[i+1:], paths)
+		case len(paths) > 0:
+			return nil
 		}
 	}
 	return answerf("Nothing was recovered: searched %s, and found no earlier value to recover at %s. Check the path",
@@ -55,7 +65,7 @@ func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 	if s.options.schedule == "" {
 		var err error
 		if names, err = listSchedules(ctx, s.root); err != nil {
-			return nil, answerf("%v\nName a schedule with -auto-snapshot-config, or load a snapshot and pass -snapshot-id", err)
+			return nil, answerf("%v\n%s. Otherwise, name a schedule with -auto-snapshot-config, or load a snapshot and pass -snapshot-id", err, searchTokenAdvice)
 		}
 	}
 	if len(names) == 0 {
@@ -67,9 +77,9 @@ func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 	}
 	var own, others []scheduledSnapshot
 	for _, name := range names {
-		listed, err := listScheduled(ctx, s.root, name)
+		listed, err := s.listSchedule(ctx, name)
 		if err != nil {
-			return nil, answerf("Error listing the snapshots of the schedule %s: %v\nTo search another schedule, name it with -auto-snapshot-config", name, err)
+			return nil, answerf("Error listing the snapshots of the schedule %s: %v\n%s. To search another schedule, name it with -auto-snapshot-config", name, err, searchTokenAdvice)
 		}
 		listed = slices.DeleteFunc(listed, func(one scheduledSnapshot) bool { return one.ClusterID != "" && one.ClusterID != status.ClusterID })
 		own = mergeNewestFirst(own, slices.DeleteFunc(slices.Clone(listed), func(one scheduledSnapshot) bool { return !one.Own }))
@@ -81,6 +91,21 @@ func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 		seen[one.URL] = true
 		return duplicate
 	}), nil
+}
+
+// listSchedule warns if the schedule's last snapshot is not listed. After a failover, it can be on another node's disk.
+func (s snapshotSearch) listSchedule(ctx context.Context, name string) ([]scheduledSnapshot, error) {
+	status, err := s.root.Logical().ReadWithContext(ctx, snapshotAutoPath+"status/"+name)
+	if err != nil {
+		return nil, err
+	}
+	last, _ := cmp.Or(status, &api.Secret{}).Data["last_snapshot_url"].(string)
+	listed, err := listScheduled(ctx, s.root, name)
+	if err == nil && last != "" && !slices.ContainsFunc(listed, func(one scheduledSnapshot) bool { return one.URL == last }) {
+		s.call.complain(ansiYellow, fmt.Sprintf("WARNING! The active node cannot find the last snapshot of the schedule %s, so the search may miss a newer value. "+
+			"If %s is on another node, load it with \"vault operator raft snapshot load FILE\", and pass -snapshot-id", name, printable(last)))
+	}
+	return listed, err
 }
 
 func listScheduled(ctx context.Context, client *api.Client, schedule string) (snapshots []scheduledSnapshot, err error) {
@@ -112,63 +137,101 @@ func mergeNewestFirst(a, b []scheduledSnapshot) (merged []scheduledSnapshot) {
 	return slices.Concat(merged, a, b)
 }
 
-// try loads a snapshot, recovers from it if it differs, and unloads it. A snapshot that cannot be checked stops the
-// search, because skipping it could recover an older value than the user expects.
-func (s snapshotSearch) try(ctx context.Context, snapshot scheduledSnapshot) (found bool, err error) {
+// try loads a snapshot, and returns the paths that a recovery from it would write. If there are any, it calls use, which
+// may be nil, before it unloads the snapshot. A snapshot that cannot be checked stops the search, because skipping it
+// could recover an older value than the user expects.
+func (s snapshotSearch) try(ctx context.Context, snapshot scheduledSnapshot, use func(snapshotSearch, context.Context, scheduledSnapshot) error) ([]string, error) {
 	status, err := loadScheduled(ctx, s.call, s.root, snapshot.schedule, snapshot.URL)
 	if err != nil {
-		return false, answerf("Error loading %s, so nothing was recovered: %v\nTo use another snapshot, load it and pass -snapshot-id", printable(snapshot.URL), err)
+		return nil, answerf("Error loading %s, so the search stopped: %v\nTo use another snapshot, load it and pass -snapshot-id", printable(snapshot.URL), err)
 	}
 	s.options.snapshotID = fmt.Sprint(status.Data["snapshot_id"])
 	defer unloadSnapshot(ctx, s.call, s.root, s.options.snapshotID)
 	if err := s.options.checkServer(ctx, s.call, s.client); err != nil {
-		return false, err
+		return nil, err
 	}
-	if found, err = s.differs(ctx); !found || err != nil {
-		return false, apiError("Error checking "+printable(snapshot.URL)+", so nothing was recovered", err)
+	paths, recovered, err := s.plan(ctx)
+	switch {
+	case err != nil:
+		return nil, apiError("Error checking "+printable(snapshot.URL)+", so the search stopped", err)
+	case recovered != "" && s.options.version == 0 && (!s.options.recursive || s.options.overwrite):
+		return nil, answerf("Nothing was written, because %s still has the value from an earlier recovery. "+
+			"To recover another value, load its snapshot with \"vault operator raft snapshot load\", and pass -snapshot-id", printable(recovered))
+	case len(paths) > 0 && use != nil:
+		err = use(s, ctx, snapshot)
 	}
+	return paths, err
+}
+
+// recoverFrom recovers from snapshot, which is loaded.
+func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnapshot) error {
 	s.describe(ctx, snapshot)
 	if !snapshot.Own && !s.options.dryRun {
-		return true, answerf("Nothing was recovered, because this snapshot was written before a restore, or by a copy of this cluster. If it is the right one, run:\n"+
-			"    vault operator raft snapshot load -auto-snapshot-config=%s -url=%s\nThen repeat this command with -snapshot-id", snapshot.schedule, printable(snapshot.URL))
+		return answerf("Nothing was recovered, because the schedule cannot confirm that it wrote this snapshot. "+
+			"The snapshot may be from before an upgrade, from before a restore, or from a copy of this cluster. If it is the right one, run:\n"+
+			"    VAULT_NAMESPACE= vault operator raft snapshot load -auto-snapshot-config=%s -url=%s\nThen repeat this command with -snapshot-id", snapshot.schedule, printable(snapshot.URL))
 	}
-	return true, s.options.recoverLoaded(ctx, s.call, s.client, s.source, s.target)
+	return s.options.recoverLoaded(ctx, s.call, s.client, s.source, s.target)
 }
 
-// differs reports whether a recovery from the loaded snapshot would write anything.
-func (s snapshotSearch) differs(ctx context.Context) (bool, error) {
+// checkOlder fails if an older snapshot has paths that are still missing from the folder. It does not recover them,
+// because they may have been deleted on purpose, weeks ago.
+func (s snapshotSearch) checkOlder(ctx context.Context, older []scheduledSnapshot, recovered []string) error {
+	s.options.overwrite = false
+	for _, snapshot := range older {
+		paths, err := s.try(ctx, snapshot, nil)
+		if err != nil {
+			return answerf("Older snapshots may have more missing paths. %v", err)
+		}
+		if paths = slices.DeleteFunc(paths, func(path string) bool { return slices.Contains(recovered, path) }); len(paths) > 0 {
+			return answerf("More paths are missing, and the older snapshot of %s has them: %s\nTo recover those too, repeat this command without -overwrite or -dry-run, until it reports no more",
+				formatTime(snapshot.Created), printable(strings.Join(paths, ", ")))
+		}
+	}
+	return nil
+}
+
+// plan returns the paths that a recovery from the loaded snapshot would write, and a path whose live value came from an
+// earlier recovery, if there is one.
+func (s snapshotSearch) plan(ctx context.Context) (paths []string, recovered string, err error) {
 	dry := s.options
 	dry.dryRun = true
-	if !dry.recursive {
-		return wouldWrite(dry.send(ctx, s.client, s.source, s.target))
-	}
-	names, err := dry.listBelow(ctx, s.call, s.client, s.source, "")
-	if err != nil {
-		return wouldWrite(nil, err)
-	}
-	for _, name := range names {
-		found, err := wouldWrite(dry.send(ctx, s.client, s.source.child(name), s.target.child(name)))
-		if found || isStatus(err, http.StatusBadRequest, http.StatusForbidden) { // the folder's report shows a refused path
-			return true, nil
+	pairs := [][2]kvTarget{{s.source, s.target}}
+	if dry.recursive {
+		names, err := dry.listBelow(ctx, s.call, s.client, s.source, "")
+		if err != nil && !snapshotLacksPath(err) {
+			return nil, "", err
 		}
-		if err != nil {
-			return false, err
+		pairs = nil
+		for _, name := range names {
+			pairs = append(pairs, [2]kvTarget{s.source.child(name), s.target.child(name)})
 		}
 	}
-	return false, nil
+	for _, pair := range pairs {
+		path := pair[1].path("data")
+		secret, err := dry.send(ctx, s.client, pair[0], pair[1])
+		switch {
+		case snapshotLacksPath(err):
+		case dry.recursive && isStatus(err, http.StatusBadRequest, http.StatusForbidden): // the folder's report shows a refused path
+			paths = append(paths, path)
+		case err != nil:
+			return nil, "", err
+		default:
+			if secret.Data["already_recovered"] == true {
+				recovered = path
+			}
+			if secret.Data["outcome"] == "created" || secret.Data["outcome"] == "updated" {
+				paths = append(paths, path)
+			}
+		}
+	}
+	return paths, recovered, nil
 }
 
-// wouldWrite interprets the response to a dry run. It is not an error if the snapshot lacks the path.
-func wouldWrite(secret *api.Secret, err error) (bool, error) {
-	if err == nil {
-		return secret.Data["outcome"] == "created" || secret.Data["outcome"] == "updated", nil
-	}
-	if refused, ok := errors.AsType[*api.ResponseError](err); ok && refused.StatusCode == http.StatusBadRequest {
-		if text := strings.Join(refused.Errors, " "); strings.Contains(text, "nothing to recover:") || strings.Contains(text, "the snapshot has no ") {
-			return false, nil
-		}
-	}
-	return false, err
+// snapshotLacksPath reports whether err means that the snapshot has no such value, mount or namespace.
+func snapshotLacksPath(err error) bool {
+	refused, ok := errors.AsType[*api.ResponseError](err)
+	return ok && refused.StatusCode == http.StatusBadRequest && strings.HasPrefix(strings.Join(refused.Errors, " "), engine.NothingToRecover)
 }
 
 // describe prints the chosen snapshot. With -format, it prints to stderr, so that stdout stays parsable.
@@ -232,6 +295,7 @@ func readFields(ctx context.Context, client *api.Client, t kvTarget, query map[s
 func (o *recoverOptions) searchRules() []policyRule {
 	name := cmp.Or(o.schedule, "*")
 	rules := []policyRule{
+		{snapshotAutoPath + "status/" + name, []string{"read"}},
 		{snapshotAutoPath + "snapshots/" + name, []string{"read"}},
 		{snapshotAutoPath + "snapshot-load/" + name, []string{"update"}},
 		{snapshotLoadPath + "/*", []string{"read", "delete"}},

@@ -49,7 +49,9 @@ func (d drainer) Seal(ctx context.Context) error {
 	defer d.drain(ctx)()
 	kvReads(d).flush()
 	if s := d.node.Session(); s != nil {
-		if names, err := s.PendingBackups(ctx); err == nil && len(names) > 0 {
+		names, err := s.PendingBackups(ctx)
+		d.node.sealedWithPending.Store(len(names) > 0)
+		if err == nil && len(names) > 0 {
 			d.node.logger.Warn("sealing without a backup, so the latest changes may be in no snapshot; keep the data directories until "+
 				"'vault operator raft snapshot backup' succeeds", "schedules", names)
 		}

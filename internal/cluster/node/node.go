@@ -83,6 +83,8 @@ type Node struct {
 	restoring atomic.Bool                    // a snapshot is being restored: no Session begins
 	declaring declaring
 
+	sealedWithPending atomic.Bool // changes were waiting for a backup when the node was last sealed
+
 	loop
 	watch  watch
 	failed chan error // why the node can go on no more

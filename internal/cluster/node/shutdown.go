@@ -60,8 +60,11 @@ func (b finalBackup) run(ctx context.Context) error {
 	if names, err := schedule.Names(ctx, storage.Begin(m.Store)); err != nil || len(names) == 0 {
 		return err
 	}
-	if m.Barrier.Sealed() && len(m.Others()) == 0 {
-		return errNoActiveNode
+	if m.Barrier.Sealed() && len(m.Others()) == 0 { // there is nobody to ask
+		if b.node.sealedWithPending.Load() {
+			return errNoActiveNode
+		}
+		return nil
 	}
 	for deadline := time.Now().Add(activeNodeTimeout); ; {
 		err := b.attempt(ctx, m)

@@ -1,7 +1,10 @@
 package gateway
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 
 	"github.com/strongroom/strongroom/engine"
@@ -126,8 +129,34 @@ func (v snapshotVisit) admitRecover(recovery engine.Recovery) error {
 			req = prepare(&dry, req.Path)
 			req.Data = v.engReq.Data
 		}
-		result, err := recovery.Recover(ctx, req, engine.Source{Request: old, Copy: v.copies(), KeepExisting: options.Bool("keep_existing")})
+		result, err := recoverAndRecord(ctx, recovery, req, engine.Source{Request: old, Copy: v.copies(), KeepExisting: options.Bool("keep_existing")})
+		result.AlreadyRecovered = result.AlreadyRecovered && options.Bool("dry_run")
 		return &engine.Response{Data: result, Warnings: result.Warnings}, err
 	}
 	return nil
+}
+
+// recoverAndRecord runs a recovery, and stores a checksum of the value that it wrote. Snapshots alone cannot tell a
+// recovered value from a mistake, so without the checksum a repeated "vault recover" would go back to an older value.
+func recoverAndRecord(ctx context.Context, recovery engine.Recovery, req *engine.Request, from engine.Source) (engine.Recovered, error) {
+	var live, old []byte
+	from.Compared = func(a, b []byte) { live, old = a, b }
+	result, err := recovery.Recover(ctx, req, from)
+	if err != nil {
+		return result, err
+	}
+	key := fmt.Sprintf("recovered/%x", sha256.Sum256([]byte(req.Path)))
+	last, err := req.Storage.Get(ctx, key)
+	result.AlreadyRecovered = live != nil && bytes.Equal(last.Value, recoveryChecksum(live))
+	if result.Writes() {
+		req.Storage.Put(key, recoveryChecksum(old))
+	}
+	return result, err
+}
+
+// recoveryChecksum is too short to identify a secret, because it outlives a destroyed one. A collision only makes the
+// user choose the snapshot.
+func recoveryChecksum(value []byte) []byte {
+	sum := sha256.Sum256(value)
+	return sum[:2]
 }

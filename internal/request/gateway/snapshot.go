@@ -88,7 +88,7 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Stor
 	}
 	ns := tree.ByPath(v.Here.Path)
 	if ns == nil {
-		return "", engine.Invalidf("the snapshot has no namespace %s: load a later snapshot", v.Here.Path)
+		return "", engine.Invalidf(engine.NothingToRecover+"the snapshot has no namespace %s: load a later snapshot", v.Here.Path)
 	}
 	table, err := mount.Load(ctx, tx, ns.ID)
 	if err != nil {
@@ -99,7 +99,7 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Stor
 	}
 	old, ok := table.Find(v.Mount.Entry.Path)
 	if !ok {
-		return "", engine.Invalidf("the snapshot has no mount at %s. To read a disabled mount's data, enable a new mount at the disabled mount's path", v.Mount.Entry.Path)
+		return "", engine.Invalidf(engine.NothingToRecover+"the snapshot has no mount at %s. To read a disabled mount's data, enable a new mount at the disabled mount's path", v.Mount.Entry.Path)
 	}
 	// Policies for today's mount were not written for its predecessor, whose owner may have been someone else.
 	// Neither may the administrator of a new namespace grant access to the old one of that name.

@@ -111,6 +111,28 @@ func TestIdleRestartsTakeNoSnapshot(t *testing.T) {
 	s.wantInBucket(bucket, "right after a start")
 }
 
+func TestSealedNodeWarnsOnlyOfPendingChanges(t *testing.T) {
+	t.Parallel()
+	var log warningLog
+	s, bucket := aloneWithKV(t, log.attach), s3test.New(t)
+	s.configure(bucketSchedule(bucket.Access))
+	s.awaitBackup()
+	s.shutDown(func() {})
+	s.start()
+	s.shutDown(func() {})
+	if strings.Contains(log.String(), "could not back up") {
+		t.Fatalf("nothing was pending: %s", &log)
+	}
+	s.start()
+	s.unsealActive()
+	s.write("pending")
+	s.want(204, "", "POST", "sys/seal", s.root, "")
+	s.shutDown(func() {})
+	if !strings.Contains(log.String(), "could not back up") {
+		t.Errorf("a change was pending: %s", &log)
+	}
+}
+
 func TestStopWithoutBackupIsLogged(t *testing.T) {
 	t.Parallel()
 	shutDown := func(s scheduled) { s.shutDown(func() {}) }

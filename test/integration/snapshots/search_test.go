@@ -4,6 +4,7 @@ package snapshots_test
 
 import (
 	"fmt"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -104,4 +105,93 @@ func TestRecoverDoesNotChooseAnotherWritersSnapshot(t *testing.T) {
 	advice := regexp.MustCompile(`snapshot load (.*)`).FindStringSubmatch(s.exits(2, "recover kv/a", "before a restore").stderr)
 	s.ok("recover " + load(s, advice[1]) + "kv/a")
 	s.ok("kv get -field=v kv/a", `\Arolled-back\z`)
+}
+
+// newScheduledServer has a KV version 2 mount, and a schedule that writes to a directory.
+func newScheduledServer(t *testing.T) shell {
+	s := newReadyServer(t)
+	s.ok("secrets enable -path=secret kv-v2")
+	s.ok("write " + schedules + "main interval=24h retain=100 storage_type=local path_prefix=" + t.TempDir())
+	s.ok(snapshot + "backup")
+	return s
+}
+
+func TestRecoverReportsPathsThatOnlyOlderSnapshotsHave(t *testing.T) {
+	t.Parallel()
+	s := newScheduledServer(t)
+	for _, name := range []string{"a", "b", "c"} {
+		s.ok("kv put secret/t/" + name + " v=1")
+	}
+	s.ok(snapshot + "backup")
+	s.ok("kv metadata delete secret/t/a")
+	s.ok("kv delete secret/t/b")
+	s.ok(snapshot + "backup")
+	s.ok("kv metadata delete secret/t/c")
+	for _, flags := range []string{"-dry-run ", ""} {
+		s.exits(2, "recover -recursive "+flags+"secret/t", `^created  secret/data/t/c`, `has them: secret/data/t/a, secret/data/t/b$`)
+	}
+	s.ok("recover -recursive secret/t", `^1 created, 1 updated, 1 unchanged`)
+}
+
+func TestRepeatedRecoverKeepsTheRecoveredValue(t *testing.T) {
+	t.Parallel()
+	s := newScheduledServer(t)
+	s.ok("secrets enable kv")
+	for _, path := range []string{"secret/t/p", "kv/t/p"} {
+		for _, value := range []string{"leaked", "good"} {
+			s.ok("kv put " + path + " v=" + value)
+			s.ok(snapshot + "backup")
+		}
+		// The first two mistakes are in no snapshot.
+		for i, mistake := range []string{"put %s v=wrong", "delete %s", "put %s v=wrong", "delete %s"} {
+			s.ok("kv " + fmt.Sprintf(mistake, path))
+			if i >= 2 {
+				s.ok(snapshot + "backup")
+			}
+			s.ok("recover " + path)
+			s.exits(2, "recover "+path, "from an earlier recovery")
+			s.exits(2, "recover -recursive -overwrite "+strings.TrimSuffix(path, "p"), "from an earlier recovery")
+			s.ok("kv get -field=v "+path, `\Agood\z`)
+			if i >= 2 {
+				s.ok(snapshot + "backup")
+			}
+		}
+	}
+	s.ok("recover -version=1 -from=secret/t/p secret/copy")
+}
+
+func TestBackupAndRecoverInANamespace(t *testing.T) {
+	t.Parallel()
+	s := newScheduledServer(t)
+	s.ok("namespace create team")
+	team := s.with("VAULT_NAMESPACE=team")
+	team.ok("secrets enable -path=secret kv-v2")
+	team.ok("kv put secret/a v=right")
+	team.ok(snapshot + "backup")
+	team.ok("kv put secret/a v=wrong")
+	s.write("recover.hcl", team.ok("recover -output-policy secret/a").stdout)
+	team.ok("policy write recover recover.hcl")
+	child := team.with("VAULT_TOKEN=" + team.ok("token create -field=token -policy=recover").stdout)
+	child.exits(2, "recover secret/a", "token of the root namespace")
+	child.exits(2, "recover -auto-snapshot-config=main secret/a", "token of the root namespace")
+	s.ok("policy write recover recover.hcl")
+	team.with("VAULT_TOKEN=" + s.ok("token create -field=token -policy=recover").stdout).ok("recover secret/a")
+	team.ok("kv get -field=v secret/a", `\Aright\z`)
+}
+
+// After a failover, the last snapshot is in another node's directory.
+func TestRecoverWarnsIfTheLastSnapshotIsMissing(t *testing.T) {
+	t.Parallel()
+	s := newScheduledServer(t)
+	s.ok("kv put secret/a v=1")
+	s.ok(snapshot + "backup")
+	s.ok("kv delete secret/a")
+	last := regexp.MustCompile(`file://(\S+\.snap)`).FindStringSubmatch(s.ok(snapshot + "backup").stdout)
+	if out := s.ok("recover -dry-run secret/a"); strings.Contains(out.stderr, "WARNING") {
+		t.Error(out.stderr)
+	}
+	if err := os.Remove(last[1]); err != nil {
+		t.Fatal(err)
+	}
+	s.ok("recover secret/a", "WARNING!.*"+regexp.QuoteMeta(last[0]))
 }
