@@ -65,7 +65,7 @@ func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 	if s.options.schedule == "" {
 		var err error
 		if names, err = listSchedules(ctx, s.root); err != nil {
-			return nil, answerf("%v\n%s. Otherwise, name a schedule with -auto-snapshot-config, or load a snapshot and pass -snapshot-id", err, searchTokenAdvice)
+			return nil, answerf("%v\n%s. If such a token may not list the schedules, name one with -auto-snapshot-config. To skip the search, load a snapshot and pass -snapshot-id", err, searchTokenAdvice)
 		}
 	}
 	if len(names) == 0 {
