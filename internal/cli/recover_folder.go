@@ -8,9 +8,10 @@ import (
 	"strings"
 
 	"github.com/hashicorp/vault/api"
-
-	"github.com/strongroom/strongroom/engine"
 )
+
+// nothingToRecover is engine.NothingToRecover, which this package may not import.
+const nothingToRecover = "nothing to recover: "
 
 // recoveredPath is a line of the report of recover -recursive.
 type recoveredPath struct {
@@ -73,7 +74,7 @@ func (p *recoveredPath) record(secret *api.Secret, err error) error {
 	switch {
 	case strings.HasPrefix(text, "no snapshot with this ID"):
 		return err
-	case strings.HasPrefix(text, engine.NothingToRecover):
+	case strings.HasPrefix(text, nothingToRecover):
 		p.Outcome = "deleted"
 	default:
 		p.Outcome, p.Error = "failed", strings.TrimPrefix(text, "1 error occurred: * ")

@@ -13,8 +13,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/vault/api"
-
-	"github.com/strongroom/strongroom/engine"
 )
 
 const searchTokenAdvice = "The search needs a token of the root namespace, with the policy that -output-policy prints"
@@ -231,7 +229,7 @@ func (s snapshotSearch) plan(ctx context.Context) (paths []string, recovered str
 // snapshotLacksPath reports whether err means that the snapshot has no such value, mount or namespace.
 func snapshotLacksPath(err error) bool {
 	refused, ok := errors.AsType[*api.ResponseError](err)
-	return ok && refused.StatusCode == http.StatusBadRequest && strings.HasPrefix(strings.Join(refused.Errors, " "), engine.NothingToRecover)
+	return ok && refused.StatusCode == http.StatusBadRequest && strings.HasPrefix(strings.Join(refused.Errors, " "), nothingToRecover)
 }
 
 // describe prints the chosen snapshot. With -format, it prints to stderr, so that stdout stays parsable.

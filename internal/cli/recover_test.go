@@ -9,7 +9,15 @@ import (
 	"testing"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/engine"
 )
+
+func TestRecoverMatchesTheServersErrorPrefix(t *testing.T) {
+	if nothingToRecover != engine.NothingToRecover {
+		t.Errorf("the server sends %q, but released clients match %q", engine.NothingToRecover, nothingToRecover)
+	}
+}
 
 // A server that ignores recover_snapshot_id would replace the secret with the request's body.
 func TestRecoverWritesNothingToAnOlderServer(t *testing.T) {

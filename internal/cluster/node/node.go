@@ -80,14 +80,18 @@ type Node struct {
 	member    atomic.Pointer[member.Member]
 	session   atomic.Pointer[active.Session]
 	reader    atomic.Pointer[active.Session] // serves reads on an unsealed standby
-	restoring atomic.Bool                    // a snapshot is being restored: no Session begins
 	declaring declaring
-
-	sealedWithPending atomic.Bool // changes were waiting for a backup when the node was last sealed
+	flags
 
 	loop
 	watch  watch
 	failed chan error // why the node can go on no more
+}
+
+// flags are the conditions that any goroutine may set or read.
+type flags struct {
+	restoring         atomic.Bool // a snapshot is being restored: no Session begins
+	sealedWithPending atomic.Bool // changes were waiting for a backup when the node was last sealed
 }
 
 // loop is the state of the goroutine that owns the Session.

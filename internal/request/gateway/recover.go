@@ -1,9 +1,9 @@
 package gateway
 
 import (
-	"bytes"
 	"context"
 	"crypto/sha256"
+	"crypto/subtle"
 	"fmt"
 	"slices"
 
@@ -147,7 +147,7 @@ func recoverAndRecord(ctx context.Context, recovery engine.Recovery, req *engine
 	}
 	key := fmt.Sprintf("recovered/%x", sha256.Sum256([]byte(req.Path)))
 	last, err := req.Storage.Get(ctx, key)
-	result.AlreadyRecovered = live != nil && bytes.Equal(last.Value, recoveryChecksum(live))
+	result.AlreadyRecovered = live != nil && subtle.ConstantTimeCompare(last.Value, recoveryChecksum(live)) == 1
 	if result.Writes() {
 		req.Storage.Put(key, recoveryChecksum(old))
 	}
