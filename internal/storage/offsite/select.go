@@ -119,13 +119,12 @@ func (c *Catalog) newestOfCluster(ctx context.Context, candidates, all []Snapsho
 	}
 	var choices []string
 	for _, s := range contenders {
-		from := "the original cluster"
-		if r := s.Receipt; r == nil {
-			from = "an unknown cluster"
-		} else if r.Origin != nil {
-			from = "the cluster restored at " + r.Origin.Restored.UTC().Format(time.RFC3339)
+		choice := matching[s.Installation()][0].URL
+		// A cluster without an origin need not be the original: it may have restored a snapshot from before the first schedule.
+		if r := s.Receipt; r != nil && r.Origin != nil {
+			choice += " (from the cluster restored at " + r.Origin.Restored.UTC().Format(time.RFC3339) + ")"
 		}
-		choices = append(choices, matching[s.Installation()][0].URL+" (from "+from+")")
+		choices = append(choices, choice)
 	}
 	return Snapshot{}, refuse(ErrAmbiguous, "at least two copies of the cluster wrote to %s, and each may have data that the others lack; specify the snapshot to use: %s",
 		c.URL(), strings.Join(choices, " or "))
