@@ -37,18 +37,10 @@ func (a *attempt) store(ctx context.Context, h *history, announce func(url strin
 	if err := a.identify(ctx, h); err != nil {
 		return 0, err
 	}
-	size, err = a.upload(ctx, announce)
-	// Stores report a lack of space in many ways, so any failure is a reason to delete what the plan no longer keeps.
-	makeRoom := isFull(err) && !a.extra
-	if before := len(a.listing.Snapshots); err != nil && len(a.expired(makeRoom)) > 0 && announce("") == nil {
-		if pruneErr := a.prune(ctx, makeRoom); len(a.listing.Snapshots) < before {
-			size, err = a.upload(ctx, announce)
-		} else if pruneErr != nil {
-			err = fmt.Errorf("%w; older snapshots could not be deleted: %v", err, pruneErr)
-		}
-	}
+	size, err = a.uploadMakingRoom(ctx, announce)
 	if isFull(err) {
-		return size, fmt.Errorf("%w. To keep fewer snapshots, lower retain and the retain_* parameters; if that is not enough, set on_change=0 retain_recent=0", err)
+		return size, fmt.Errorf("%w. To keep fewer snapshots, lower retain and the retain_* parameters. "+
+			"With retain=1, and on_change and every retain_* at 0, the schedule needs space for two snapshots", err)
 	}
 	if err != nil {
 		return size, err
@@ -59,6 +51,41 @@ func (a *attempt) store(ctx context.Context, h *history, announce func(url strin
 		a.Logger.Warn(h.warning(a.name))
 	}
 	return size, nil
+}
+
+// uploadMakingRoom uploads a snapshot. After a failure it deletes snapshots, the least valuable first, and tries again.
+func (a *attempt) uploadMakingRoom(ctx context.Context, announce func(url string) error) (size int64, err error) {
+	size, err = a.upload(ctx, announce)
+	// Stores report a lack of space in many ways, so any failure is a reason to delete what the plan no longer keeps.
+	steps := []pruning{routine}
+	if isFull(err) && a.extra {
+		steps = []pruning{olderExtras, forExtra}
+	} else if isFull(err) {
+		steps = []pruning{forInterval}
+	}
+	for _, how := range steps {
+		if err == nil || how != routine && !isFull(err) || len(a.expired(how)) == 0 || announce("") != nil {
+			continue
+		}
+		before := a.describe()
+		if pruneErr := a.prune(ctx, how); len(a.listing.Snapshots) < len(before) {
+			size, err = a.upload(ctx, announce)
+		} else if pruneErr != nil {
+			return size, fmt.Errorf("%w; older snapshots could not be deleted: %v", err, pruneErr)
+		}
+		if was, now := newestOwn(before), newestOwn(a.describe()); err != nil && now != was {
+			err = fmt.Errorf("%w; the last extra snapshot was deleted to make room, so the newest backup is now %s", err, now)
+		}
+	}
+	return size, err
+}
+
+// newestOwn returns the URL of the first snapshot that retention applies to, or "".
+func newestOwn(all []Snapshot) string {
+	if i := slices.IndexFunc(all, func(s Snapshot) bool { return s.Own }); i >= 0 {
+		return all[i].URL
+	}
+	return ""
 }
 
 // errMaxSpace means that LocalMaxSpace is reached.
@@ -140,21 +167,22 @@ func (a *attempt) checkSpace(size int64) error {
 	return nil
 }
 
-// markExtra records whether the snapshot of this time is an extra one, and forgets those that are gone.
+// markExtra records the snapshot of this time if it is an extra one. An entry that is not in the listing may belong to
+// another node's directory, so it stays until prune deletes its snapshot or the list is full.
 func (a *attempt) markExtra(created time.Time) {
-	var extra []int64
-	if a.extra {
-		extra = append(extra, created.UnixMilli())
+	if !a.extra {
+		return
 	}
-	for _, s := range a.describe() {
-		if s.Own && s.extra && len(extra) < a.plan.Retain+maxUndeleted {
-			extra = append(extra, s.Created.UnixMilli())
-		}
+	h, limit := a.history, a.plan.Retain+maxUndeleted
+	if len(h.Extra) >= limit {
+		h.Extra = slices.DeleteFunc(h.Extra, func(ms int64) bool {
+			return !slices.ContainsFunc(a.listing.Snapshots, func(s offsite.Snapshot) bool { return s.Created.UnixMilli() == ms })
+		})
 	}
-	a.history.Extra = extra
+	h.Extra = slices.Insert(h.Extra[:min(len(h.Extra), limit-1)], 0, created.UnixMilli())
 }
 
-// maxUndeleted bounds the status of a plan that may not delete.
+// maxUndeleted bounds the status of a plan whose uploads or deletions fail.
 const maxUndeleted = 1000
 
 func (a *attempt) describe() []Snapshot {
@@ -165,23 +193,24 @@ func (a *attempt) describe() []Snapshot {
 	return all
 }
 
-func (a *attempt) expired(makeRoom bool) []Snapshot { return a.plan.expired(a.describe(), makeRoom) }
+func (a *attempt) expired(how pruning) []Snapshot { return a.plan.expired(a.describe(), how) }
 
 // maxDeletes bounds one pruning, so that a backlog of deletions does not delay the next snapshot.
 const maxDeletes = 50
 
-// prune deletes the snapshots that the plan no longer keeps. See Plan.expired for makeRoom.
-func (a *attempt) prune(ctx context.Context, makeRoom bool) (err error) {
+// prune deletes the snapshots that the plan no longer keeps.
+func (a *attempt) prune(ctx context.Context, how pruning) (err error) {
 	defer a.catalog.Close()
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	expired := a.expired(makeRoom)
+	expired := a.expired(how)
 	for _, s := range expired[:min(len(expired), maxDeletes)] {
 		i := slices.IndexFunc(a.listing.Snapshots, func(o offsite.Snapshot) bool { return o.URL == s.URL })
 		if err = a.catalog.Delete(ctx, a.listing.Snapshots[i]); err != nil {
 			break // in a locked bucket, the later ones are locked too
 		}
 		a.listing.Snapshots = slices.Delete(a.listing.Snapshots, i, i+1)
+		a.history.Extra = slices.DeleteFunc(a.history.Extra, func(ms int64) bool { return ms == s.Created.UnixMilli() })
 	}
 	return errors.Join(err, a.catalog.Clean(ctx, a.writer, a.listing))
 }

@@ -100,7 +100,7 @@ func (m *model) backUp(c *machine) {
 		return
 	}
 	m.must(err)
-	m.must(a.prune(ctx, false))
+	m.must(a.prune(ctx, routine))
 	if m.snapshots[url] = c.last; c == m.production {
 		m.backedUp = c.last
 	}

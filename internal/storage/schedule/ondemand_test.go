@@ -3,6 +3,7 @@ package schedule
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -81,21 +82,71 @@ func TestExtraSnapshotsKeepIntervalSnapshots(t *testing.T) {
 	})
 }
 
-// A store with room for retain+1 snapshots is enough for the interval snapshots.
+// A store with room for retain+1 snapshots is enough, and extra snapshots displace only each other.
 func TestExtraSnapshotsMakeRoom(t *testing.T) {
 	size := int64(len(archiveOf(snapshot.Meta{})))
-	planned(t, func(p *Plan) { p.LocalMaxSpace = 4*size + size/2 }, func(t *testing.T, dir string, c *fakeCluster, _ storage.Store, status func() Status) {
-		time.Sleep(2*time.Hour + time.Minute)
-		oldest := status().LastURL
-		for _, fits := range []bool{true, false} {
-			time.Sleep(time.Minute)
-			if _, err := c.scheduler.SnapshotNow(t.Context(), "local"); (err == nil) != fits || len(namesIn(t, dir)) != 4 {
-				t.Fatalf("%v: %q", err, namesIn(t, dir))
+	for _, tc := range []struct{ retain, room int }{{1, 2}, {3, 4}, {3, 5}} {
+		change := func(p *Plan) { p.Retain, p.LocalMaxSpace = tc.retain, int64(tc.room)*size+size/2 }
+		planned(t, change, func(t *testing.T, dir string, c *fakeCluster, store storage.Store, status func() Status) {
+			time.Sleep(2*time.Hour + time.Minute)
+			history := namesIn(t, dir)
+			for i := range 4 {
+				url := c.extraSnapshot(t)
+				if names := namesIn(t, dir); len(names) != min(tc.retain+i+1, tc.room) || !slices.Equal(names[:tc.retain], history) || names[len(names)-1] != filepath.Base(url) {
+					t.Fatalf("%+v: kept %q of %q", tc, names, history)
+				}
 			}
+			time.Sleep(3 * time.Hour)
+			if st, names := status(), namesIn(t, dir); st.ConsecutiveErrors != 0 || len(names) != tc.retain || len(st.Bucket.Extra) != 0 {
+				t.Fatalf("%+v: kept %q: %+v", tc, names, st)
+			}
+
+			// If nothing fits, the interval snapshots remain, and the error names the newest.
+			history = namesIn(t, dir)
+			c.extraSnapshot(t)
+			p := c.report(t).Plan
+			p.LocalMaxSpace = 1
+			save(t, store, "local", p)
+			_, err := c.scheduler.SnapshotNow(t.Context(), "local")
+			if names := namesIn(t, dir); err == nil || !strings.Contains(err.Error(), history[tc.retain-1]) || !slices.Equal(names, history) {
+				t.Fatalf("%+v: kept %q of %q: %v", tc, names, history, err)
+			}
+		})
+	}
+}
+
+// extraSnapshot requests a snapshot a minute from now, and returns its URL.
+func (f *fakeCluster) extraSnapshot(t *testing.T) string {
+	t.Helper()
+	time.Sleep(time.Minute)
+	if _, err := f.scheduler.SnapshotNow(t.Context(), "local"); err != nil {
+		t.Fatal(err)
+	}
+	return f.report(t).LastURL
+}
+
+func TestOnlySnapshotIsNotDeletedForAnExtraOne(t *testing.T) {
+	if got := (Plan{Retain: 1}).expired([]Snapshot{{Own: true, extra: true}, {}}, forExtra); len(got) != 0 {
+		t.Errorf("%v", got)
+	}
+}
+
+// Each node has its own directory, and the active node changes from A to B and back.
+func TestExtraSnapshotsAfterFailover(t *testing.T) {
+	planned(t, func(p *Plan) { p.Retain = 1 }, func(t *testing.T, dir string, c *fakeCluster, _ storage.Store, status func() Status) {
+		time.Sleep(time.Minute)
+		interval := status().LastURL
+		c.extraSnapshot(t)
+		if err := os.Rename(dir, dir+"A"); err != nil {
+			t.Fatal(err)
 		}
-		time.Sleep(2*time.Hour + 10*time.Minute)
-		if st, names := status(), namesIn(t, dir); st.ConsecutiveErrors != 0 || len(names) != 3 || names[0] != filepath.Base(oldest) {
-			t.Fatalf("kept %q: %+v", names, st)
+		c.extraSnapshot(t)
+		if err := errors.Join(os.Rename(dir, dir+"B"), os.Rename(dir+"A", dir)); err != nil {
+			t.Fatal(err)
+		}
+		want := []string{filepath.Base(interval), filepath.Base(c.extraSnapshot(t))}
+		if names := namesIn(t, dir); !slices.Equal(names, want) {
+			t.Errorf("kept %q, want %q", names, want)
 		}
 	})
 }

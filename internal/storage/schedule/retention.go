@@ -23,15 +23,22 @@ const (
 	minKeptOnChange = 10
 )
 
+// pruning says how much retention deletes. All but routine are for a full store, and they spare what Thinning keeps.
+type pruning int
+
+const (
+	routine     pruning = iota // keeps the Retain newest snapshots, and the Retain newest interval snapshots
+	olderExtras                // keeps the newest snapshot, and the Retain newest interval snapshots
+	forInterval                // keeps Retain snapshots: the newest, and the interval snapshots before it
+	forExtra                   // keeps the Retain newest interval snapshots or, if there are none, the newest snapshot
+)
+
 // expired returns the snapshots to delete, oldest first. all is in the order of the Raft log, newest first, so a wrong clock
-// cannot push out a newer snapshot. The newest is never expired.
+// cannot push out a newer snapshot. At least one snapshot always remains.
 //
 // It reads no clock. The rules count periods that have a snapshot, not periods that have passed, so an outage or a jump
 // of the clock costs each rule one period.
-//
-// Extra snapshots do not displace the Retain newest interval snapshots. With makeRoom, which is for a full store, the plan keeps
-// only Retain snapshots besides those of Thinning: the newest, and the interval snapshots before it.
-func (p Plan) expired(all []Snapshot, makeRoom bool) []Snapshot {
+func (p Plan) expired(all []Snapshot, how pruning) []Snapshot {
 	all = slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return !s.Own })
 	keepLast := max(p.Retain, 1)
 	rules := []periodRule{{length: time.Hour, left: p.Thinning.Hourly}, {length: 24 * time.Hour, left: p.Thinning.Daily}, {length: 7 * 24 * time.Hour, left: p.Thinning.Weekly}}
@@ -42,8 +49,13 @@ func (p Plan) expired(all []Snapshot, makeRoom bool) []Snapshot {
 		// Retain snapshots reach back that many intervals. Snapshots after changes must not shorten that, even once on_change is off.
 		rules = append(rules, periodRule{length: p.Interval, left: int64(p.Retain)})
 	}
-	if makeRoom && len(all) > 0 {
+	switch {
+	case how == forExtra && p.Retain > 0 && slices.ContainsFunc(all, func(s Snapshot) bool { return !s.extra }):
+		keepLast = 0
+	case how == forInterval && len(all) > 0:
 		keepLast, all[0].extra = 1, false
+	case how != routine:
+		keepLast = 1
 	}
 	var expired []Snapshot
 	intervals := 0

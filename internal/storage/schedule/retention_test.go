@@ -16,7 +16,7 @@ func (s *shelf) add(at time.Time) {
 	s.all = append(s.all, Snapshot{Created: at, Own: true})
 	newestFirst := slices.Clone(s.all)
 	slices.Reverse(newestFirst)
-	expired := s.plan.expired(newestFirst, false)
+	expired := s.plan.expired(newestFirst, routine)
 	s.all = slices.DeleteFunc(s.all, func(one Snapshot) bool { return slices.Contains(expired, one) })
 }
 
@@ -101,7 +101,7 @@ func TestClockJumpKeepsHistory(t *testing.T) {
 // The oldest snapshot was taken while the clock was ahead.
 func TestOnlyOwnOlderSnapshotsExpire(t *testing.T) {
 	all := []Snapshot{{Created: monday.Add(2 * day), Own: true}, {Created: monday}, {Created: monday, Own: true}, {Created: monday.Add(day), Own: true}, {Created: monday.Add(9 * day), Own: true}}
-	if got := (Plan{Retain: 2}).expired(all, false); !slices.Equal(got, []Snapshot{all[4], all[3]}) {
+	if got := (Plan{Retain: 2}).expired(all, routine); !slices.Equal(got, []Snapshot{all[4], all[3]}) {
 		t.Errorf("%v", got)
 	}
 }

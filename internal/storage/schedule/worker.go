@@ -128,13 +128,19 @@ func (w *worker) snapshot(ctx context.Context, before Status, start time.Time) e
 }
 
 func (w *worker) prune(ctx context.Context, a *attempt) error {
-	err := a.prune(ctx, false)
-	if err == nil || ctx.Err() != nil {
+	extras := len(a.history.Extra)
+	err := a.prune(ctx, routine)
+	if ctx.Err() != nil || err == nil && len(a.history.Extra) == extras {
 		return nil
 	}
-	w.Logger.Warn("cannot delete old snapshots", "name", w.name, "error", err)
+	if err != nil {
+		w.Logger.Warn("cannot delete old snapshots", "name", w.name, "error", err)
+	}
 	return w.update(ctx, func(st *Status) {
-		st.LastError = "the snapshot was stored, but older snapshots could not be deleted: " + err.Error()
+		st.Bucket.Extra = a.history.Extra
+		if err != nil {
+			st.LastError = "the snapshot was stored, but older snapshots could not be deleted: " + err.Error()
+		}
 	})
 }
 
