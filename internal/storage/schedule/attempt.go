@@ -58,34 +58,21 @@ func (a *attempt) uploadMakingRoom(ctx context.Context, announce func(url string
 	size, err = a.upload(ctx, announce)
 	// Stores report a lack of space in many ways, so any failure is a reason to delete what the plan no longer keeps.
 	steps := []pruning{routine}
-	if isFull(err) && a.extra {
-		steps = []pruning{olderExtras, forExtra}
-	} else if isFull(err) {
-		steps = []pruning{forInterval}
+	if isFull(err) {
+		steps = []pruning{olderExtras, toRetain}
 	}
 	for _, how := range steps {
 		if err == nil || how != routine && !isFull(err) || len(a.expired(how)) == 0 || announce("") != nil {
 			continue
 		}
-		before := a.describe()
-		if pruneErr := a.prune(ctx, how); len(a.listing.Snapshots) < len(before) {
+		before := len(a.listing.Snapshots)
+		if pruneErr := a.prune(ctx, how); len(a.listing.Snapshots) < before {
 			size, err = a.upload(ctx, announce)
 		} else if pruneErr != nil {
 			return size, fmt.Errorf("%w; older snapshots could not be deleted: %v", err, pruneErr)
 		}
-		if was, now := newestOwn(before), newestOwn(a.describe()); err != nil && now != was {
-			err = fmt.Errorf("%w; the last extra snapshot was deleted to make room, so the newest backup is now %s", err, now)
-		}
 	}
 	return size, err
-}
-
-// newestOwn returns the URL of the first snapshot that retention applies to, or "".
-func newestOwn(all []Snapshot) string {
-	if i := slices.IndexFunc(all, func(s Snapshot) bool { return s.Own }); i >= 0 {
-		return all[i].URL
-	}
-	return ""
 }
 
 // errMaxSpace means that LocalMaxSpace is reached.

@@ -82,17 +82,20 @@ func TestExtraSnapshotsKeepIntervalSnapshots(t *testing.T) {
 	})
 }
 
-// A store with room for retain+1 snapshots is enough, and extra snapshots displace only each other.
+// A store with room for retain+1 snapshots is enough. With room for one more, extra snapshots displace only each other.
 func TestExtraSnapshotsMakeRoom(t *testing.T) {
 	size := int64(len(archiveOf(snapshot.Meta{})))
-	for _, tc := range []struct{ retain, room int }{{1, 2}, {3, 4}, {3, 5}} {
+	for _, tc := range []struct{ retain, room int }{{1, 2}, {1, 3}, {3, 4}, {3, 5}} {
 		change := func(p *Plan) { p.Retain, p.LocalMaxSpace = tc.retain, int64(tc.room)*size+size/2 }
 		planned(t, change, func(t *testing.T, dir string, c *fakeCluster, store storage.Store, status func() Status) {
 			time.Sleep(2*time.Hour + time.Minute)
 			history := namesIn(t, dir)
 			for i := range 4 {
 				url := c.extraSnapshot(t)
-				if names := namesIn(t, dir); len(names) != min(tc.retain+i+1, tc.room) || !slices.Equal(names[:tc.retain], history) || names[len(names)-1] != filepath.Base(url) {
+				if i == 1 && tc.room == tc.retain+1 {
+					history = history[1:]
+				}
+				if names := namesIn(t, dir); !slices.Equal(names[:len(history)], history) || names[len(names)-1] != filepath.Base(url) {
 					t.Fatalf("%+v: kept %q of %q", tc, names, history)
 				}
 			}
@@ -101,15 +104,14 @@ func TestExtraSnapshotsMakeRoom(t *testing.T) {
 				t.Fatalf("%+v: kept %q: %+v", tc, names, st)
 			}
 
-			// If nothing fits, the interval snapshots remain, and the error names the newest.
-			history = namesIn(t, dir)
-			c.extraSnapshot(t)
+			// If nothing fits, the newest snapshot remains.
+			newest := filepath.Base(c.extraSnapshot(t))
 			p := c.report(t).Plan
 			p.LocalMaxSpace = 1
 			save(t, store, "local", p)
 			_, err := c.scheduler.SnapshotNow(t.Context(), "local")
-			if names := namesIn(t, dir); err == nil || !strings.Contains(err.Error(), history[tc.retain-1]) || !slices.Equal(names, history) {
-				t.Fatalf("%+v: kept %q of %q: %v", tc, names, history, err)
+			if names := namesIn(t, dir); err == nil || len(names) != tc.retain || !slices.Contains(names, newest) {
+				t.Fatalf("%+v: kept %q, want %s among them: %v", tc, names, newest, err)
 			}
 		})
 	}
@@ -123,12 +125,6 @@ func (f *fakeCluster) extraSnapshot(t *testing.T) string {
 		t.Fatal(err)
 	}
 	return f.report(t).LastURL
-}
-
-func TestOnlySnapshotIsNotDeletedForAnExtraOne(t *testing.T) {
-	if got := (Plan{Retain: 1}).expired([]Snapshot{{Own: true, extra: true}, {}}, forExtra); len(got) != 0 {
-		t.Errorf("%v", got)
-	}
 }
 
 // Each node has its own directory, and the active node changes from A to B and back.

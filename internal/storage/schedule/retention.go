@@ -29,12 +29,11 @@ type pruning int
 const (
 	routine     pruning = iota // keeps the Retain newest snapshots, and the Retain newest interval snapshots
 	olderExtras                // keeps the newest snapshot, and the Retain newest interval snapshots
-	forInterval                // keeps Retain snapshots: the newest, and the interval snapshots before it
-	forExtra                   // keeps the Retain newest interval snapshots or, if there are none, the newest snapshot
+	toRetain                   // keeps Retain snapshots: the newest, and the interval snapshots before it
 )
 
 // expired returns the snapshots to delete, oldest first. all is in the order of the Raft log, newest first, so a wrong clock
-// cannot push out a newer snapshot. At least one snapshot always remains.
+// cannot push out a newer snapshot. The newest always remains: the status has reported its changes as backed up.
 //
 // It reads no clock. The rules count periods that have a snapshot, not periods that have passed, so an outage or a jump
 // of the clock costs each rule one period.
@@ -50,9 +49,7 @@ func (p Plan) expired(all []Snapshot, how pruning) []Snapshot {
 		rules = append(rules, periodRule{length: p.Interval, left: int64(p.Retain)})
 	}
 	switch {
-	case how == forExtra && p.Retain > 0 && slices.ContainsFunc(all, func(s Snapshot) bool { return !s.extra }):
-		keepLast = 0
-	case how == forInterval && len(all) > 0:
+	case how == toRetain && len(all) > 0:
 		keepLast, all[0].extra = 1, false
 	case how != routine:
 		keepLast = 1
