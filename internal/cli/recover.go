@@ -29,7 +29,8 @@ history. You can write the path as secret/app or as secret/data/app. For anythin
 secret, the snapshot's value replaces the live value.
 
 -recursive works on a folder: it recovers the paths that are in the snapshot but missing from the live data. Paths
-that have a live value do not change, unless you add -overwrite.`
+that have a live value do not change, unless you add -overwrite. If an older snapshot has more missing paths, the
+command lists them and exits with status 2. It does not recover them, because they may have been deleted on purpose.`
 
 // recoverOptions are the flags of recover.
 type recoverOptions struct {

@@ -152,7 +152,7 @@ func (s snapshotSearch) try(ctx context.Context, snapshot scheduledSnapshot, use
 	switch {
 	case err != nil:
 		return nil, apiError("Error checking "+printable(snapshot.URL)+", so the search stopped", err)
-	case recovered != "" && s.options.version == 0 && (!s.options.recursive || s.options.overwrite):
+	case recovered != "" && s.options.version == 0:
 		return nil, answerf("Nothing was written, because %s still has the value from an earlier recovery. "+
 			"To recover another value, load its snapshot with \"vault operator raft snapshot load\", and pass -snapshot-id", printable(recovered))
 	case len(paths) > 0 && use != nil:
@@ -182,15 +182,16 @@ func (s snapshotSearch) checkOlder(ctx context.Context, older []scheduledSnapsho
 			return answerf("Older snapshots may have more missing paths. %v", err)
 		}
 		if paths = slices.DeleteFunc(paths, func(path string) bool { return slices.Contains(recovered, path) }); len(paths) > 0 {
-			return answerf("More paths are missing, and the older snapshot of %s has them: %s\nTo recover those too, repeat this command without -overwrite or -dry-run, until it reports no more",
+			return answerf("More paths are missing, and the older snapshot of %s has them: %s\n"+
+				"They may have been deleted on purpose, so they were not recovered. To recover one of them, run \"vault recover PATH\"",
 				formatTime(snapshot.Created), printable(strings.Join(paths, ", ")))
 		}
 	}
 	return nil
 }
 
-// plan returns the paths that a recovery from the loaded snapshot would write, and a path whose live value came from an
-// earlier recovery, if there is one.
+// plan returns the paths that a recovery from the loaded snapshot would write, and one of them whose live value came
+// from an earlier recovery, if there is one.
 func (s snapshotSearch) plan(ctx context.Context) (paths []string, recovered string, err error) {
 	dry := s.options
 	dry.dryRun = true
@@ -214,12 +215,10 @@ func (s snapshotSearch) plan(ctx context.Context) (paths []string, recovered str
 			paths = append(paths, path)
 		case err != nil:
 			return nil, "", err
-		default:
+		case secret.Data["outcome"] == "created" || secret.Data["outcome"] == "updated":
+			paths = append(paths, path)
 			if secret.Data["already_recovered"] == true {
 				recovered = path
-			}
-			if secret.Data["outcome"] == "created" || secret.Data["outcome"] == "updated" {
-				paths = append(paths, path)
 			}
 		}
 	}
@@ -229,7 +228,11 @@ func (s snapshotSearch) plan(ctx context.Context) (paths []string, recovered str
 // snapshotLacksPath reports whether err means that the snapshot has no such value, mount or namespace.
 func snapshotLacksPath(err error) bool {
 	refused, ok := errors.AsType[*api.ResponseError](err)
-	return ok && refused.StatusCode == http.StatusBadRequest && strings.HasPrefix(strings.Join(refused.Errors, " "), nothingToRecover)
+	if !ok || refused.StatusCode != http.StatusBadRequest {
+		return false
+	}
+	text := strings.Join(refused.Errors, " ")
+	return strings.HasPrefix(text, nothingToRecover) || strings.HasPrefix(text, "the snapshot has no ") // the error of a list
 }
 
 // describe prints the chosen snapshot. With -format, it prints to stderr, so that stdout stays parsable.

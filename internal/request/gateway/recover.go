@@ -3,7 +3,6 @@ package gateway
 import (
 	"context"
 	"crypto/sha256"
-	"crypto/subtle"
 	"fmt"
 	"slices"
 
@@ -123,40 +122,60 @@ func (v snapshotVisit) admitRecover(recovery engine.Recovery) error {
 		if err != nil {
 			return nil, err
 		}
-		if options.Bool("dry_run") { // in a transaction that is never committed
-			dry := *v.visit
-			dry.Tx = storage.Begin(v.Tx.Store())
-			req = prepare(&dry, req.Path)
-			req.Data = v.engReq.Data
+		from := engine.Source{Request: old, Copy: v.copies(), KeepExisting: options.Bool("keep_existing")}
+		if options.Bool("dry_run") {
+			return v.dryRun(ctx, recovery, from)
 		}
-		result, err := recoverAndRecord(ctx, recovery, req, engine.Source{Request: old, Copy: v.copies(), KeepExisting: options.Bool("keep_existing")})
-		result.AlreadyRecovered = result.AlreadyRecovered && options.Bool("dry_run")
+		result, err := recovery.Recover(ctx, req, from)
+		if err == nil && result.Writes() {
+			v.Tx.Put(v.recoveryMarker(), []byte("{}"))
+		}
 		return &engine.Response{Data: result, Warnings: result.Warnings}, err
 	}
 	return nil
 }
 
-// recoverAndRecord runs a recovery, and stores a checksum of the value that it wrote. Snapshots alone cannot tell a
-// recovered value from a mistake, so without the checksum a repeated "vault recover" would go back to an older value.
-func recoverAndRecord(ctx context.Context, recovery engine.Recovery, req *engine.Request, from engine.Source) (engine.Recovered, error) {
-	var live, old []byte
-	from.Compared = func(a, b []byte) { live, old = a, b }
-	result, err := recovery.Recover(ctx, req, from)
-	if err != nil {
-		return result, err
-	}
-	key := fmt.Sprintf("recovered/%x", sha256.Sum256([]byte(req.Path)))
-	last, err := req.Storage.Get(ctx, key)
-	result.AlreadyRecovered = live != nil && subtle.ConstantTimeCompare(last.Value, recoveryChecksum(live)) == 1
-	if result.Writes() {
-		req.Storage.Put(key, recoveryChecksum(old))
-	}
-	return result, err
+// recoveryMarker returns the key that is written in the same batch as a recovered value, so that both have the same
+// storage version until the value is written again. Snapshots alone cannot tell a recovered value from a mistake, so
+// without the marker a repeated "vault recover" would go back to an older value.
+// The key is outside every token's cubbyhole, and the other engines keep their data in folders with other names.
+func (v snapshotVisit) recoveryMarker() string {
+	return fmt.Sprintf("%srecovered/%x", v.Mount.Prefix, sha256.Sum256([]byte(v.engReq.Path)))
 }
 
-// recoveryChecksum is too short to identify a secret, because it outlives a destroyed one. A collision only makes the
-// user choose the snapshot.
-func recoveryChecksum(value []byte) []byte {
-	sum := sha256.Sum256(value)
-	return sum[:2]
+// dryRun runs a recovery in a transaction that is never committed. It reports the live value as already recovered
+// if the newest entry that the engine read to find that value has the marker's version.
+func (v snapshotVisit) dryRun(ctx context.Context, recovery engine.Recovery, from engine.Source) (*engine.Response, error) {
+	marker, err := v.Tx.Version(ctx, v.recoveryMarker())
+	if err != nil {
+		return nil, err
+	}
+	reads := &versionTracker{Store: v.Tx.Store()}
+	dry := *v.visit
+	dry.Tx = storage.Begin(reads)
+	req := prepare(&dry, v.engReq.Path)
+	req.Data = v.engReq.Data
+	recovered := false
+	from.Compared = func(live, _ []byte) { recovered = live != nil && marker != 0 && reads.newest == marker }
+	result, err := recovery.Recover(ctx, req, from)
+	result.AlreadyRecovered = recovered
+	return &engine.Response{Data: result, Warnings: result.Warnings}, err
+}
+
+// versionTracker is a Store that remembers the highest version that was read from it.
+type versionTracker struct {
+	storage.Store
+	newest uint64
+}
+
+func (t *versionTracker) Get(ctx context.Context, key string) (storage.Entry, error) {
+	entry, err := t.Store.Get(ctx, key)
+	t.newest = max(t.newest, entry.Version)
+	return entry, err
+}
+
+func (t *versionTracker) Version(ctx context.Context, key string) (uint64, error) {
+	version, err := t.Store.Version(ctx, key)
+	t.newest = max(t.newest, version)
+	return version, err
 }

@@ -88,7 +88,7 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Stor
 	}
 	ns := tree.ByPath(v.Here.Path)
 	if ns == nil {
-		return "", engine.Invalidf(engine.NothingToRecover+"the snapshot has no namespace %s: load a later snapshot", v.Here.Path)
+		return "", v.notInSnapshot("the snapshot has no namespace %s: load a later snapshot", v.Here.Path)
 	}
 	table, err := mount.Load(ctx, tx, ns.ID)
 	if err != nil {
@@ -99,7 +99,7 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Stor
 	}
 	old, ok := table.Find(v.Mount.Entry.Path)
 	if !ok {
-		return "", engine.Invalidf(engine.NothingToRecover+"the snapshot has no mount at %s. To read a disabled mount's data, enable a new mount at the disabled mount's path", v.Mount.Entry.Path)
+		return "", v.notInSnapshot("the snapshot has no mount at %s. To read a disabled mount's data, enable a new mount at the disabled mount's path", v.Mount.Entry.Path)
 	}
 	// Policies for today's mount were not written for its predecessor, whose owner may have been someone else.
 	// Neither may the administrator of a new namespace grant access to the old one of that name.
@@ -111,6 +111,14 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Stor
 		return strings.Replace(v.Mount.Prefix, v.Namespace, ns.ID, 1), nil
 	}
 	return mount.DataPrefix(old.UUID), v.checkPredecessor(ctx, old)
+}
+
+// notInSnapshot returns the error for a mount or namespace that the snapshot lacks. Only a recover's has the prefix that clients match.
+func (v snapshotVisit) notInSnapshot(format, path string) error {
+	if v.req.recovers() {
+		format = engine.NothingToRecover + format
+	}
+	return engine.Invalidf(format, path)
 }
 
 // checkPredecessor returns an error unless v's mount can stand in for old, which had the same path in the snapshot.

@@ -128,7 +128,7 @@ func TestRecoverReportsPathsThatOnlyOlderSnapshotsHave(t *testing.T) {
 	s.ok(snapshot + "backup")
 	s.ok("kv metadata delete secret/t/c")
 	for _, flags := range []string{"-dry-run ", ""} {
-		s.exits(2, "recover -recursive "+flags+"secret/t", `^created  secret/data/t/c`, `has them: secret/data/t/a, secret/data/t/b$`)
+		s.exits(2, "recover -recursive "+flags+"secret/t", `^created  secret/data/t/c`, `has them: secret/data/t/a, secret/data/t/b$`, "deleted on purpose")
 	}
 	s.ok("recover -recursive secret/t", `^1 created, 1 updated, 1 unchanged`)
 }
@@ -158,6 +158,28 @@ func TestRepeatedRecoverKeepsTheRecoveredValue(t *testing.T) {
 		}
 	}
 	s.ok("recover -version=1 -from=secret/t/p secret/copy")
+}
+
+func TestRecoverRefusesOnlyToOverwriteARecoveredValue(t *testing.T) {
+	t.Parallel()
+	s := newScheduledServer(t)
+	s.ok("secrets enable kv") // the first snapshot lacks this mount
+	for _, folder := range []string{"secret/t", "kv/t"} {
+		s.ok("kv put " + folder + "/a v=1")
+		s.ok("kv put " + folder + "/b v=1")
+		s.ok(snapshot + "backup")
+		s.ok("kv delete " + folder + "/a")
+		s.ok("recover " + folder + "/a")
+		s.ok(snapshot + "backup")
+		s.ok("kv put " + folder + "/b v=wrong")
+		s.ok("recover -recursive -overwrite "+folder, "^0 created, 1 updated, 1 unchanged")
+
+		s.ok("kv put " + folder + "/a v=2")
+		s.ok(snapshot + "backup")
+		s.ok("kv put " + folder + "/a v=1") // a mistake that equals the recovered value
+		s.ok("recover " + folder + "/a")
+		s.ok("kv get -field=v "+folder+"/a", `\A2\z`)
+	}
 }
 
 func TestBackupAndRecoverInANamespace(t *testing.T) {
