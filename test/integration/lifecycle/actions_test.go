@@ -94,6 +94,9 @@ func rollBack(o *owner, c *choice) {
 		return err
 	})
 	forced := refusal != nil
+	if !forced {
+		retireWriters(o, production)
+	}
 	switch {
 	case forced && to.restores == o.restores:
 		o.t.Fatalf("the cluster refused a snapshot of its own past: %v", refusal)
@@ -104,6 +107,7 @@ func rollBack(o *owner, c *choice) {
 		if err != nil || !strings.Contains(out, "keys") {
 			o.t.Fatalf("a forced rollback must succeed, and say which keys it brings back: %v\n%s", err, out)
 		}
+		retireWriters(o, production)
 		o.keys, o.clusterID, o.tokens = to.keys, to.clusterID, to.tokens
 		for _, m := range o.nodes { // the snapshot may need other seals
 			m.stop()
@@ -117,6 +121,9 @@ func rollBack(o *owner, c *choice) {
 			o.reached(rollbackAfterSealKey)
 		}
 	}
+	if to.installation != o.installation {
+		recordFork(o)
+	}
 	o.restores++
 	o.history = append(o.history, to.contents)
 	o.settle()
@@ -129,13 +136,20 @@ func startTestCopy(o *owner, c *choice) {
 	s, m := o.schedules[c.of(len(o.schedules))], replaceTestCopy(o)
 	o.logf("    %s, from the %s", m.name, s.name)
 	restoreNewest(o, s, []*machine{m}, false)
+	recordFork(o)
 	checkPromise(o, s, readContents(o, m))
 }
 
-func replaceTestCopy(o *owner) *machine {
+func stopTestCopy(o *owner) {
 	if o.testCopy != nil {
 		o.testCopy.powerOff()
+		o.testCopy = nil
+		retireWriters(o, testCopy)
 	}
+}
+
+func replaceTestCopy(o *owner) *machine {
+	stopTestCopy(o)
 	o.testCopy = o.site.newMachine("copy")
 	return o.testCopy
 }
@@ -154,6 +168,10 @@ func exerciseTestCopy(o *owner) {
 	})
 	for _, s := range o.schedules {
 		_ = o.testCopy.call(token, "PUT", schedulesPath+"run/"+s.name, nil, nil)
+		var st struct{ Data scheduleStatus }
+		if o.testCopy.call(token, "GET", schedulesPath+"status/"+s.name, nil, &st) == nil {
+			s.recordWriter(testCopy, st.Data)
+		}
 	}
 }
 
@@ -161,6 +179,7 @@ func exerciseTestCopy(o *owner) {
 type lostNode struct {
 	name, disk string
 	keys       keys
+	writers    []string
 }
 
 // powerOnLostNode runs the lost node away from the clients, but with access to the backups.
@@ -168,6 +187,10 @@ func powerOnLostNode(o *owner, _ *choice) {
 	m, lost := replaceTestCopy(o), o.lost
 	m.name, o.lost = lost.name, nil
 	o.site.must(errors.Join(os.Remove(m.data()), os.Rename(lost.disk, m.data())))
+	for _, writer := range lost.writers {
+		delete(o.retired, writer)
+	}
+	recordFork(o)
 	m.configure(nil, lost.keys.blocks())
 	m.start()
 	o.site.await("unseal the lost node", func() error { return m.unseal(lost.keys.manualShares()) })
@@ -176,7 +199,7 @@ func powerOnLostNode(o *owner, _ *choice) {
 	backUpAll(o)
 }
 
-// loseOneDisk may replace the disk while other nodes are off.
+// loseOneDisk may replace the disk while other nodes are off. Most disks may fail afterwards.
 func loseOneDisk(o *owner, c *choice) {
 	i := max(0, c.of(len(o.nodes)+2)-2) // the first node matters most, because it may create a cluster
 	m, others := o.nodes[i], slices.Delete(slices.Clone(o.nodes), i, i+1)
@@ -187,14 +210,17 @@ func loseOneDisk(o *owner, c *choice) {
 		peer.powerOff()
 	}
 	if len(off) > 0 {
-		startWithoutQuorum(o, m, others[len(off):])
+		running := others[len(off):]
+		startWithoutQuorum(o, m, running)
+		if m == o.nodes[0] && len(running) > 0 && o.selfInitializes() && !o.setup.RestoreBlock {
+			o.reached(emptyFirstNode)
+		}
+		checkStaysEmpty(o, m)
 	}
 	m.powerOff()
-	if o.nodes = others; len(others) == 1 { // docs/operations/lost-quorum.md
+	if o.nodes = others; len(others) == 1 {
 		others[0].powerOff()
-		peers, _ := json.Marshal([]object{{"id": others[0].name, "address": others[0].clusterAddr(), "non_voter": false}})
-		o.site.must(os.WriteFile(filepath.Join(others[0].data(), "raft", "peers.json"), peers, 0o600))
-		o.startAll()
+		recoverQuorum(o, others[0])
 		o.settle()
 	} else { // docs/operations/nodes.md
 		o.startAll()
@@ -202,12 +228,44 @@ func loseOneDisk(o *owner, c *choice) {
 	}
 	o.nodes = slices.Insert(others, i, m)
 	o.startAll()
+	if len(o.nodes) > 2 && c.of(2) == 0 {
+		loseMostDisks(o, o.nodes[1+c.of(len(o.nodes)-1)])
+	}
+}
+
+// loseMostDisks leaves one node with data. The others keep running, empty, while the owner recovers the quorum.
+func loseMostDisks(o *owner, survivor *machine) {
+	o.logf("    and then all disks but that of %s", survivor.name)
+	o.settle()
+	empty := slices.DeleteFunc(slices.Clone(o.nodes), func(m *machine) bool { return m == survivor })
+	// Without one standby, a commit needs every other node. The survivor then has all that the model has.
+	empty[slices.IndexFunc(empty, func(m *machine) bool { return m != o.active })].powerOff()
+	writeSecret(o, o.current())
+	for _, m := range empty {
+		m.replaceDisk()
+	}
+	for _, m := range empty {
+		startWithoutQuorum(o, m, []*machine{survivor})
+	}
+	survivor.stop()
+	if o.selfInitializes() && !o.setup.RestoreBlock {
+		o.reached(emptyMajority)
+	}
+	checkStaysEmpty(o, empty...)
+	recoverQuorum(o, survivor)
+}
+
+// recoverQuorum follows docs/operations/lost-quorum.md on a survivor that is off.
+func recoverQuorum(o *owner, survivor *machine) {
+	peers, _ := json.Marshal([]object{{"id": survivor.name, "address": survivor.clusterAddr(), "non_voter": false}})
+	o.site.must(os.WriteFile(filepath.Join(survivor.data(), "raft", "peers.json"), peers, 0o600))
+	o.startAll()
 }
 
 // selfInitWindow is how long an empty first node is watched. Servers that created a second cluster did so after ten seconds.
 const selfInitWindow = 13 * time.Second
 
-// startWithoutQuorum starts an empty node that has no cluster to join. It must not create one.
+// startWithoutQuorum starts an empty node that has no cluster to join. If a peer is running, the node must see that it has data.
 func startWithoutQuorum(o *owner, m *machine, running []*machine) {
 	for _, peer := range running {
 		o.site.await(peer.name+" must notice that the quorum is lost", func() error {
@@ -229,18 +287,21 @@ func startWithoutQuorum(o *owner, m *machine, running []*machine) {
 		}
 		o.refused("operator init beside a node with data", err)
 	}
+}
+
+// checkStaysEmpty fails if one of the empty nodes creates a cluster.
+func checkStaysEmpty(o *owner, empty ...*machine) {
 	var window time.Duration
-	if m == o.nodes[0] && (o.selfInitializes() || o.setup.RestoreBlock) {
+	if slices.Contains(empty, o.nodes[0]) && (o.selfInitializes() || o.setup.RestoreBlock) {
 		window = selfInitWindow
-		if len(running) > 0 && !o.setup.RestoreBlock {
-			o.reached(emptyFirstNode)
-		}
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), window)
 	defer cancel()
 	_ = poll.Wait(ctx, func(context.Context) error {
-		if st, _ := m.status(); st.Initialized {
-			o.t.Fatalf("invariant 2: %s created a second cluster, although other nodes have the data", m.name)
+		for _, m := range empty {
+			if st, _ := m.status(); st.Initialized {
+				o.t.Fatalf("invariant 2: %s created a second cluster, although other nodes have the data", m.name)
+			}
 		}
 		return errors.New("still empty")
 	})
@@ -266,12 +327,14 @@ func removePeer(o *owner, m *machine) {
 }
 
 func replaceAllDisks(o *owner) {
+	var disk string
 	for _, m := range o.nodes {
-		disk := m.replaceDisk()
-		if m.skew = 0; len(o.nodes) == 1 {
-			o.lost = &lostNode{m.name, disk, o.keys}
-		}
+		disk, m.skew = m.replaceDisk(), 0
 	}
+	if writers := retireWriters(o, production); len(o.nodes) == 1 {
+		o.lost = &lostNode{o.nodes[0].name, disk, o.keys, writers}
+	}
+	o.installation++
 }
 
 func loseAllDisks(o *owner, c *choice) {
@@ -282,7 +345,15 @@ func loseAllDisks(o *owner, c *choice) {
 }
 
 func restoreCluster(o *owner, s *schedule) {
-	restoreNewest(o, s, o.nodes, o.setup.RestoreBlock && s.name == bucket)
+	index := s.named().index
+	for _, other := range o.schedules { // the lost cluster may have stored later snapshots there
+		for _, stored := range other.snapshots() {
+			other.forked = other.forked || other != s && (s.forked || stored.index > index)
+		}
+	}
+	if restoreNewest(o, s, o.nodes, o.setup.RestoreBlock && s.name == bucket) {
+		recordFork(o) // the snapshot that the owner named need not be the newest
+	}
 	restored := readContents(o, o.nodes[0])
 	checkPromise(o, s, restored)
 	o.restores++

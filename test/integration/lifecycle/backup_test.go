@@ -5,6 +5,7 @@ package lifecycle
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -34,6 +35,63 @@ type schedule struct {
 	promised int                       // index in owner.history of the last contents that the status reported as backed up
 	lastName string                    // of the snapshot that the status last reported
 	seen     map[string]storedSnapshot // at the last check of invariant 4
+	writers  [2]string                 // by role, the writer that the status last named
+	forked   bool                      // two copies of a cluster may each have stored data that the other lacks
+}
+
+// role is one of the two clusters that can reach the backups at a time.
+type role int
+
+const (
+	production role = iota
+	testCopy
+)
+
+type scheduleStatus struct {
+	Behind int    `json:"behind_seconds"`
+	URL    string `json:"last_snapshot_url"`
+	Error  string `json:"last_snapshot_error"`
+	Paused bool
+}
+
+func (st scheduleStatus) advisesResume() bool {
+	return strings.Contains(st.Error, schedulesPath+"resume/")
+}
+
+func (s *schedule) recordWriter(r role, st scheduleStatus) {
+	if parts := strings.Split(path.Base(st.URL), "_"); len(parts) > 2 {
+		s.writers[r] = parts[1] + " " + parts[2]
+	}
+}
+
+// retireWriters records that a cluster was just stopped or restored, and returns its writers. Their snapshots must stay from now on.
+func retireWriters(o *owner, r role) (writers []string) {
+	for _, s := range o.schedules {
+		checkRetention(o, s) // until now, they could delete their own
+		if s.writers[r] != "" {
+			writers = append(writers, s.writers[r])
+		}
+		s.writers[r] = ""
+	}
+	for _, writer := range writers {
+		o.retired[writer] = true
+	}
+	return writers
+}
+
+func recordFork(o *owner) {
+	for _, s := range o.schedules {
+		s.forked = true
+	}
+}
+
+func (s *schedule) hasSeveralClusters() bool {
+	ids := map[string]bool{}
+	for _, stored := range s.snapshots() {
+		id, _, _ := strings.Cut(stored.writer, " ")
+		ids[id] = true
+	}
+	return len(ids) > 1
 }
 
 func newSchedule(o *owner, name string) *schedule {
@@ -111,23 +169,43 @@ func (s *schedule) named() storedSnapshot {
 
 // readStatus records what the schedule's status promises. It fails if changes are waiting.
 func readStatus(o *owner, s *schedule) error {
-	var st struct {
-		Data struct {
-			Behind int    `json:"behind_seconds"`
-			URL    string `json:"last_snapshot_url"`
-			Error  string `json:"last_snapshot_error"`
-			Paused bool
-		}
+	st := productionStatus(o, s)
+	if st.Behind > 0 || st.URL == "" {
+		return fmt.Errorf("changes are waiting: %+v", st)
 	}
+	s.promised, s.lastName = len(o.history)-1, path.Base(st.URL)
+	return nil
+}
+
+func productionStatus(o *owner, s *schedule) scheduleStatus {
+	var st struct{ Data scheduleStatus }
 	o.retry("GET", schedulesPath+"status/"+s.name, nil, &st)
 	if st.Data.Paused {
 		o.t.Fatalf("production's schedule for the %s is paused: %s", s.name, st.Data.Error)
 	}
-	if st.Data.Behind > 0 || st.Data.URL == "" {
-		return fmt.Errorf("changes are waiting: %+v", st.Data)
+	if st.Data.advisesResume() && !s.forked {
+		o.t.Fatalf("the status warns of another copy, but none has written to the %s: %s", s.name, st.Data.Error)
 	}
-	s.promised, s.lastName = len(o.history)-1, path.Base(st.Data.URL)
-	return nil
+	s.recordWriter(production, st.Data)
+	return st.Data
+}
+
+// resume follows the advice of a status that warns of another copy of the cluster.
+func resume(o *owner, s *schedule) {
+	o.logf("    resume the schedule for the %s", s.name)
+	stopTestCopy(o)
+	o.retry("PUT", schedulesPath+"resume/"+s.name, nil, nil)
+	o.site.await("a resumed schedule must store a snapshot without a warning", func() error {
+		if st := productionStatus(o, s); st.Error != "" {
+			return errors.New(st.Error)
+		}
+		return nil
+	})
+	s.forked = false
+	_ = readStatus(o, s) // with changes waiting, the earlier promise applies
+	if !s.hasSeveralClusters() {
+		o.reached(resumedAfterFork)
+	}
 }
 
 // ensureSchedules creates the schedules that a new or restored cluster lacks.
@@ -174,11 +252,12 @@ func restoreBlock(server *s3test.Server, url string) string {
 	return fmt.Sprintf("restore \"aws-s3\" {\n  url = %q\n  endpoint = %q\n}\n", url, server.Endpoint)
 }
 
-// ambiguous matches the advice to say which snapshot to restore.
-var ambiguous = regexp.MustCompile(`(?i)specify|-cluster-id|name (a|the|one) snapshot`)
+// ambiguous matches the refusal to choose between clusters, or between copies of one.
+var ambiguous = regexp.MustCompile(`several clusters|two copies of the cluster`)
 
-// restoreNewest follows docs/operations/restore.md on empty machines that are off. It returns when the first is unsealed.
-func restoreNewest(o *owner, s *schedule, nodes []*machine, useBlock bool) {
+// restoreNewest follows docs/operations/restore.md on empty machines that are off. It returns when the first is unsealed,
+// and reports whether the owner had to name a snapshot.
+func restoreNewest(o *owner, s *schedule, nodes []*machine, useBlock bool) (refused bool) {
 	restore := restoreByCommand
 	if useBlock = useBlock || o.keys.shares == nil; useBlock {
 		restore = restoreByBlock
@@ -191,13 +270,15 @@ func restoreNewest(o *owner, s *schedule, nodes []*machine, useBlock bool) {
 		server, url = o.site.spare, o.site.spare.URL("copied.snap")
 		server.SetObject("copied.snap", s.named().content)
 	}
-	refused := false
 	o.site.await("invariant 1: the newest backup in the "+s.name+" must be restorable", func() error {
 		if refused {
 			return restore(o, nodes, server, url+"/"+s.named().name)
 		}
 		err := restore(o, nodes, server, url)
 		if refused = err != nil && ambiguous.MatchString(err.Error()); refused {
+			if !s.forked && !s.hasSeveralClusters() {
+				o.t.Fatalf("invariant 3: the %s has one cluster and no fork, but the restore refused to choose: %v", s.name, err)
+			}
 			o.refused("ambiguous restore", err)
 			if st, err := nodes[0].status(); err != nil || st.Initialized {
 				o.t.Fatalf("a refused restore changed %s: %+v, %v", nodes[0].name, st, err)
@@ -210,6 +291,7 @@ func restoreNewest(o *owner, s *schedule, nodes []*machine, useBlock bool) {
 		shares = o.keys.manualShares()
 	}
 	o.site.await("invariant 1: the owner's keys must open the newest backup in the "+s.name, func() error { return nodes[0].unseal(shares) })
+	return refused
 }
 
 func restoreByCommand(o *owner, nodes []*machine, _ *s3test.Server, source string) error {

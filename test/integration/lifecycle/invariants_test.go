@@ -13,7 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
-// checkInvariants checks the four invariants of the package comment. The step's number selects the node that restarts.
+// checkInvariants checks the four invariants of the package comment. The step's number selects the node that restarts,
+// and whether the owner heeds a status that advises to resume.
 func checkInvariants(o *owner, step int) {
 	o.settle()
 	for _, s := range o.schedules {
@@ -24,6 +25,11 @@ func checkInvariants(o *owner, step int) {
 	for _, s := range o.schedules {
 		checkRetention(o, s)
 		checkRestore(o, s)
+		if step%3 == 0 && productionStatus(o, s).advisesResume() {
+			resume(o, s)
+			checkRetention(o, s)
+			checkRestore(o, s)
+		}
 	}
 	m := o.nodes[step%len(o.nodes)]
 	if step%2 == 1 && (m != o.active || len(o.nodes) == 1) {
@@ -41,7 +47,7 @@ func checkUnchanged(o *owner) {
 	checkContents(o, o.active)
 	file, _ := saveSnapshot(o)
 	checkKeys(o, "a snapshot of the running cluster", file)
-	o.saved = append(o.saved, savedSnapshot{file, o.clusterID, o.tokens, o.current(), o.keys, o.restores})
+	o.saved = append(o.saved, savedSnapshot{file, o.clusterID, o.tokens, o.current(), o.keys, o.restores, o.installation})
 }
 
 func checkContents(o *owner, m *machine) {
@@ -119,14 +125,18 @@ func checkPromise(o *owner, s *schedule, restored contents) {
 	}
 }
 
-// checkRetention checks invariant 4. Only its own writer may delete a snapshot, and that writer keeps others instead.
+// checkRetention checks invariant 4. Only its own writer may delete a snapshot, while it runs, and it keeps others instead.
 func checkRetention(o *owner, s *schedule) {
 	now, left := s.snapshots(), map[string]int{}
 	for _, stored := range now {
 		left[stored.writer]++
 	}
 	for name, old := range s.seen {
-		if _, exists := now[name]; !exists && left[old.writer] < s.retain {
+		switch _, exists := now[name]; {
+		case exists:
+		case o.retired[old.writer]:
+			o.t.Fatalf("invariant 4: %s was deleted from the %s after its cluster was stopped or restored", name, s.name)
+		case left[old.writer] < s.retain:
 			o.t.Fatalf("invariant 4: %s was deleted from the %s, which leaves %d snapshots of %s", name, s.name, left[old.writer], old.writer)
 		}
 	}

@@ -89,30 +89,43 @@ func submitShares(o *owner, path, nonce string, shares []string) (c ceremony, er
 	return c, fmt.Errorf("%s is incomplete after all of the owner's keys", path)
 }
 
-// replaceShares rekeys with verification. If nobody has keys, it creates the first recovery keys.
+// replaceShares rekeys with verification. If the last response is lost, either the old or the new keys are valid, so it tries both.
 func replaceShares(o *owner) {
-	path, route, first := "sys/rekey/", "init", o.keys.shares == nil
-	if first {
-		route = "first"
-	}
+	path := "sys/rekey/"
 	if o.keys.has("static") {
 		path = "sys/rekey-recovery-key/"
 	}
+	candidates := [][]string{o.keys.shares}
 	o.site.await("invariant 1: the owner's keys must approve a rekey", func() error {
-		var c ceremony
-		start := object{"secret_shares": shareCount, "secret_threshold": threshold, "require_verification": true}
-		err := errors.Join(o.call("DELETE", path+"init", nil, nil), o.call("PUT", path+route, start, &c))
-		if err == nil && !first {
-			c, err = submitShares(o, path+"update", c.Nonce, o.keys.shares)
+		var errs []error
+		for _, shares := range candidates {
+			c, err := startRekey(o, path, shares)
+			if err != nil {
+				errs = append(errs, err)
+				continue
+			}
+			if _, err = submitShares(o, path+"verify", c.VerificationNonce, c.Keys); err == nil {
+				o.keys.shares = c.Keys
+			} else if mayHaveApplied(err) {
+				candidates = append(candidates, c.Keys)
+			}
+			return err
 		}
-		if err == nil {
-			_, err = submitShares(o, path+"verify", c.VerificationNonce, c.Keys)
-		}
-		if err == nil {
-			o.keys.shares = c.Keys
-		}
-		return err
+		return errors.Join(errs...)
 	})
+}
+
+// startRekey returns new keys that await verification. Without shares, it creates the first recovery keys.
+func startRekey(o *owner, path string, shares []string) (c ceremony, err error) {
+	route := "init"
+	if shares == nil {
+		route = "first"
+	}
+	start := object{"secret_shares": shareCount, "secret_threshold": threshold, "require_verification": true}
+	if err := errors.Join(o.call("DELETE", path+"init", nil, nil), o.call("PUT", path+route, start, &c)); err != nil || shares == nil {
+		return c, err
+	}
+	return submitShares(o, path+"update", c.Nonce, shares)
 }
 
 // sealsPending reports whether the configured seals await approval.
@@ -123,7 +136,11 @@ func sealsPending(o *owner) bool {
 }
 
 func approveSeals(o *owner) {
+	lost := false
 	o.site.await("invariant 1: the owner's keys must approve the seal change", func() error {
+		if lost && !sealsPending(o) {
+			return nil
+		}
 		var c ceremony
 		err := errors.Join(o.call("DELETE", "sys/seals/apply", nil, nil), o.call("PUT", "sys/seals/apply", nil, &c))
 		if err != nil && o.keys.shares == nil && strings.Contains(err.Error(), "-first") {
@@ -132,6 +149,7 @@ func approveSeals(o *owner) {
 		}
 		if err == nil {
 			_, err = submitShares(o, "sys/seals/update", c.Nonce, o.keys.shares)
+			lost = lost || mayHaveApplied(err)
 		}
 		return err
 	})

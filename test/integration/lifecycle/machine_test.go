@@ -207,6 +207,12 @@ func hasStatus(err error, status int) bool {
 	return ok && e.status == status
 }
 
+// mayHaveApplied reports whether a request failed without being refused, as in an election.
+func mayHaveApplied(err error) bool {
+	e, responded := errors.AsType[*responseError](err)
+	return err != nil && (!responded || e.status >= http.StatusInternalServerError)
+}
+
 type object = map[string]any
 
 // call sends one request. out may be nil, a *[]byte, or a target for JSON.

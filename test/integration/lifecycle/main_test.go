@@ -6,8 +6,9 @@
 //
 //  1. The owner's keys open the cluster and its newest backup, and an administrator can log in.
 //  2. At most one cluster serves.
-//  3. A restore has every change that the status reported as backed up.
-//  4. No schedule has deleted another cluster's snapshot.
+//  3. A restore has every change that the status reported as backed up. It asks which snapshot to use only if there
+//     is a second cluster or a fork.
+//  4. No schedule has deleted another cluster's snapshot, or one from before a restore.
 //
 // An action may be refused, if the refusal changes nothing and its advice works.
 //
@@ -48,9 +49,11 @@ const (
 	rollbackAfterSealKey = "rollback to before a rotation of the only seal's key"
 	inheritedDirectory   = "new cluster backs up to a lost cluster's directory"
 	emptyFirstNode       = "self-initializing first node loses its disk while a peer is off"
+	emptyMajority        = "self-initializing majority runs empty while the survivor is stopped"
+	resumedAfterFork     = "restore that names no snapshot after a fork and a resume"
 )
 
-var scenarios = []string{rollbackAfterRekey, rollbackAfterSealKey, inheritedDirectory, emptyFirstNode}
+var scenarios = []string{rollbackAfterRekey, rollbackAfterSealKey, inheritedDirectory, emptyFirstNode, emptyMajority, resumedAfterFork}
 
 func TestLifecycle(t *testing.T) {
 	binary, total := serverBinary(t), &tally{}

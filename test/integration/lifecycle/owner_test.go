@@ -31,6 +31,7 @@ type savedSnapshot struct {
 	contents        contents
 	keys            keys
 	restores        int // owner.restores at the time
+	installation    int // owner.installation at the time
 }
 
 // owner is the model: what the cluster's owner has, and has been told.
@@ -53,13 +54,21 @@ type owner struct {
 	testCopy  *machine  // a second instance of the cluster, which has access to the backups
 	lost      *lostNode // may get power again
 
+	installation int             // number of times that all disks were replaced
+	retired      map[string]bool // writers whose cluster was stopped or restored
+
+	runLog
+}
+
+// runLog is what a run reports.
+type runLog struct {
 	started time.Time
 	journal []string
 	tally   tally
 }
 
 func newOwner(t *testing.T, s *site, setup setup) *owner {
-	o := &owner{t: t, site: s, setup: setup, started: time.Now()}
+	o := &owner{t: t, site: s, setup: setup, retired: map[string]bool{}, runLog: runLog{started: time.Now()}}
 	for range setup.Nodes {
 		o.nodes = append(o.nodes, s.newMachine("vault"))
 	}
@@ -222,22 +231,51 @@ func initRequest(k keys) object {
 	return object{"secret_shares": shareCount, "secret_threshold": threshold}
 }
 
+// initialize runs operator init, and returns the root token. If the response with the keys is lost, it starts over with empty disks.
+func initialize(o *owner) string {
+	var resp struct {
+		Keys     []string `json:"keys_base64"`
+		Recovery []string `json:"recovery_keys_base64"`
+		Root     string   `json:"root_token"`
+	}
+	var lost error
+	o.site.await("operator init", func() error {
+		if st, _ := o.nodes[0].status(); lost != nil && st.Initialized {
+			o.logf("    operator init returned no keys: %v", lost)
+			for _, m := range o.nodes {
+				m.replaceDisk()
+			}
+			o.startAll()
+			lost = nil
+		}
+		err := o.nodes[0].call("", "PUT", "sys/init", initRequest(o.keys), &resp)
+		if mayHaveApplied(err) {
+			lost = err
+		}
+		return err
+	})
+	o.keys.shares = append(resp.Recovery, resp.Keys...)
+	return resp.Root
+}
+
 // install creates a new cluster on empty nodes, and gives it the owner's schedules.
 func install(o *owner) {
 	o.clusterID, o.keys.shares = "", nil
 	o.restores++
 	o.startAll()
 	if first := o.nodes[0]; !o.selfInitializes() {
-		var resp struct {
-			Keys     []string `json:"keys_base64"`
-			Recovery []string `json:"recovery_keys_base64"`
-			Root     string   `json:"root_token"`
-		}
-		o.site.await("operator init", func() error { return first.call("", "PUT", "sys/init", initRequest(o.keys), &resp) })
-		o.keys.shares = append(resp.Recovery, resp.Keys...)
+		root := initialize(o)
 		o.site.await("unseal the new cluster", func() error { return first.unseal(o.keys.manualShares()) })
 		for _, r := range firstRequests() {
-			o.site.await(r.path, func() error { return first.call(resp.Root, "PUT", r.path, r.data, nil) })
+			lost := false
+			o.site.await(r.path, func() error {
+				err := first.call(root, "PUT", r.path, r.data, nil)
+				if lost && err != nil && strings.Contains(err.Error(), "already in use") {
+					return nil
+				}
+				lost = lost || mayHaveApplied(err)
+				return err
+			})
 		}
 	}
 	o.settle()
