@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -246,6 +247,12 @@ func loseMostDisks(o *owner, survivor *machine) {
 	}
 	for _, m := range empty {
 		startWithoutQuorum(o, m, []*machine{survivor})
+		o.site.await(m.name+" must say that a peer has data", func() error {
+			if err := m.call("", "GET", "sys/mounts", nil, nil); err == nil || !strings.Contains(err.Error(), "already has data") {
+				return fmt.Errorf("its response: %v", err)
+			}
+			return nil
+		})
 	}
 	survivor.stop()
 	if o.selfInitializes() && !o.setup.RestoreBlock {
@@ -265,7 +272,7 @@ func recoverQuorum(o *owner, survivor *machine) {
 // selfInitWindow is how long an empty first node is watched. Servers that created a second cluster did so after ten seconds.
 const selfInitWindow = 13 * time.Second
 
-// startWithoutQuorum starts an empty node that has no cluster to join. If a peer is running, the node must see that it has data.
+// startWithoutQuorum starts an empty node that has no cluster to join. Beside a running peer, it must refuse operator init.
 func startWithoutQuorum(o *owner, m *machine, running []*machine) {
 	for _, peer := range running {
 		o.site.await(peer.name+" must notice that the quorum is lost", func() error {
