@@ -135,3 +135,12 @@ func TestEarlierReleasesSeeOnlyBasicPlans(t *testing.T) {
 		}
 	}
 }
+
+// Every restored cluster replaces its CA, which no restore needs.
+func TestReplacingTheClusterCAIsRoutine(t *testing.T) {
+	for _, key := range []string{"core/cluster-ca", "core/cluster-ca-next", "core/cluster-trust"} {
+		if matters(storage.Batch{Writes: []storage.Write{{Key: key}}}) {
+			t.Errorf("%s counts as a change", key)
+		}
+	}
+}
