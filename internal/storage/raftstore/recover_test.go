@@ -14,6 +14,14 @@ import (
 	"github.com/hashicorp/raft"
 )
 
+// addLostVoter costs s its quorum. The entry is in the log even if s steps down before it reports the commit.
+func addLostVoter(t *testing.T, s *Store) {
+	t.Helper()
+	if err := s.raft.AddVoter("n2", "n2", 0, 0).Error(); err != nil && !errors.Is(err, raft.ErrLeadershipLost) {
+		t.Fatal(err)
+	}
+}
+
 // threesome is the folder of a node that led, and then lost both its peers.
 func threesome(t *testing.T) string {
 	t.Helper()
@@ -22,10 +30,7 @@ func threesome(t *testing.T) string {
 	for i := range 30 {
 		must(t, s, fmt.Sprintf("k/%d", i), "v")
 	}
-	f := s.raft.AddVoter("n2", "n2", 0, 0)
-	if err := f.Error(); err != nil { // one vote of one; from then on n2's is missing
-		t.Fatal(err)
-	}
+	addLostVoter(t, s)
 	dir = image(t, dir)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
@@ -160,10 +165,7 @@ func TestExhaustiveCrashesWhileRecovering(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.work(s, "b", 40)
-	f := s.raft.AddVoter("n2", "n2", 0, 0)
-	if err := f.Error(); err != nil {
-		t.Fatal(err)
-	}
+	addLostVoter(t, s)
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
