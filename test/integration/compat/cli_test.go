@@ -104,7 +104,7 @@ HA Enabled              false
 URL: PUT {addr}/v1/sys/unseal
 Code: 400. Errors:
 
-* Vault is not initialized: run "vault operator init" on one node. If you run it on a node other than this one, add that node to this node's retry_join
+* Vault is not initialized: run "vault operator init" on one node of the cluster. Each node needs a retry_join block for every node
 `},
 		{run: "vault operator init -key-shares=2 -key-threshold=3", code: 2, stderr: `Error initializing: Error making API request.
 
