@@ -55,7 +55,7 @@ func (f fixture) leader() (*cluster.Node, *api.Client) {
 }
 
 // state returns a snapshot of the cluster, and the encrypted values in that snapshot. The map omits values that change
-// over time or after a leader election.
+// over time, after a leader election or with each rollback.
 func (f fixture) state() (saved []byte, values map[string]string) {
 	f.t.Helper()
 	_, client := f.leader()
@@ -65,7 +65,7 @@ func (f fixture) state() (saved []byte, values map[string]string) {
 	f.must(err)
 	values = map[string]string{}
 	f.must(raftstore.ReadPairs(stream, func(key string, value []byte) error {
-		if key != "core/leader" && key != "core/key-usage" {
+		if key != "core/leader" && key != "core/key-usage" && key != "core/installation" {
 			values[key] = string(value)
 		}
 		return nil
