@@ -354,7 +354,7 @@ func loseAllDisks(o *owner, c *choice) {
 func restoreCluster(o *owner, s *schedule) {
 	index := s.named().index
 	byName := s.name == directory && o.keys.shares == nil // see restoreNewest
-	for _, other := range o.schedules { // the lost cluster may have stored later snapshots there
+	for _, other := range o.schedules {                   // the lost cluster may have stored later snapshots there
 		for _, stored := range other.snapshots() {
 			other.forked = other.forked || (other != s || byName) && (s.forked || stored.index > index)
 		}
