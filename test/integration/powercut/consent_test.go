@@ -4,7 +4,10 @@ package powercut_test
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -82,16 +85,23 @@ func TestRekeyByThePreviousRelease(t *testing.T) {
 		s.configure(stanzas, m)
 		s.powerOn(m)
 	}
-	snapshot("save", "one")
+	oneSeal := filepath.Join(dir, "disk")
+	s.powerOff(m)
+	s.must(exec.CommandContext(t.Context(), "cp", "-a", m.Data, oneSeal).Run())
+	s.powerOn(m)
+	s.serves(m)
 	s.reload(several, "socket")
 	s.applySeals()
 	snapshot("save", "several")
-	snapshot("restore", "one")
+	s.powerOff(m)
+	s.must(errors.Join(os.RemoveAll(m.Data), os.Rename(oneSeal, m.Data)))
+	s.written--
 
-	restart(released, static)
+	m.binary = released
+	s.configure(static, m)
+	s.powerOn(m)
 	s.serves(m)
 	snapshot("restore", "several")
-	s.written--
 	s.serves(m)
 	s.rekey(m)
 
