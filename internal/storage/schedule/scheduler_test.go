@@ -63,6 +63,12 @@ func (f *fakeCluster) CheckSnapshot(_ context.Context, r io.Reader) error {
 	return err
 }
 
+func (f *fakeCluster) latest() []byte {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.archive
+}
+
 func (f *fakeCluster) slow(takes time.Duration) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -164,7 +170,7 @@ func TestSchedule(t *testing.T) {
 		if err != nil || info.Mode() != 0o600 {
 			t.Fatalf("%v %v", info, err)
 		}
-		if got, _ := os.ReadFile(file); !bytes.Equal(got, cluster.archive) {
+		if got, _ := os.ReadFile(file); !bytes.Equal(got, cluster.latest()) {
 			t.Error("the file is not the snapshot")
 		}
 		for name, text := range map[string]string{"nightly[1]-mine.snap": "not the plan's", "." + filepath.Base(file) + ".123.tmp": "left by a crash", "nightly[1]-20000101T000000.000Z.snap": "of an earlier release"} {
@@ -174,8 +180,8 @@ func TestSchedule(t *testing.T) {
 		}
 		time.Sleep(10 * time.Hour)
 		status()
-		if cluster.taken != 11 {
-			t.Errorf("%d snapshots in ten hours and two seconds", cluster.taken)
+		if cluster.count() != 11 {
+			t.Errorf("%d snapshots in ten hours and two seconds", cluster.count())
 		}
 		names := namesIn(t, dir)
 		slices.Sort(names)
@@ -193,8 +199,8 @@ func TestScheduleFailures(t *testing.T) {
 		cluster.set(errors.New("no leader"), false)
 		time.Sleep(time.Hour + time.Minute) // attempts after 0, 5, 15 and 35 seconds
 		st := status()
-		if st.ConsecutiveErrors != 4 || !strings.HasSuffix(st.LastError, "no leader") || st.LastURL != good.LastURL || cluster.taken != 5 {
-			t.Fatalf("%d taken: %+v", cluster.taken, st)
+		if st.ConsecutiveErrors != 4 || !strings.HasSuffix(st.LastError, "no leader") || st.LastURL != good.LastURL || cluster.count() != 5 {
+			t.Fatalf("%d taken: %+v", cluster.count(), st)
 		}
 		cluster.set(nil, true) // a torn file, which only reading it again tells
 		time.Sleep(time.Hour)
@@ -293,8 +299,8 @@ func TestScheduleChanges(t *testing.T) {
 				t.Errorf("left %s", k)
 			}
 		}
-		if cluster.taken != 2 || len(namesIn(t, dir)) != 2 {
-			t.Errorf("%d taken", cluster.taken)
+		if cluster.count() != 2 || len(namesIn(t, dir)) != 2 {
+			t.Errorf("%d taken", cluster.count())
 		}
 	})
 }
