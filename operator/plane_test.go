@@ -251,7 +251,7 @@ func (p *plane) remove(t *testing.T, object client.Object, namespace string, nam
 		}
 	}
 	for _, name := range names {
-		poll.Within(t, poll.Timeout, func() error { // Kubernetes needs several rounds to delete a namespace
+		poll.Within(t, limit, func() error {
 			err := p.kube.Get(t.Context(), client.ObjectKey{Namespace: namespace, Name: name}, object)
 			if apierrors.IsNotFound(err) || err == nil && object.GetUID() != uids[name] { // a Secret may be made again
 				return nil
