@@ -1,6 +1,6 @@
 // Who may do what: policies, tokens, entities, and the keys that work for them.
 import { confirm } from './destroy.mjs'
-import { ada as login, api, both, check, enter, equal, keys, narrowWindow, nodes, retype, signIn, until, vault } from './lib.mjs'
+import { ada as login, api, both, check, enter, equal, eventually, keys, narrowWindow, nodes, retype, signIn, until, vault } from './lib.mjs'
 
 const text = (page) => page.getByRole('textbox', { name: 'Text of the policy' })
 const denied = async (promise) => check(await promise.then(() => false, (e) => / 40[03] /.test(e.message)), 'it was not refused')
@@ -22,7 +22,7 @@ export async function policies() {
   await retype(text(page), 'path "secret/data/payments/*" {\n  capabilites = ["read"]\n}\n')
   await page.getByRole('button', { name: 'Create', exact: true }).click()
   await page.getByRole('alert').filter({ hasText: 'line 2' }).waitFor()
-  equal(await page.locator('.cm-lintRange-error').allInnerTexts(), ['  capabilites = ["read"]'], 'what is marked')
+  await eventually(() => page.locator('.cm-lintRange-error').allInnerTexts(), ['  capabilites = ["read"]'], 'what is marked')
   await both(page, 'policy-fault')
   await formOfRules(page)
   await page.getByRole('button', { name: 'Create', exact: true }).click()
@@ -340,7 +340,7 @@ export async function narrowAccess() {
   const { auth } = await api('POST', 'auth/token/create', { policies: ['looks-at-policies'], ttl: '1h' })
   const page = await enter(auth.client_token, '/policies')
   await page.getByRole('link', { name: 'default' }).waitFor()
-  equal(await page.locator('nav[aria-label="Main"]').getByRole('link').allInnerTexts(), ['Start', 'Secrets', 'Policies'], 'what is offered')
+  await eventually(() => page.locator('nav[aria-label="Main"]').getByRole('link').allInnerTexts(), ['Start', 'Secrets', 'Policies'], 'what is offered')
 
   await page.locator('.account-name').last().click()
   await page.getByRole('menuitem', { name: 'Session details…' }).click()
@@ -395,7 +395,7 @@ export async function accessMarkup() {
   await page.getByRole('link', { name: 'Entities and groups' }).click()
   await page.getByRole('link', { name: evil }).click()
   await page.getByRole('heading', { name: evil, level: 1 }).waitFor()
-  equal(await page.getByLabel('Metadata').inputValue(), `${evil}=${evil}`, 'the metadata')
+  await eventually(() => page.getByLabel('Metadata').inputValue(), `${evil}=${evil}`, 'the metadata')
   await page.getByRole('link', { name: 'Auth methods' }).click()
   await page.getByRole('cell', { name: evil }).waitFor()
   await page.getByRole('link', { name: 'token/' }).click()

@@ -1,7 +1,7 @@
 // Backups in a bucket: the form, the warning on the start page, and a node that is restored.
 import { spawn } from 'node:child_process'
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, keys, nodes, open, setting, tokenWith, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, nodes, open, setting, tokenWith, until } from './lib.mjs'
 import { field } from './records.mjs'
 
 export const auto = 'sys/storage/raft/snapshot-auto'
@@ -47,7 +47,7 @@ export async function setUp() {
   await warning(page).getByText('There is no off-site backup.').waitFor()
   await both(page, 'backup-warning')
   await page.getByRole('link', { name: 'Set up a bucket' }).click()
-  equal(await page.getByLabel('Provider').locator('option:checked').innerText(), 'Cloudflare R2', 'the first provider')
+  await eventually(() => page.getByLabel('Provider').locator('option:checked').innerText(), 'Cloudflare R2', 'the first provider')
   await field(page, 'Bucket name').fill(good.Bucket)
   await field(page, 'Access key ID').fill(good.AccessKeyID)
   await field(page, 'Secret access key').fill('not-the-right-key')
@@ -59,7 +59,7 @@ export async function setUp() {
   await save(page)
   await page.getByRole('alert').filter({ hasText: /not saved.*secret/i }).waitFor()
   await wideAndNarrow(page, 'bucket-refused')
-  equal(await field(page, 'Secret access key').inputValue(), 'not-the-right-key', 'what was typed before the refusal')
+  await eventually(() => field(page, 'Secret access key').inputValue(), 'not-the-right-key', 'what was typed before the refusal')
   await field(page, 'Secret access key').fill(good.SecretAccessKey)
   await page.keyboard.press('Enter')
   await page.getByRole('heading', { name: 'Keep these outside the cluster' }).waitFor()

@@ -1,6 +1,6 @@
 // Users of a database, made, kept and given back on its pages.
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, keys, narrowWindow, setting, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, narrowWindow, setting, until } from './lib.mjs'
 
 const at = '/secrets/database%2F/'
 
@@ -18,7 +18,7 @@ export async function day() {
   await page.getByLabel('Allowed roles').fill('reader\nbilling')
   await page.getByRole('button', { name: 'Create' }).click()
   await page.getByText('rejected the connection\'s username and password').waitFor()
-  equal(await page.getByLabel('Username', { exact: true }).inputValue(), 'postgres', 'what was typed')
+  await eventually(() => page.getByLabel('Username', { exact: true }).inputValue(), 'postgres', 'what was typed')
   await fill(page, { Password: setting.database.password })
   await page.getByRole('button', { name: 'Create' }).click()
   await page.getByRole('heading', { name: 'shop', level: 1 }).waitFor()

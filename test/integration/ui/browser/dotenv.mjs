@@ -1,6 +1,6 @@
 // .env files keep their values, run nothing, and never become key names. ui/src/pages/secrets/dotenv.test.mjs has the property tests.
 import { execFileSync } from 'node:child_process'
-import { api, both, enter, equal, keys } from './lib.mjs'
+import { api, both, enter, equal, eventually, keys } from './lib.mjs'
 import { save } from './secrets.mjs'
 
 const stored = async (name) => (await api('GET', `secret/data/${name}`)).data.data
@@ -24,7 +24,7 @@ export async function roundTrip() {
   await page.getByRole('button', { name: 'Download' }).click()
   await page.getByRole('menuitem', { name: 'Download as .env' }).click()
   await page.getByRole('dialog').waitFor()
-  equal((await page.getByRole('dialog').locator('td code').allInnerTexts()).sort(), ['RANDOM', 'tls.crt'], 'the omitted keys')
+  await eventually(async () => (await page.getByRole('dialog').locator('td code').allInnerTexts()).sort(), ['RANDOM', 'tls.crt'], 'the omitted keys')
   await both(page, 'env-omitted')
   const download = page.waitForEvent('download')
   await page.getByRole('button', { name: 'Download without them' }).click()

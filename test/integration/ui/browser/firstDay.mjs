@@ -1,7 +1,7 @@
 // A new cluster, as its administrator first sees it.
 import { noRawError, trackRequests } from './faults.mjs'
 import { click } from './forms.mjs'
-import { api, both, check, enter, equal, keys, retype, setting } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, retype, setting } from './lib.mjs'
 
 /** Every link of the start page and the menu opens without an error, and the first next step takes no typing. */
 export async function links(note) {
@@ -37,7 +37,7 @@ export async function databaseRole() {
   const page = await enter(keys.root, '/secrets/first-db%2F/show/roles')
   await page.getByLabel('Name', { exact: true }).fill('reader')
   await page.getByText('does not allow the role reader yet').waitFor()
-  equal(await page.getByLabel('Connection', { exact: true }).inputValue(), 'shop', 'the connection')
+  await eventually(() => page.getByLabel('Connection', { exact: true }).inputValue(), 'shop', 'the connection')
   await both(page, 'database-role-not-allowed')
   await click(page, 'button', 'Create')
   await page.getByRole('heading', { name: 'reader', level: 1 }).waitFor()
@@ -58,7 +58,7 @@ export async function hints() {
   await click(page, 'link', 'Create secret')
   await click(page, 'button', 'Add a key')
   await page.keyboard.type('second')
-  equal(await page.getByLabel('Key 2').inputValue(), 'second', 'the new key')
+  await eventually(() => page.getByLabel('Key 2').inputValue(), 'second', 'the new key')
 
   const editor = await enter(keys.root, '/policies/create')
   await editor.getByLabel('Name', { exact: true }).fill('first')

@@ -1,5 +1,5 @@
 // How clusters begin otherwise: with shares that only their owners can read, and with a seal that needs nobody.
-import { api, both, check, equal, open, setting, signIn, until } from './lib.mjs'
+import { api, both, check, equal, eventually, open, setting, signIn, until } from './lib.mjs'
 
 /** Takes what is shown, item by item, as a reader copies it. */
 export async function keepAll(page) {
@@ -38,7 +38,7 @@ export async function encrypted() {
   await page.getByRole('button', { name: 'Create keys' }).click()
   await page.getByRole('alert').filter({ hasText: 'PGP key 2' }).waitFor()
   await both(page, 'set-up-pgp')
-  equal(await page.getByLabel('Public key of owner 3').inputValue(), setting.owners.keys[2].trimEnd(), 'what was typed before it was refused')
+  await eventually(() => page.getByLabel('Public key of owner 3').inputValue(), setting.owners.keys[2].trimEnd(), 'what was typed before it was refused')
   await page.getByLabel('Public key of owner 2').fill(setting.owners.keys[1])
   await page.getByRole('button', { name: 'Create keys' }).click()
   await page.getByText('The shares are encrypted').waitFor()
@@ -135,7 +135,7 @@ export async function inPlace() {
   const { url, shares, root } = setting.inPlace
   const page = await open(url + '/')
   await page.getByRole('heading', { name: 'This node has Vault’s data' }).waitFor()
-  equal(await page.getByRole('group', { name: 'Run on one node' }).innerText(), 'vault operator import -in-place', 'the command')
+  await eventually(() => page.getByRole('group', { name: 'Run on one node' }).innerText(), 'vault operator import -in-place', 'the command')
   await page.getByText('The command asks for 3 of the 5 unseal keys').waitFor()
   equal(await page.locator('form').count(), 0, 'forms on the page')
   await both(page, 'vault-data')

@@ -1,5 +1,5 @@
 // The days that are not so fine.
-import { api, both, check, enter, equal, keys, nodes, open, signIn, until, vault } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, nodes, open, signIn, until, vault } from './lib.mjs'
 import { save } from './secrets.mjs'
 import { unseal } from './start.mjs'
 
@@ -64,11 +64,11 @@ export async function narrow() {
   await page.getByRole('button', { name: 'Show password' }).click()
   equal(await page.getByRole('link', { name: 'New version' }).count(), 0, 'offers to write')
   await page.getByRole('button', { name: 'More about this secret' }).click()
-  equal(await page.getByRole('menuitem').allInnerTexts(), ['Share once…'], 'the menu')
+  await eventually(() => page.getByRole('menuitem').allInnerTexts(), ['Share once…'], 'the menu')
   await page.keyboard.press('Escape')
   await page.getByRole('tab', { name: 'Versions' }).click()
   await page.getByRole('button', { name: 'Version 1', exact: true }).click()
-  equal(await page.getByRole('menuitem').allInnerTexts(), ['Show'], 'the menu of a version')
+  await eventually(() => page.getByRole('menuitem').allInnerTexts(), ['Show'], 'the menu of a version')
 }
 
 export async function many(note) {
@@ -145,9 +145,9 @@ export async function keyboard() {
   const page = await enter(keys.root)
   await page.getByRole('heading', { name: 'Secrets', level: 1 }).waitFor()
   await page.keyboard.press('Tab')
-  equal(await page.evaluate(() => document.activeElement.textContent), 'Skip to content', 'the first stop')
+  await eventually(() => page.evaluate(() => document.activeElement.textContent), 'Skip to content', 'the first stop')
   await page.keyboard.press('Enter')
-  equal(await page.evaluate(() => document.activeElement.id), 'main', 'where it leads')
+  await eventually(() => page.evaluate(() => document.activeElement.id), 'main', 'where it leads')
   await page.keyboard.press('?')
   await page.getByRole('dialog', { name: 'Keyboard shortcuts' }).waitFor()
   await both(page, 'keys')
@@ -232,7 +232,7 @@ export async function sealed() {
   await api('PUT', 'sys/seal', {}, keys.root, standby)
   await unseal(page)
   await page.getByLabel('Path').waitFor()
-  equal(await page.getByLabel('Path').inputValue(), 'typed-before', 'what was typed')
+  await eventually(() => page.getByLabel('Path').inputValue(), 'typed-before', 'what was typed')
 }
 
 export async function small() {

@@ -1,5 +1,5 @@
 // The Health tab of the cluster page.
-import { api, both, check, enter, equal, keys, nodes, tokenWith, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, nodes, tokenWith, until } from './lib.mjs'
 
 const titles = ['Request rate', 'Latency', 'Errors', 'Leases', 'Replication lag']
 const history = async () => (await api('GET', 'sys/metrics/history')).data
@@ -57,7 +57,7 @@ export async function traffic() {
   check(parseFloat((await legend(page, 'Request rate', 'Total'))[1]) >= 4, 'the peak of the request rate is too low')
   check(parseFloat((await legend(page, 'Latency', 'p99'))[1]) > 0, 'there is no latency')
   check(parseInt(await figure(page, 'Leases')) >= 12, 'the leases are missing')
-  equal((await page.getByRole('list', { name: 'Node states' }).locator('.badge').allInnerTexts()).sort(), ['active', 'standby', 'standby'], 'node states')
+  await eventually(async () => (await page.getByRole('list', { name: 'Node states' }).locator('.badge').allInnerTexts()).sort(), ['active', 'standby', 'standby'], 'node states')
   await page.getByRole('button', { name: '5 min', exact: true }).click()
   await page.waitForURL(/period=5m/)
   for (const [title, color] of [['Request rate', 'teal'], ['Latency', 'purple'], ['Errors', 'yellow'], ['Leases', 'purple']]) {
@@ -66,7 +66,9 @@ export async function traffic() {
   await both(page, 'health')
 
   await page.getByRole('button', { name: 'Tables' }).click()
-  const cells = await page.getByRole('region', { name: 'Errors: all values' }).locator('tbody td:nth-child(3)').allInnerTexts()
+  const table = page.getByRole('region', { name: 'Errors: all values' })
+  await table.waitFor()
+  const cells = await table.locator('tbody td:nth-child(3)').allInnerTexts()
   check(sum(cells.map(Number)) >= 45, `denied requests in the table: ${cells}`)
   await both(page, 'health-tables')
   for (const token of tokens) await api('POST', 'auth/token/revoke', { token })

@@ -264,6 +264,14 @@ export async function until(what, try_, ms = 30_000) {
   }
 }
 
+/** Waits until `read` returns `want`. A page renders after the click or response that changes it, so a single read can come too early. */
+export async function eventually(read, want, what) {
+  let got
+  await until(what, async () => isDeepStrictEqual(got = await read(), want)).catch((e) => {
+    throw new Error(`${e.message}: got ${JSON.stringify(got)}, want ${JSON.stringify(want)}`)
+  })
+}
+
 /** Opens a page in a window of 360 pixels, once it has all that it shows, and has a look at it. */
 export async function narrowWindow(name, path) {
   const page = await enter(keys.root, path, { width: 360, height: 720 })

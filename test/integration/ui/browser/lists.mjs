@@ -1,6 +1,6 @@
 // A folder shows each secret's version, date and author, and acts on several at once.
 import { confirm } from './destroy.mjs'
-import { api, both, enter, equal, keys } from './lib.mjs'
+import { api, both, enter, equal, eventually, keys } from './lib.mjs'
 import { adaToken, inWorld } from './world.mjs'
 
 const folder = '/secrets/secret%2F/list/teams/payments/'
@@ -39,7 +39,7 @@ export const selection = inWorld(async () => {
   await click(page, 'Move or rename')
   for (const itself of ['./teams/payments', 'teams/x/../payments', '.']) { // each secret would count as its own copy, and be deleted
     await page.getByLabel('New folder').fill(itself)
-    equal(await page.getByRole('button', { name: 'Move', exact: true }).isDisabled(), true, `the move to ${itself} is refused`)
+    await eventually(() => page.getByRole('button', { name: 'Move', exact: true }).isDisabled(), true, `the move to ${itself} is refused`)
   }
   await page.getByLabel('New folder').fill('archive')
   await click(page, 'Move')

@@ -2,7 +2,7 @@
 import { createPublicKey, verify } from 'node:crypto'
 import { confirm } from './destroy.mjs'
 import { checkNoComplaint, click, fact, fill, isGone, look, openFromStart, withNamespace } from './forms.mjs'
-import { api, check, enter, equal, keys, nodes } from './lib.mjs'
+import { api, check, enter, equal, eventually, keys, nodes } from './lib.mjs'
 
 const callback = `${nodes[0]}/ui/unwrap` // pages may not contact another origin
 
@@ -154,7 +154,7 @@ export const inNamespace = () => withNamespace('oidc-team', async () => {
   await page.getByLabel('Client type').selectOption('public')
   await click(page, 'button', 'Create')
   await fact(page, 'Client secret').getByText('must use PKCE').waitFor()
-  equal(new URL(await fact(page, 'Issuer URL').innerText()).pathname, '/v1/oidc-team/identity/oidc/provider/default', 'the issuer')
+  await eventually(async () => new URL(await fact(page, 'Issuer URL').innerText()).pathname, '/v1/oidc-team/identity/oidc/provider/default', 'the issuer')
   equal(page.url(), `${nodes[0]}/ui/oidc/client/edit/cli?namespace=oidc-team`, 'the URL of the page')
   equal(await fact(page, 'Client ID').innerText(), (await api('GET', 'oidc-team/identity/oidc/client/cli')).data.client_id, 'the client ID')
 })

@@ -1,7 +1,7 @@
 // What operators do: the audit log, the cluster, its seal and snapshots.
 import { readFileSync } from 'node:fs'
 import { decrypt } from './founding.mjs'
-import { api, both, check, enter, equal, keys, nodes, open, setting, until, vault } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, nodes, open, setting, until, vault } from './lib.mjs'
 
 /** The audit log shows who asked for what, never a value, and finds the hash of one. */
 export async function audit() {
@@ -37,7 +37,7 @@ export async function audit() {
   await both(page, 'audit-hash')
   await page.getByRole('button', { name: 'Search the log for it' }).click()
   await rows.filter({ hasText: 'secret/data/audited' }).first().waitFor()
-  equal([...new Set((await rows.getByRole('button').allInnerTexts()))].sort(), ['secret/data/audited', 'sys/audit-hash/main'], 'where the value was used')
+  await eventually(async () => [...new Set((await rows.getByRole('button').allInnerTexts()))].sort(), ['secret/data/audited', 'sys/audit-hash/main'], 'where the value was used')
 
   await page.getByLabel('Contains').fill('')
   await page.getByLabel('Live').check()

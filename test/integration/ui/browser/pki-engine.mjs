@@ -1,6 +1,6 @@
 // An administrator runs a CA from its pages. The API and openssl check the results.
 import { confirm, watchWrites } from './destroy.mjs'
-import { api, both, check, enter, equal, keys, nodes, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, nodes, until } from './lib.mjs'
 import { block, download, fact, factIs, newCsr, openssl, openTab, press, read, readFile, withCa, withNamespace } from './pki-lib.mjs'
 import { field, submit } from './records.mjs'
 
@@ -38,7 +38,7 @@ export const issuerNames = () => withCa('names', async (root) => {
   await page.getByRole('link', { name: 'names/' }).click()
   await page.getByRole('link', { name: 'Create root' }).click()
   await field(page, 'Common name').fill('Root')
-  equal(await field(page, 'Issuer name').inputValue(), 'root-2', 'the name that is proposed if "root" is taken')
+  await eventually(() => field(page, 'Issuer name').inputValue(), 'root-2', 'the name that is proposed if "root" is taken')
   await page.getByLabel('Key type').selectOption('EC')
   await press(page, 'Create')
   await heading(page, 'root-2')
@@ -56,7 +56,7 @@ export const issuerNames = () => withCa('names', async (root) => {
   await openTab(page, 'Settings')
   const picker = page.getByRole('combobox', { name: 'Issuer' })
   await picker.selectOption('own-ca')
-  equal(await picker.getByRole('option').allInnerTexts(), ['Default (now acme-inc-ca)', 'acme-inc-ca', 'own-ca', 'root', 'root-2'], 'the choices')
+  await eventually(() => picker.getByRole('option').allInnerTexts(), ['Default (now acme-inc-ca)', 'acme-inc-ca', 'own-ca', 'root', 'root-2'], 'the choices')
   await both(page, 'pki-role-settings')
   await press(page, 'Save')
   await page.getByText('web saved.').waitFor()
@@ -187,7 +187,7 @@ export const acme = () => withNamespace('pki-acme', (ns) => withCa('ca', async (
   check((await fetch(await block(page, 'Directory URL'))).ok, 'the directory of the role does not respond')
   await press(page, 'Create EAB key')
   const id = (await fact(page, 'Key ID')).trim()
-  equal(Buffer.from(await field(page, 'HMAC key').inputValue(), 'base64url').length, 32, 'bytes of the HMAC key')
+  await eventually(async () => Buffer.from(await field(page, 'HMAC key').inputValue(), 'base64url').length, 32, 'bytes of the HMAC key')
   equal((await read(`${ns}ca/eab?list=true`)).key_info[id].acme_directory, 'roles/web/acme/directory', 'the directory of the key')
   await both(page, 'pki-eab')
   await press(page, 'Close')

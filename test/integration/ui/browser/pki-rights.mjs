@@ -1,6 +1,6 @@
 // A token with a single right uses it on the PKI and transit pages, without an error or a note about other rights.
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, keys, nodes, tokenWith } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, nodes, tokenWith } from './lib.mjs'
 import { block, fact, newCsr, openssl, openTab, press, read, withCa, withNamespace } from './pki-lib.mjs'
 import { field, submit } from './records.mjs'
 
@@ -134,7 +134,7 @@ export const operators = () => withCa('ops', async (root) => {
   await page.getByText('CRLs rotated.').waitFor()
   check(Number(await fact(page, 'CRL number')) > number, 'the CRL was not rotated')
   await assertNoComplaint(page)
-  equal(await page.getByRole('tab').allInnerTexts(), ['Overview', 'Certificates', 'CRL', 'ACME'], 'the tabs')
+  await eventually(() => page.getByRole('tab').allInnerTexts(), ['Overview', 'Certificates', 'CRL', 'ACME'], 'the tabs')
 
   await openTab(page, 'ACME')
   await press(page, 'Enable ACME…')

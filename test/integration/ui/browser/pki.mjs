@@ -1,6 +1,6 @@
 // A certificate authority on its pages: a root, a role, a certificate made and revoked.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { api, both, check, enter, equal, keys, narrowWindow } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, narrowWindow } from './lib.mjs'
 import { fact } from './pki-lib.mjs'
 
 const at = '/secrets/pki%2F/'
@@ -20,7 +20,7 @@ export async function day() {
   await page.getByRole('button', { name: 'Create' }).click()
   await page.getByRole('heading', { name: 'main', level: 1 }).waitFor()
   const { data: root } = await api('GET', 'pki/issuer/main')
-  equal((await page.getByLabel('Certificate', { exact: true }).innerText()).trim(), root.certificate.trim(), 'the root')
+  await eventually(async () => (await page.getByLabel('Certificate', { exact: true }).innerText()).trim(), root.certificate.trim(), 'the root')
   equal(await fact(page, 'Subject'), 'CN=Example Root', 'the subject')
   equal(await fact(page, 'Serial number'), root.serial_number, 'the serial number')
   check(/expires in 3,649 days$/.test(await fact(page, 'Valid until')), 'the validity')
@@ -93,7 +93,7 @@ export async function intermediate() {
     equal((await api('GET', 'pki_int/issuer/' + name.toLowerCase().replace(' ', '-'))).data.subject, 'CN=' + name, 'the issuer with the proposed name')
     check(!(await fact(page, 'Key')).startsWith('not on'), 'its key')
     check(new X509Certificate(await page.getByLabel('Certificate', { exact: true }).innerText()).verify(new X509Certificate(root).publicKey), 'who signed it')
-    equal((await page.getByLabel('Chain', { exact: true }).innerText()).match(/BEGIN CERTIFICATE/g).length, 2, 'the chain')
+    await eventually(async () => (await page.getByLabel('Chain', { exact: true }).innerText()).match(/BEGIN CERTIFICATE/g).length, 2, 'the chain')
   }
   await ask('Between One')
   await page.getByLabel('Sign with').getByRole('option', { name: 'main in pki/' }).waitFor({ state: 'attached' })

@@ -1,7 +1,7 @@
 // Secrets, folders, policies and roles come back from a snapshot, and nothing else changes.
 import { auto, planFor, watchStatus, wideAndNarrow } from './backup.mjs'
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, keys, nodes, setting, tokenWith, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, nodes, setting, tokenWith, until } from './lib.mjs'
 
 const load = 'sys/storage/raft/snapshot-load'
 const put = (path, password) => api('POST', `secret/data/${path}`, { data: { password } })
@@ -118,7 +118,7 @@ async function folder(page, names) {
   await click(page, 'button', 'Recover this folder…')
   const dialog = page.getByRole('alertdialog', { name: 'Recover 3 secrets in secret/shop/?' })
   await dialog.waitFor()
-  equal(await dialog.getByRole('listitem').allInnerTexts(), [`shop/deep/${markup}`, 'shop/gone', 'shop/strict'], 'what would be recovered')
+  await eventually(() => dialog.getByRole('listitem').allInnerTexts(), [`shop/deep/${markup}`, 'shop/gone', 'shop/strict'], 'what would be recovered')
   equal(await live('shop/gone'), undefined, 'a secret before the confirmation')
   await both(page, 'recover-folder-confirm')
   await confirm(page, 'Recover')

@@ -1,5 +1,5 @@
 // Access reports and stale secrets: as root, with few rights, and in a namespace.
-import { api, both, check, enter, equal, keys, retype, shots, tokenWith, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, retype, shots, tokenWith, until } from './lib.mjs'
 
 const secretPage = '/secrets/reports%2F/show/team/db'
 const rule = (path, capability = 'read') => `path "${path}" {\n  capabilities = ["${capability}"]\n}\n`
@@ -133,7 +133,7 @@ export const attention = withFixture(async () => {
   await api('POST', 'reports/metadata/data/odd', { custom_metadata: { rotate_after: 'often' } })
   const page = await enter(keys.root, '/')
   await row(page, 'Findings', 'root token').first().waitFor()
-  equal(await row(page, 'Findings').count(), 3, 'findings on the start page')
+  await eventually(() => row(page, 'Findings').count(), 3, 'findings on the start page')
   await link(row(page, 'Stale secrets').first(), 'reports/team/db').waitFor()
   await page.getByText('Reads have not been tracked long enough').scrollIntoViewIfNeeded()
   await inspect(page, 'report-start')
@@ -207,7 +207,7 @@ export const fewRights = withFixture(async () => {
   await inspect(page, 'report-denied')
   await link(page, 'Check another path').click()
   await page.getByLabel('Check for').waitFor()
-  equal(await page.getByLabel('Check for').locator('option').allInnerTexts(), ['My token'], 'choices')
+  await eventually(() => page.getByLabel('Check for').locator('option').allInnerTexts(), ['My token'], 'choices')
   await page.getByRole('tab', { name: 'Policies' }).click()
   await button(page.locator('.note').filter({ visible: true }), 'Why was I denied?').click()
   await status(page, 'Denied list sys/policies/acl/').waitFor()

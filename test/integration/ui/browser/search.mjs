@@ -1,5 +1,5 @@
 // The search in the header and in a folder, and two editors of an engine that keeps no versions.
-import { api, both, check, enter, equal, keys } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys } from './lib.mjs'
 import { save } from './secrets.mjs'
 import { inWorld, openAsAda } from './world.mjs'
 
@@ -65,7 +65,7 @@ export const header = inWorld(async () => {
     await page.keyboard.press('Control+k')
     await page.keyboard.type(text)
     await page.getByText(`${expected.length} found`).waitFor()
-    equal(await results(page), expected, `the results for ${text}`)
+    await eventually(() => results(page), expected, `the results for ${text}`)
   }
   await search('stripe', ['secret/teams/payments/stripe', 'secret/teams/search/stripe-mirror'])
   await page.keyboard.press('ArrowDown')

@@ -1,5 +1,5 @@
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, keys, open, retype, until, vault } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, open, retype, until, vault } from './lib.mjs'
 
 export async function enable() {
   const page = await enter(keys.root)
@@ -10,7 +10,7 @@ export async function enable() {
   await both(page, 'enable-engine')
   await page.getByRole('button', { name: 'Enable', exact: true }).click()
   await page.getByText('No secrets here yet').waitFor()
-  equal(await page.getByRole('heading', { level: 1 }).innerText(), 'secret/', 'the heading of a mount')
+  await eventually(() => page.getByRole('heading', { level: 1 }).innerText(), 'secret/', 'the heading of a mount')
   await both(page, 'empty-engine')
   const { data } = await api('GET', 'sys/mounts/secret')
   equal([data.type, data.options.version, data.description], ['kv', '2', 'what the tests keep'], 'the mount')
@@ -29,7 +29,7 @@ export async function own() {
   await save(page)
   await page.getByRole('heading', { name: 'first', level: 1 }).waitFor()
   await page.getByRole('tab', { name: 'Data' }).waitFor()
-  equal(await page.getByRole('tab').allInnerTexts(), ['Data'], 'what is said of it')
+  await eventually(() => page.getByRole('tab').allInnerTexts(), ['Data'], 'what is said of it')
   equal((await api('GET', 'cubbyhole/notes/first', undefined, auth.client_token)).data, { word: 'mine' }, 'what is kept')
   await page.getByRole('link', { name: 'cubbyhole/' }).click()
   await page.getByRole('link', { name: 'notes/' }).waitFor()
@@ -167,8 +167,8 @@ export async function json() {
   await retype(editor, '{"a": {"b": [1, true]}, "c": "text"}')
   await both(page, 'json')
   await page.getByRole('button', { name: 'Keys', exact: true }).click()
-  equal(await page.getByLabel('Value 1, as JSON').inputValue(), '{\n  "b": [\n    1,\n    true\n  ]\n}', 'a value that is no text')
-  equal(await page.getByLabel('Value 2', { exact: true }).inputValue(), 'text', 'a value that is text')
+  await eventually(() => page.getByLabel('Value 1, as JSON').inputValue(), '{\n  "b": [\n    1,\n    true\n  ]\n}', 'a value that is no text')
+  await eventually(() => page.getByLabel('Value 2', { exact: true }).inputValue(), 'text', 'a value that is text')
   await save(page)
   await page.getByRole('heading', { name: 'nested', level: 1 }).waitFor()
   equal((await api('GET', 'secret/data/nested')).data.data, { a: { b: [1, true] }, c: 'text' }, 'what was saved')

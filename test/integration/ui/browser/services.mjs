@@ -1,7 +1,7 @@
 // Engines and auth methods that use another service: MariaDB, Redis, Kubernetes, OpenLDAP, and a stand-in for GitHub.
 import { request } from 'node:https'
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, keys, narrowWindow, nodes, open, setting, tokenWith, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, narrowWindow, nodes, open, setting, tokenWith, until } from './lib.mjs'
 import { field, submit } from './records.mjs'
 
 const { control, mysql, redis, github, ldap } = setting.services
@@ -106,7 +106,7 @@ export async function ldapEngine() {
   await page.reload()
   await page.locator('summary').click()
   await fill(page, { 'Client TLS key': 'two\nlines' })
-  equal(await field(page, 'Client TLS key').evaluate((e) => [getComputedStyle(e).webkitTextSecurity, e.value]), ['disc', 'two\nlines'], 'a private key')
+  await eventually(() => field(page, 'Client TLS key').evaluate((e) => [getComputedStyle(e).webkitTextSecurity, e.value]), ['disc', 'two\nlines'], 'a private key')
   await field(page, 'Client TLS key').scrollIntoViewIfNeeded()
   await both(page, 'ldap-engine-config')
   await fill(page, { 'Client TLS key': '' })
@@ -202,7 +202,7 @@ async function generateTokens(cluster) {
   await api('POST', 'tokens/roles/web', { service_account_name: 'web', allowed_kubernetes_namespaces: ['shop'], token_default_ttl: '1h' })
   const narrow = await enter(await tokenWith({ 'tokens/creds/web': ['update'] }, 'token-user'), '/secrets/tokens%2F/show/roles/web', { width: 360 })
   await click(narrow, 'button', 'Get credentials')
-  equal(await fact(narrow, 'Service account').innerText(), 'web', 'the service account of a token that may only generate')
+  await eventually(() => fact(narrow, 'Service account').innerText(), 'web', 'the service account of a token that may only generate')
   await both(narrow, 'small-kubernetes-engine-role')
   await api('DELETE', 'sys/policies/acl/token-user')
   await api('DELETE', 'sys/mounts/tokens')
@@ -226,7 +226,7 @@ export async function githubMethod() {
     await fill(admin, { Name, Policies })
     await click(admin, 'button', 'Create')
     await heading(admin, Name)
-    equal(await field(admin, 'Policies').inputValue(), Policies, `the policies of the ${one}`)
+    await eventually(() => field(admin, 'Policies').inputValue(), Policies, `the policies of the ${one}`)
     await both(admin, `github-${one}`)
     await click(admin, 'link', 'github/')
   }

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { existsSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { api, both, check, enter, equal, holding, keys, nodes, open, setting, signIn, until, vault } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, holding, keys, nodes, open, setting, signIn, until, vault } from './lib.mjs'
 
 const reader = 'path "secret/*" { capabilities = ["create", "read", "update", "list", "scan"] }'
 
@@ -20,7 +20,7 @@ export async function methods() {
   await api('POST', 'auth/robots/role/r', { token_policies: 'reader-all' })
   const page = await open(nodes[1] + '/ui/secrets')
   await page.getByLabel('Username').waitFor() // what is shown comes first
-  equal(await page.getByLabel('Method').locator('option').allInnerTexts(), ['Staff (staff)', 'Token', 'Another method'], 'the methods')
+  await eventually(() => page.getByLabel('Method').locator('option').allInnerTexts(), ['Staff (staff)', 'Token', 'Another method'], 'the methods')
   await both(page, 'sign-in-methods')
   await page.getByLabel('Username').fill('ada')
   await page.getByLabel('Password', { exact: true }).fill('wrong')
@@ -133,7 +133,7 @@ export async function certificate(note) {
   check(!(await ways(untold)).some((w) => /Badges|certificate/.test(w)), 'offers a certificate where no browser shows one')
   const without = await open(url + '/ui/secrets', { ignoreHTTPSErrors: true })
   await without.getByRole('button', { name: 'Sign in with my certificate' }).waitFor()
-  equal(await ways(without), ['Badges (badges)', 'Token', 'Another method'], 'the methods')
+  await eventually(() => ways(without), ['Badges (badges)', 'Token', 'Another method'], 'the methods')
   await both(without, 'sign-in-certificate')
   await go(without, 'Sign in with my certificate')
   await without.getByRole('alert').filter({ hasText: 'No role accepts your browser’s certificate' }).waitFor()
@@ -171,13 +171,15 @@ export async function namespaces() {
   await go(page)
   await page.getByRole('link', { name: 'team-kv/' }).waitFor()
   const picker = page.getByRole('button', { name: /^Namespace/ })
-  const entries = async () => { await picker.click(); return page.getByRole('menuitem').allInnerTexts() }
-  equal(await entries(), ['dev', 'dev/deep'], 'where bob may go')
+  const entries = () => page.getByRole('menuitem').allInnerTexts()
+  await picker.click()
+  await eventually(entries, ['dev', 'dev/deep'], 'where bob may go')
   await both(page, 'namespaces')
   await page.getByRole('menuitem', { name: 'dev/deep' }).click()
   await page.getByRole('link', { name: 'deep-kv/' }).waitFor()
   equal(await page.getByRole('link', { name: 'team-kv/' }).count(), 0, 'engines of the namespace that was left')
-  equal(await entries(), ['Up to team/dev', 'Up to team'], 'where bob may go from there')
+  await picker.click()
+  await eventually(entries, ['Up to team/dev', 'Up to team'], 'where bob may go from there')
   await page.keyboard.press('Escape')
 
   // What is typed is not thrown away by a change of namespace; what is saved is saved where it was typed.
@@ -190,7 +192,7 @@ export async function namespaces() {
   await page.getByRole('menuitem', { name: 'Up to team', exact: true }).click()
   const ask = page.getByRole('alertdialog')
   await ask.getByRole('button', { name: 'Cancel' }).click()
-  equal(await page.getByLabel('Value 1').inputValue(), 'v', 'what was typed')
+  await eventually(() => page.getByLabel('Value 1').inputValue(), 'v', 'what was typed')
   await page.getByRole('button', { name: 'Review and save' }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click()
   await page.getByRole('heading', { name: 'app', level: 1 }).waitFor()
@@ -202,7 +204,7 @@ export async function namespaces() {
   // The root's token goes everywhere, from wherever it signs in.
   const root = await enter(keys.root)
   await root.getByRole('button', { name: /^Namespace/ }).click()
-  equal(await root.getByRole('menuitem').allInnerTexts(), ['team', 'team/dev', 'team/dev/deep'], 'where root may go')
+  await eventually(() => root.getByRole('menuitem').allInnerTexts(), ['team', 'team/dev', 'team/dev/deep'], 'where root may go')
 }
 
 /** A token ends by its TTL while someone types: the form comes over the page, and the page goes on. */

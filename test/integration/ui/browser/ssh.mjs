@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { confirm, watchWrites } from './destroy.mjs'
 import { checkNoComplaint, click, fact, fill, isGone, look, openFromStart, snippet, withMount, withNamespace } from './forms.mjs'
-import { api, check, enter, equal, keys, nodes } from './lib.mjs'
+import { api, check, enter, equal, eventually, keys, nodes } from './lib.mjs'
 import { field } from './records.mjs'
 import { keygen, newKey, newMachines, withSshd } from './sshd.mjs'
 
@@ -59,7 +59,7 @@ async function getUserKeys(page, { dotSsh }) {
   await newKey(own, 'ecdsa')
   await sign(page, `${own}.pub`, { Principals: 'root,ubuntu', TTL: '10m' })
   equal(await principals(await download(page, 'Download certificate', dotSsh)), ['root', 'ubuntu'], 'principals of the file')
-  equal(await fact(page, 'Principals').innerText(), 'root, ubuntu', 'principals on the page')
+  await eventually(() => fact(page, 'Principals').innerText(), 'root, ubuntu', 'principals on the page')
   const lifetime = Date.parse(await fact(page, 'Expires').locator('time').getAttribute('datetime')) - Date.now()
   check(lifetime > 480_000 && lifetime <= 600_000, `the page says that it expires in ${lifetime} ms`)
   await fill(page, { Host: '127.0.0.1' })
@@ -124,9 +124,9 @@ export const passwords = () => withMount('ssh-otp', 'ssh', async () => {
   equal(await page.getByLabel('Default extensions', { exact: true }).count(), 0, 'fields of the other key type')
   await click(page, 'button', 'Create')
   await fill(page, { 'IP address': '127.0.0.1' })
-  equal(await page.getByRole('tab').allInnerTexts(), ['One-time password', 'Settings'], 'tabs')
+  await eventually(() => page.getByRole('tab').allInnerTexts(), ['One-time password', 'Settings'], 'tabs')
   await click(page, 'button', 'Get credentials')
-  equal(await fact(page, 'Log in').innerText(), 'ssh ubuntu@127.0.0.1', 'the command')
+  await eventually(() => fact(page, 'Log in').innerText(), 'ssh ubuntu@127.0.0.1', 'the command')
   await look(page, 'ssh-password')
   await click(page, 'button', 'Show the password')
   const otp = await fact(page, 'Password').innerText()
@@ -163,7 +163,7 @@ export const fewRights = () => withMount('ssh-few', 'ssh', async () => {
   await fill(page, { Principals: '' })
   await click(page, 'button', 'Sign')
   equal(await principals(await download(page, 'Download certificate', dotSsh)), ['ubuntu'], 'principals')
-  equal([await snippet(page, 'Log in'), await page.getByRole('tab').allInnerTexts()], ['ssh -i ~/.ssh/id_rsa ubuntu@HOST', ['Sign my key']], 'the command and the tabs')
+  await eventually(async () => [await snippet(page, 'Log in'), await page.getByRole('tab').allInnerTexts()], ['ssh -i ~/.ssh/id_rsa ubuntu@HOST', ['Sign my key']], 'the command and the tabs')
   await checkNoComplaint(page)
 
   await click(page, 'link', 'ssh-few/')

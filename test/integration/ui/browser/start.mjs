@@ -1,4 +1,4 @@
-import { api, both, check, enter, equal, keys, nodes, open, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, nodes, open, until } from './lib.mjs'
 
 /** Sets up the first node, keeps the shares, and unseals all three, each on its own page. */
 export async function setUp() {
@@ -19,7 +19,7 @@ export async function setUp() {
     await row.getByRole('button', { name: `Show ${name}` }).click()
     const value = await row.locator('code').innerText()
     await row.getByRole('button', { name: `Copy ${name}` }).click()
-    equal(await page.evaluate(() => navigator.clipboard.readText()), value, `clipboard of ${name}`)
+    await eventually(() => page.evaluate(() => navigator.clipboard.readText()), value, `clipboard of ${name}`)
     if (name === 'Initial root token') keys.root = value
     else keys.shares.push(value)
     await row.getByRole('checkbox').check()

@@ -1,5 +1,5 @@
 // Nothing that was typed is lost: by a look at another tab, a token that ends, a sealed node or a save that failed.
-import { api, check, enter, equal, keys, nodes, signIn, until } from './lib.mjs'
+import { api, check, enter, equal, eventually, keys, nodes, signIn, until } from './lib.mjs'
 import { unseal } from './start.mjs'
 
 /** Types into fields of tabs, goes through all tabs, and finds everything as it was. */
@@ -15,8 +15,8 @@ async function across(page, fields) {
   for (const name of await page.getByRole('tab').allInnerTexts()) await tab(name)
   for (const f of fields) {
     await tab(f[0])
-    if (typeof f[2] === 'boolean') equal(await field(f).isChecked(), f[2], `${f[1]} in ${f[0]}`)
-    else equal(await field(f).inputValue(), f[2], `${f[1]} in ${f[0]}`)
+    if (typeof f[2] === 'boolean') await eventually(() => field(f).isChecked(), f[2], `${f[1]} in ${f[0]}`)
+    else await eventually(() => field(f).inputValue(), f[2], `${f[1]} in ${f[0]}`)
   }
 }
 
@@ -56,7 +56,7 @@ export async function forms() {
   await page.getByLabel('Metadata').fill('team=storage')
   await page.getByRole('link', { name: 'Policies' }).click()
   await page.getByRole('alertdialog').getByRole('button', { name: 'Cancel' }).click()
-  equal(await page.getByLabel('Metadata').inputValue(), 'team=storage', 'after a look at leaving')
+  await eventually(() => page.getByLabel('Metadata').inputValue(), 'team=storage', 'after a look at leaving')
 
   // Its token ends. Someone signs in who may not see the entity, then someone who may.
   await api('POST', 'auth/token/revoke', { token: auth.client_token })
@@ -71,7 +71,7 @@ export async function forms() {
   await page.getByRole('heading', { name: 'Sign in again' }).waitFor()
   await signIn(page, keys.root)
   await until('it is back', () => page.getByLabel('Metadata').isVisible())
-  equal(await page.getByLabel('Metadata').inputValue(), 'team=storage', 'after two others signed in')
+  await eventually(() => page.getByLabel('Metadata').inputValue(), 'team=storage', 'after two others signed in')
   await page.getByRole('button', { name: 'Save', exact: true }).click()
   await until('it is saved', async () => (await api('GET', `identity/entity/id/${id}`)).data.metadata?.team === 'storage')
 }
@@ -89,6 +89,6 @@ export async function sealedNode() {
   await failed
   await unseal(page)
   await field.waitFor()
-  equal(await field.inputValue(), '12s', 'what was typed')
+  await eventually(() => field.inputValue(), '12s', 'what was typed')
   check(await page.getByRole('dialog').isVisible(), 'the dialog is gone')
 }

@@ -1,7 +1,7 @@
 // What the pages must not change: numbers, odd names, other people's secrets.
 import { readFileSync } from 'node:fs'
 import { confirm } from './destroy.mjs'
-import { api, both, check, enter, equal, keys, nodes, open, until } from './lib.mjs'
+import { api, both, check, enter, equal, eventually, keys, nodes, open, until } from './lib.mjs'
 import { save } from './secrets.mjs'
 
 /** Asks the API for the text of an answer, which JSON.parse would round. */
@@ -23,7 +23,7 @@ export async function exact() {
   for (const word of ['new', 'newer']) {
     await note.fill(word)
     await page.getByRole('button', { name: 'Review and save' }).click()
-    equal(await page.getByRole('dialog').locator('td.name').allInnerTexts(), ['note'], 'what is to be saved')
+    await eventually(() => page.getByRole('dialog').locator('td.name').allInnerTexts(), ['note'], 'what is to be saved')
     await both(page, 'exact')
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click()
     await page.getByRole('heading', { name: 'exact', level: 1, exact: true }).waitFor()
@@ -36,7 +36,7 @@ export async function exact() {
   await page.getByRole('button', { name: 'Show big' }).click()
   await page.getByText('9007199254740993', { exact: true }).waitFor()
   await page.getByRole('button', { name: 'Copy one' }).click()
-  equal(await page.evaluate(() => navigator.clipboard.readText()), '1.0', 'the copied number')
+  await eventually(() => page.evaluate(() => navigator.clipboard.readText()), '1.0', 'the copied number')
   await page.getByRole('tab', { name: 'Versions' }).click()
   await page.getByRole('button', { name: 'Version 1', exact: true }).click()
   await page.getByRole('menuitem', { name: 'Restore' }).click()
@@ -103,7 +103,7 @@ export async function links() {
   await api('POST', 'secret/data/app/config', { data: { a: 'b' } })
   const page = await enter(keys.root, '/vault/secrets/secret/kv/app%2Fconfig/details')
   await page.getByRole('heading', { name: 'config', level: 1 }).waitFor()
-  equal(await page.title(), 'config · Strongroom', 'the title')
+  await eventually(() => page.title(), 'config · Strongroom', 'the title')
   const missing = await enter(keys.root, '/auth/none/users/edit/ann')
   await missing.getByText('There is no auth method at none/').waitFor()
   const out = await open(nodes[0] + '/ui/vault/auth?with=userpass')
@@ -126,8 +126,8 @@ export async function described() {
   const password = page.getByLabel('Password', { exact: true })
   await page.getByLabel('Name', { exact: true }).fill('ann')
   await page.getByRole('button', { name: 'Create', exact: true }).click()
-  equal(await page.getByRole('alert').allInnerTexts(), ['Password is required.'], 'what is wrong')
-  equal(await password.evaluate((e) => [e.required, e.ariaInvalid, e.closest('.form-grid').querySelector('input') === e]), [true, 'true', true], 'its field')
+  await eventually(() => page.getByRole('alert').allInnerTexts(), ['Password is required.'], 'what is wrong')
+  await eventually(() => password.evaluate((e) => [e.required, e.ariaInvalid, e.closest('.form-grid').querySelector('input') === e]), [true, 'true', true], 'its field')
   await page.getByLabel('Token TTL', { exact: true }).fill('soon')
   await password.fill('pw')
   await page.getByRole('button', { name: 'Create', exact: true }).click()
@@ -135,7 +135,7 @@ export async function described() {
   await page.getByText(/more settings/).click()
   await page.getByLabel('Token type', { exact: true }).selectOption('batch')
   await page.setViewportSize({ width: 360, height: 720 })
-  equal(await page.locator('.form-grid').first().evaluate((e) => getComputedStyle(e).gridTemplateColumns.split(' ').length), 1, 'columns in a narrow window')
+  await eventually(() => page.locator('.form-grid').first().evaluate((e) => getComputedStyle(e).gridTemplateColumns.split(' ').length), 1, 'columns in a narrow window')
   await both(page, 'small-form')
 }
 
