@@ -62,12 +62,12 @@ vault write -f -wrap-ttl=5m -field=wrapping_token auth/approle/role/shop/secret-
 }
 
 func basicEvents(t *testing.T, s *session) {
-	// A subscriber prints nothing when it is ready, so write the secret until both subscribers have printed an event.
+	// A subscriber prints nothing when it is ready, so write the secret until it has printed an event.
 	s.before["With a policy for events"] = func() {
-		const command = "vault kv put secret/app password=example && grep kv-v2/data-write /run/job1.log && grep kv-v2/data-write /run/job2.log"
+		const command = "vault kv put secret/app password=example && grep kv-v2/data-write /run/job1.log"
 		poll.Within(t, poll.Timeout, func() error {
 			if output, err := s.terminal.Type(t.Context(), command); err != nil {
-				return fmt.Errorf("a subscriber printed no event: %w\n%s", err, output)
+				return fmt.Errorf("the subscriber printed no event: %w\n%s", err, output)
 			}
 			return nil
 		})
