@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// TestPluginsGuide renders the values in docs/guides/plugins-in-kubernetes.md.
+// TestPluginsGuide renders the values in docs/guides/plugins.md.
 func TestPluginsGuide(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/guides/plugins-in-kubernetes.md")
+	page, err := os.ReadFile("../../../docs/guides/plugins.md")
 	if err != nil {
 		t.Fatal(err)
 	}
