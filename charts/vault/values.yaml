@@ -194,7 +194,7 @@ injector:
   # YAML or a string.
   strategy: {}
 
-# Secrets as volumes; see docs/guides/volumes.md. The provider's and the driver's pods mount host directories, so their namespace must allow the
+# Secrets as volumes; see docs/guides/workloads.md. The provider's and the driver's pods mount host directories, so their namespace must allow the
 # privileged Pod Security level.
 csi:
   # The provider "vault" for the Secrets Store CSI driver, on each node. Install the driver first: https://secrets-store-csi-driver.sigs.k8s.io

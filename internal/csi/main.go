@@ -128,7 +128,7 @@ func Provider(ctx context.Context, args []string, process Process) int {
 		help: `Usage: vault csi-provider [options]
 
   Supplies secrets to the Secrets Store CSI driver, as the provider "vault" in a SecretProviderClass. The Helm chart runs this command on each node.
-  See docs/guides/volumes.md.
+  See docs/guides/workloads.md.
 
     $ vault csi-provider -endpoint=/provider/vault.sock -vault-addr=https://vault.vault.svc:8200
 
@@ -167,7 +167,7 @@ func Driver(ctx context.Context, args []string, process Process) int {
 		name: "csi-driver",
 		help: `Usage: vault csi-driver -node=NAME [options]
 
-  Mounts secrets into pods as in-memory files, and keeps them up to date. The Helm chart runs this command on each node. See docs/guides/volumes.md.
+  Mounts secrets into pods as in-memory files, and keeps them up to date. The Helm chart runs this command on each node. See docs/guides/workloads.md.
 
     $ vault csi-driver -node=node1 -vault-addr=https://vault.vault.svc:8200
 

@@ -229,7 +229,7 @@ func aim(spec object, name string) (object, []string) {
 	}
 	if data, _, _ := unstructured.NestedMap(template, "data"); len(data) > 0 {
 		shape["stringData"] = data
-		comments = append(comments, "CHECK the functions in spec.target.template: docs/guides/operator-templates.md lists the supported functions")
+		comments = append(comments, "CHECK the functions in spec.target.template: docs/guides/operator.md lists the supported functions")
 		if text(template, "mergePolicy") == "Merge" {
 			comments = append(comments, "NOT CARRIED OVER: mergePolicy Merge: a VaultSecret that has templates writes only the templates' keys to the Secret")
 		}

@@ -1,5 +1,5 @@
 // Package consumer owns what operators report of the resources in Kubernetes that use what this server keeps: which they are,
-// which paths they use, and how they are (docs/guides/operator-consumers.md). It keeps that in the memory of the active node alone, in bounded
+// which paths they use, and how they are (docs/guides/operator-running.md). It keeps that in the memory of the active node alone, in bounded
 // space, and forgets what is not renewed. It judges no policy: who reports says of each path whether the reporter may use it.
 package consumer
 

@@ -69,7 +69,7 @@ spec:
 # NOT CARRIED OVER: dataFrom.rewrite.merge
 # CHECK find in secret/shop/keys: a VaultSecret writes each key of each matching secret separately, as PATH_KEY; it does not write one JSON value per secret
 # NOT CARRIED OVER: find.tags
-# CHECK the functions in spec.target.template: docs/guides/operator-templates.md lists the supported functions
+# CHECK the functions in spec.target.template: docs/guides/operator.md lists the supported functions
 apiVersion: secrets.hashicorp.com/v1beta1
 kind: VaultSecret
 metadata:

@@ -17,8 +17,6 @@ func engineFixtures() map[string]fixture {
 		"guides/plugins":          {install: func(t *testing.T) { pluginGuideBuild(t, "sample") }, setup: pluginGuideSetup},
 		"guides/database-plugins": {install: func(t *testing.T) { pluginGuideBuild(t, "sampledb") }, setup: databasePluginGuideSetup},
 		"guides/agent":            {setup: agentGuideSetup},
-		"guides/proxy":            {setup: func(t *testing.T, s *session) { s.follow(t, "guides/agent", agentGuideAppRoleSection) }},
-		"guides/run":              {install: postgresGuideInstall, setup: runGuideSetup},
 	}
 }
 
