@@ -114,7 +114,7 @@ func TestTemplates(t *testing.T) {
 			t.Errorf("%s: %v, want %q", template, err, want)
 		}
 	}
-	for _, documented := range []string{ // by Vault, and in docs/guides/ldap.md
+	for _, documented := range []string{ // by Vault, and in docs/guides/user-logins.md
 		"(&(objectClass=user)({{.UserAttr}}={{.Username}})(!(employeeType=Contractor)))", "(&(objectClass=person)(uid={{.Username}}))",
 		"(&(objectClass=group)(member:1.2.840.113556.1.4.1941:={{.UserDN}}))", "(&(objectClass=user)({{.UserAttr}}={{.Username}})(!(userAccountControl:1.2.840.113556.1.4.803:=2)))", anyGroup,
 	} {

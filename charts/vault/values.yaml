@@ -801,7 +801,7 @@ serverTelemetry:
     # Alerts for an unhealthy seal and for seal changes that await approval. See docs/operations/metrics.md.
     # With server.ha, a second ServiceMonitor scrapes the seal metrics of every server, unless serviceMonitor.matchLabels is set.
     sealAlerts: true
-    # An alert for KV secrets that are expired, due for rotation, or hold an expiring certificate. See docs/guides/stale-secrets.md.
+    # An alert for KV secrets that are expired, due for rotation, or hold an expiring certificate. See docs/guides/kv.md#find-stale-secrets.
     secretAlerts: true
     # Your own rules, added as a separate group.
     rules: []

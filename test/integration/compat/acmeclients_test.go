@@ -130,7 +130,7 @@ func TestACMEClients(t *testing.T) {
 	t.Run("caddy", func(t *testing.T) { caddySite(t, directory, ip, root) })
 }
 
-// caddySite has Caddy serve a site whose certificate it gets by ACME, with the profile that docs/guides/acme.md shows.
+// caddySite has Caddy serve a site whose certificate it gets by ACME, with a profile.
 func caddySite(t *testing.T, directory, ip string, root *x509.Certificate) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "Caddyfile")

@@ -7,7 +7,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -52,12 +51,11 @@ func authForward(client net.Conn, addr string) {
 	_, _ = io.Copy(client, server)
 }
 
-// setUpLDAPLogin has no Active Directory, so the page's example for it shows only that the server accepts the parameters.
 func setUpLDAPLogin(t *testing.T, s *session) {
 	directory := authStartDirectory(t, s)
 	s.fill("<BIND_PASSWORD>", ldaptest.Password("reader"))
-	s.terminal.ReplyTo(regexp.MustCompile(`Password.*: $`), func() string { return ldaptest.Password("ada") })
-	authCheckAfterPage(t, s, "vault login -no-store -method=ldap username=ada", func(string) {
+	rotateAndLogIn := "vault write -f auth/ldap/config/rotate-root\nvault write auth/ldap/login/ada password='" + ldaptest.Password("ada") + "'"
+	authCheckAfterPage(t, s, rotateAndLogIn, func(string) {
 		if directory.Login(ldaptest.Reader, ldaptest.Password("reader")) == nil {
 			t.Error("the old bind password still works")
 		}

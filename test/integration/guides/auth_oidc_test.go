@@ -18,23 +18,26 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/oidctest"
 )
 
-// setUpJWTLogin provides both identity providers of the page, and a browser whose user is logged in.
+// setUpJWTLogin provides the issuer of a CI job's token.
 func setUpJWTLogin(t *testing.T, s *session) {
 	mux := http.NewServeMux()
 	jobToken := authMockActionsIssuer(t, mux)
 	s.fill("<JWT>", jobToken("example/shop"))
-	s.before["Log in with a browser"] = func() {
+	s.before["Kubernetes"] = func() {
 		output := s.run(t, "! vault write auth/jwt/login role=deploy jwt="+jobToken("example/other"))
 		if !strings.Contains(output, "repository") {
 			t.Fatalf("the login of another repository did not fail because of its claim:\n%s", output)
 		}
 	}
+	authServeHTTPS(t, s, mux)
+}
 
+// setUpOIDCLogin provides an identity provider, and a browser whose user is logged in.
+func setUpOIDCLogin(t *testing.T, s *session, mux *http.ServeMux) {
 	provider := oidctest.Start(t)
 	provider.URL = "https://login.example.com/realms/main"
 	mux.Handle("login.example.com/", http.StripPrefix("/realms/main", provider.Config.Handler))
 	s.fill("<CLIENT_SECRET>", oidctest.Secret)
-	authServeHTTPS(t, s, mux)
 	check(t, os.WriteFile("/usr/local/bin/xdg-open", []byte("#!/bin/sh\ncurl -sL \"$1\" >/dev/null 2>&1 &\n"), 0o755))
 }
 
@@ -77,4 +80,6 @@ func setUpOIDCProvider(t *testing.T, s *session) {
 			t.Errorf("the claims lack the user's group: %s", claims)
 		}
 	})
+	basicExpectAtEnd(t, s, `vault write auth/userpass/users/ci password=example token_policies=ci-identity
+VAULT_TOKEN=$(vault write -field=token auth/userpass/login/ci password=example) vault read identity/oidc/token/ci`, "client_id ci\ntoken eyJ…\nttl 10m")
 }

@@ -22,27 +22,25 @@ func authCreateAda(t *testing.T, s *session) (entityID string) {
 	return strings.TrimSpace(s.run(t, "vault token lookup -format=json $ADA_TOKEN | jq -r .data.entity_id"))
 }
 
-// authAppCode acts as an authenticator app. It returns the code, some time from now, for the key in a saved JSON response.
-func authAppCode(t *testing.T, s *session, responseFile string, fromNow time.Duration) func() string {
+// authAppCode acts as an authenticator app. It returns the current code for the key in a saved JSON response.
+func authAppCode(t *testing.T, s *session, responseFile string) func() string {
 	return func() string {
 		key, err := otp.NewKeyFromURL(s.run(t, "jq -r .data.url "+responseFile))
 		check(t, err)
-		code, err := totp.GenerateCode(key.Secret(), time.Now().Add(fromNow))
+		code, err := totp.GenerateCode(key.Secret(), time.Now())
 		check(t, err)
 		return code
 	}
 }
 
 func setUpTOTP(t *testing.T, s *session) {
-	s.values["<CODE>"] = authAppCode(t, s, "key.json", 0)
+	s.values["<CODE>"] = authAppCode(t, s, "key.json")
 }
 
 func setUpMFA(t *testing.T, s *session) {
 	s.fill("<ENTITY_ID>", authCreateAda(t, s))
-	s.fill("<PASSWORD>", authAdaPassword)
 	s.terminal.ReplyTo(regexp.MustCompile(`Password.*: $`), func() string { return authAdaPassword })
-	s.values["<CODE>"] = authAppCode(t, s, "ada.json", 0)
-	s.values["<NEXT_CODE>"] = authAppCode(t, s, "ada.json", 30*time.Second) // The method's skew allows one period.
+	s.values["<CODE>"] = authAppCode(t, s, "ada.json")
 
 	requireFactor := func(methodType string) {
 		output := s.run(t, "vault write -non-interactive -format=json auth/userpass/login/ada password="+authAdaPassword+

@@ -5,8 +5,6 @@ package guides_test
 import (
 	"context"
 	"fmt"
-	"regexp"
-	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/test/helpers/poll"
@@ -14,15 +12,12 @@ import (
 
 func basicFixtures() map[string]fixture {
 	return map[string]fixture{
-		"guides/access":       {setup: basicAccess},
-		"guides/approle":      {setup: basicAppRole},
-		"guides/events":       {setup: basicEvents},
-		"guides/list-filters": {setup: basicListFilters},
-		"guides/logins":       {setup: basicLogins},
-		"guides/namespaces":   {setup: basicNamespaces},
-		"guides/policies":     {setup: basicPolicies},
-		"guides/transit":      {setup: basicTransit},
-		"guides/userpass":     {setup: basicUserpass},
+		"guides/events":     {setup: basicEvents},
+		"guides/kv":         {setup: basicKV},
+		"guides/namespaces": {setup: basicNamespaces},
+		"guides/policies":   {setup: basicPolicies},
+		"guides/tokens":     {setup: basicTokens},
+		"guides/transit":    {setup: basicTransit},
 	}
 }
 
@@ -45,22 +40,6 @@ func basicExpectAtEnd(t *testing.T, s *session, commands, want string) {
 	})
 }
 
-func basicAccess(t *testing.T, s *session) {
-	s.follow(t, "guides/approle", "Create a role")
-	s.run(t, "vault kv put secret/shop/db password=example\nvault kv put secret/blog/db password=example")
-	basicExpectAtEnd(t, s, `vault policy write auditor auditor.hcl
-VAULT_TOKEN=$(vault token create -policy=auditor -field=token) vault policy explain -role=shop secret/blog/db`,
-		"Denied: read secret/data/blog/db") // The dry run did not write the policy.
-}
-
-func basicAppRole(t *testing.T, s *session) {
-	basicExpectAtEnd(t, s, `vault write -field=token auth/approle/login role_id=@role-id secret_id=@new-secret-id
-echo; vault list -format=json auth/approle/role/shop/secret-id | jq -M length
-export VAULT_TOKEN=$(vault token create -policy=deploy-shop -field=token)
-vault write -f auth/approle/role/shop/secret-id
-vault write -f -wrap-ttl=5m -field=wrapping_token auth/approle/role/shop/secret-id`, "hvs.…\n1\nCode: 403.…\nhvs.…")
-}
-
 func basicEvents(t *testing.T, s *session) {
 	// A subscriber prints nothing when it is ready, so write the secret until both subscribers have printed an event.
 	s.before["With a policy for events"] = func() {
@@ -74,20 +53,16 @@ func basicEvents(t *testing.T, s *session) {
 	}
 }
 
-func basicListFilters(t *testing.T, s *session) {
-	basicExpectAtEnd(t, s, "VAULT_TOKEN=$TOKEN vault kv list -format=json secret/ | jq -cM .", `["team-a/"]`)
-}
-
-func basicLogins(t *testing.T, s *session) {
-	s.run(t, "vault auth enable kubernetes")
-	s.follow(t, "guides/approle", "Create a role")
-	basicExpectAtEnd(t, s, `vault write auth/approle/login role_id=@role-id secret_id=@secret-id
-vault list -format=json -detailed identity/entity-alias/id | jq -r '.data.key_info[].custom_metadata.team'`, "shop")
+func basicKV(t *testing.T, s *session) {
+	basicExpectAtEnd(t, s, `vault secrets enable -path=legacy kv
+vault kv put legacy/app password=old
+vault kv enable-versioning legacy
+vault kv get legacy/app`, "legacy/data/app\npassword old")
 }
 
 func basicNamespaces(t *testing.T, s *session) {
 	s.capture(t, "<UNLOCK_KEY>", `^unlock_key\s+(\S+)`)
-	// A reader may have set the variable after reading "Choose a namespace".
+	// A reader may have set the variable to choose a namespace.
 	s.before["Lock"] = func() { s.run(t, "export VAULT_NAMESPACE=team-a") }
 	s.before["Delete"] = func() {
 		basicExpect(t, s, "export VAULT_NAMESPACE=team-a\nvault namespace delete team-a\nvault secrets list", `…"team-a/team-a/" does not exist, so nothing was deleted.`+"\nsecret/ kv …")
@@ -97,31 +72,27 @@ func basicNamespaces(t *testing.T, s *session) {
 
 func basicPolicies(t *testing.T, s *session) {
 	basicExpectAtEnd(t, s, `vault write auth/userpass/users/ada password=example token_policies=personal
-export VAULT_TOKEN=$(vault write -field=token auth/userpass/login/ada password=example)
-vault kv put secret/users/ada/note text=example
-vault kv list secret/users/ada
-vault kv put secret/users/bob/note text=example`, "version 1\nnote\nCode: 403.…")
+ADA=$(vault write -field=token auth/userpass/login/ada password=example)
+VAULT_TOKEN=$ADA vault kv put secret/users/ada/note text=example
+VAULT_TOKEN=$ADA vault kv put secret/users/bob/note text=example`, "version 1\nCode: 403.…")
+	basicExpectAtEnd(t, s, `vault policy write team-a team-a.hcl
+vault kv put secret/team-a/db password=example
+VAULT_TOKEN=$(vault token create -policy=team-a -field=token) vault kv list -format=json secret/ | jq -cM .`, `["team-a/"]`)
+	basicExpectAtEnd(t, s, `echo 'path "sys/access/*" { capabilities = ["read", "update", "sudo"] }' | vault policy write auditor -
+SHOP=$(vault token create -policy=shop -field=token_accessor)
+VAULT_TOKEN=$(vault token create -policy=auditor -field=token) vault policy explain -accessor=$SHOP secret/blog/db`,
+		"Denied: read secret/data/blog/db") // The dry run did not write the policy.
+}
+
+func basicTokens(t *testing.T, s *session) {
+	basicExpectAtEnd(t, s, "vault token lookup -accessor $ACCESSOR", "* invalid accessor")
 }
 
 func basicTransit(t *testing.T, s *session) {
 	s.before["Delete a key"] = func() {
-		basicExpect(t, s, `vault policy write orders orders.hcl
+		basicExpect(t, s, `printf 'path "transit/%s/orders" { capabilities = ["update"] }\n' encrypt decrypt | vault policy write orders -
 TOKEN=$(vault token create -policy=orders -field=token)
 VAULT_TOKEN=$TOKEN vault write -field=plaintext transit/decrypt/orders ciphertext=$REWRAPPED | base64 -d
 VAULT_TOKEN=$TOKEN vault write -f transit/keys/orders/rotate`, "12 Main Street\nCode: 403.…")
 	}
-}
-
-func basicUserpass(t *testing.T, s *session) {
-	s.terminal.ReplyTo(regexp.MustCompile(`Token \(will be hidden\): $`), func() string { return s.server.Keys.Root })
-	s.terminal.ReplyTo(regexp.MustCompile(`Password \(will be hidden\): $`), func() string {
-		return readFile(t, s.terminal.Dir+"/password.txt")
-	})
-	const login = "vault write -field=token auth/userpass/login/ada password="
-	s.before["Reset a password or change policies"] = func() { basicExpect(t, s, login+"@new.txt", "hvs.…") }
-	s.before["Unlock a user"] = func() {
-		basicExpect(t, s, strings.Repeat(login+"wrong\n", 5)+login+"@password.txt", "Code: 403.…")
-	}
-	s.before["Remove a user"] = func() { s.run(t, "ADA=$("+login+"@password.txt)") }
-	basicExpectAtEnd(t, s, "VAULT_TOKEN=$ADA vault token lookup", "Code: 403.…")
 }

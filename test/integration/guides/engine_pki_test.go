@@ -19,18 +19,17 @@ import (
 
 const pkiGuideCASection = "Create a root and an intermediate CA"
 
-func acmeGuideSetup(t *testing.T, s *session) {
-	s.follow(t, "guides/pki", pkiGuideCASection, "Set the URLs in certificates")
-	s.transcript = ""
+func pkiGuideSetup(t *testing.T, s *session) {
 	s.save(t, "ca.pem", readFile(t, filepath.Join(s.tlsDir, "tls.crt")))
 	s.save(t, "/etc/letsencrypt/cli.ini", "work-dir = /run/letsencrypt\n") // The default, in /var/lib, is outside the sandbox.
+	s.before["Enable ACME"] = func() { s.transcript = "" }
 	s.before["Get a certificate"] = func() {
 		if strings.Count(s.transcript, "  * ") != 1 || !strings.Contains(s.transcript, "loopback") {
 			t.Errorf("want one warning, about loopback addresses:\n%s", s.transcript)
 		}
 		acmeGuideOrderForIP(t, s, "127.0.0.1")
 	}
-	s.before["Control who gets which certificate"] = func() {
+	s.before["Restrict ACME"] = func() {
 		const live = "/etc/letsencrypt/live/a.example.com/"
 		s.run(t, "openssl verify -CAfile root.pem -untrusted "+live+"chain.pem -verify_hostname a.example.com "+live+"cert.pem")
 		s.run(t, "openssl x509 -in "+live+"cert.pem -noout -ocsp_uri | grep -Fx http://pki.example.com/pki_int/ocsp")

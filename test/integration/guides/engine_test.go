@@ -9,7 +9,7 @@ import (
 
 func engineFixtures() map[string]fixture {
 	return map[string]fixture{
-		"guides/acme":             {install: func(t *testing.T) { installPackage(t, "certbot", "certbot") }, setup: acmeGuideSetup},
+		"guides/pki":              {install: func(t *testing.T) { installPackage(t, "certbot", "certbot") }, setup: pkiGuideSetup},
 		"reference/pki-commands":  {setup: func(t *testing.T, s *session) { s.follow(t, "guides/pki", pkiGuideCASection) }},
 		"guides/database":         {install: postgresGuideInstall, setup: postgresGuideSetup},
 		"guides/mysql":            {install: mysqlGuideInstall, setup: mysqlGuideSetup},
