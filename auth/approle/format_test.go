@@ -7,9 +7,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
-// TestStored holds the stored forms to docs/format/approle.md.
+// TestStored holds the stored forms to docs/format/vectors/approle.txt.
 func TestStored(t *testing.T) {
-	storagetest.Vectors(t, "../../docs/format/approle.md",
+	storagetest.Vectors(t, "../../docs/format/vectors/approle.txt",
 		&role{
 			UID: "u1", RoleID: "5c9e3b6a", BindSecretID: true, SecretIDCIDRs: []string{"10.0.0.0/8"}, SecretIDNumUses: 10, SecretIDTTL: 600,
 			Token: auth.Token{Policies: []string{"app"}, TTL: 60, MaxTTL: 3600, BoundCIDRs: []string{}, Type: "default", Legacy: []string{"policies"}},

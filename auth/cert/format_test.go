@@ -7,9 +7,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
-// TestStored holds the stored forms to docs/format/cert.md.
+// TestStored holds the stored forms to docs/format/vectors/auth-methods.txt.
 func TestStored(t *testing.T) {
-	storagetest.Vectors(t, "../../docs/format/cert.md",
+	storagetest.Vectors(t, "../../docs/format/vectors/auth-methods.txt",
 		&config{DisableBinding: true},
 		&role{
 			Certificate: "PEM", DisplayName: "web", Names: []string{"*.example.com"}, CommonNames: []string{}, DNSNames: []string{"web.example.com"}, Emails: []string{},

@@ -95,10 +95,10 @@ func TestServerTokenGoesOnlyToThePublicAPI(t *testing.T) {
 	}
 }
 
-// TestStored checks the vectors of docs/format/github.md.
+// TestStored checks the vectors of docs/format/vectors/github.txt.
 func TestStored(t *testing.T) {
 	c := &config{Organization: "Acme", OrganizationID: 1001, Token: auth.Token{Policies: []string{"member"}, TTL: 3600, BoundCIDRs: []string{}, Type: "default"}}
-	storagetest.Vectors(t, "../../docs/format/github.md", c, &mapping{"Dev", "dev, Build"}, &account{1, 1001, publicAPI})
+	storagetest.Vectors(t, "../../docs/format/vectors/github.txt", c, &mapping{"Dev", "dev, Build"}, &account{1, 1001, publicAPI})
 	req := &engine.Request{Storage: storage.Begin(storage.NewMem()).View("m/")}
 	req.Storage.Put(proofKey, []byte(strings.Repeat("\x07", 32)))
 	if token, err := decryptProof(t.Context(), req, c, "AQEBAQEBAQEBAQEBE5no2uDTiTfNfX/oo3J3Qqm6UO/zfTQ="); token != "example" {

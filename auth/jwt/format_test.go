@@ -7,9 +7,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
-// TestStored holds the stored forms to docs/format/jwt.md.
+// TestStored holds the stored forms to docs/format/vectors/auth-methods.txt.
 func TestStored(t *testing.T) {
-	storagetest.Vectors(t, "../../docs/format/jwt.md",
+	storagetest.Vectors(t, "../../docs/format/vectors/auth-methods.txt",
 		&config{DiscoveryURL: "https://id.example.com", ClientID: "strongroom", ClientSecret: "s3cret", Issuer: "https://id.example.com", Algorithms: []string{"ES256"}, DefaultRole: "dev"},
 		&config{JWKS: []jwks{{URL: "https://a.example.com/keys"}, {URL: "https://b.example.com/keys", CA: "PEM"}}, Pairs: true},
 		&role{

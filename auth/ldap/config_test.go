@@ -110,13 +110,13 @@ func TestGroupsAndUsers(t *testing.T) {
 	}
 }
 
-// TestStored holds the stored forms to docs/format/ldap.md.
+// TestStored holds the stored forms to docs/format/vectors/auth-methods.txt.
 func TestStored(t *testing.T) {
 	c := fresh()
 	c.UserFilter = "" // as earlier releases stored the default
 	c.URL, c.Certificate, c.BindDN, c.BindPass, c.NextPass = "ldaps://ldap.example.com", "PEM", "cn=reader,dc=example,dc=com", "s3cret", "n3xt"
 	c.UserDN, c.UserAttr, c.GroupDN = "ou=people,dc=example,dc=com", "uid", "ou=groups,dc=example,dc=com"
 	c.Token = auth.Token{Policies: []string{"app"}, TTL: 60, BoundCIDRs: []string{}, Type: "default"}
-	storagetest.Vectors(t, "../../docs/format/ldap.md", c, &entry{Policies: []string{"build"}}, &entry{Policies: []string{}, Groups: []string{"engineers"}},
+	storagetest.Vectors(t, "../../docs/format/vectors/auth-methods.txt", c, &entry{Policies: []string{"build"}}, &entry{Policies: []string{}, Groups: []string{"engineers"}},
 		&proof{DN: "uid=ada,ou=people,dc=example,dc=com", Groups: []string{"Engineers"}})
 }

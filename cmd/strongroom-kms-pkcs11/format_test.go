@@ -34,9 +34,9 @@ func (k token) importAES() []byte {
 func TestDocumentedVector(t *testing.T) {
 	k := newToken(t)
 	k.importAES()
-	page, err := os.ReadFile("../../docs/format/seals.md")
+	page, err := os.ReadFile("../../docs/format/vectors/seals.txt")
 	k.check(err)
-	_, vector, _ := strings.Cut(string(page), "```pkcs11\n")
+	_, vector, _ := strings.Cut(string(page), "[pkcs11]\n")
 	vector, _, _ = strings.Cut(vector, "\n")
 	mustUnwrap(t, k.seal(nil), []byte(vector))
 }

@@ -65,9 +65,9 @@ func TestStoredTokenIsNotRevealed(t *testing.T) {
 	f.must("config", object{"kubernetes_host": f.proxy.URL + "/"})
 }
 
-// TestStored holds the stored forms to docs/format/kubernetes-engine.md.
+// TestStored holds the stored forms to docs/format/vectors/engines.txt.
 func TestStored(t *testing.T) {
-	storagetest.Vectors(t, "../../docs/format/kubernetes-engine.md",
+	storagetest.Vectors(t, "../../docs/format/vectors/engines.txt",
 		&config{Host: "https://10.43.0.1:443", CACert: "PEM", JWT: "a.b.c", DisableLocal: true},
 		&role{Namespaces: []string{"shop"}, RoleName: "view", RoleType: kube.ClusterRole, AllowCluster: true, DefaultTTL: 3600, Labels: map[string]string{"team": "a"}},
 		&leaseRecord{

@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// vectors are the records of docs/format/kv.md, by their titles there.
+// vectors are the records of docs/format/vectors/kv.txt, by their titles there.
 var vectors = map[string]record{
 	"Two versions": {
 		created: 946684800000000000, updated: 946684801000000000, current: 2,
@@ -28,11 +28,11 @@ var vectors = map[string]record{
 }
 
 func TestRecordVectors(t *testing.T) {
-	doc, err := os.ReadFile("../../docs/format/kv.md")
+	doc, err := os.ReadFile("../../docs/format/vectors/kv.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	blocks := regexp.MustCompile("(?s)\\*\\*([^*]*)\\*\\*\n+```hex\n(.*?)```").FindAllStringSubmatch(string(doc), -1)
+	blocks := regexp.MustCompile(`(?ms)^\[(.*?)\]\n(.*?)\n\n`).FindAllStringSubmatch(string(doc), -1)
 	if len(blocks) != len(vectors) {
 		t.Fatalf("%d vectors in the document, want %d", len(blocks), len(vectors))
 	}

@@ -13,18 +13,16 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// The vectors of docs/format/pki.md: what is stored there is understood, the list that
-// comes of it is that of the page to the byte, and what is written again is the same.
+// The vectors of docs/format/vectors/pki.json: what is stored there is understood, the list that
+// comes of it is that of the file to the byte, and what is written again is the same.
 func TestFormat(t *testing.T) {
 	t.Parallel()
-	page := string(must1(os.ReadFile("../../docs/format/pki.md")))
-	_, rest, _ := strings.Cut(page, "```json\n")
-	block, _, _ := strings.Cut(rest, "```")
+	file := must1(os.ReadFile("../../docs/format/vectors/pki.json"))
 	var vector struct {
 		Stored map[string]json.RawMessage
 		CRL    []byte
 	}
-	if err := json.Unmarshal([]byte(block), &vector); err != nil || len(vector.Stored) != 8 {
+	if err := json.Unmarshal(file, &vector); err != nil || len(vector.Stored) != 8 {
 		t.Fatalf("%d records, %v", len(vector.Stored), err)
 	}
 	m := mount(t)
@@ -64,13 +62,12 @@ func TestFormat(t *testing.T) {
 	}
 }
 
-// The records of ACME and of delta lists are read and written as the page has them.
+// The records of ACME and of delta lists are read and written as the file has them.
 func TestFormatOfACME(t *testing.T) {
 	t.Parallel()
-	blocks := strings.Split(string(must1(os.ReadFile("../../docs/format/pki.md"))), "```json\n")
-	block, _, _ := strings.Cut(blocks[len(blocks)-1], "```")
+	file := must1(os.ReadFile("../../docs/format/vectors/pki-acme.json"))
 	var vector map[string]json.RawMessage
-	if err := json.Unmarshal([]byte(block), &vector); err != nil || len(vector) != 6 {
+	if err := json.Unmarshal(file, &vector); err != nil || len(vector) != 6 {
 		t.Fatalf("%d records, %v", len(vector), err)
 	}
 	kinds := map[string]any{configPlace: &config{}, crlPrefix: &listState{}, accountPrefix: &account{}, orderPrefix: &acmeOrder{}, certOwnerPrefix: &certOwner{}, bindingPrefix: &binding{}}

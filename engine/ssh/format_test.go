@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
-// TestStored checks the stored formats against docs/format/ssh.md.
+// TestStored checks the stored formats against docs/format/vectors/engines.txt.
 func TestStored(t *testing.T) {
 	t.Parallel()
 	ca, otp := param.New[role](), param.New[role]()
@@ -15,7 +15,7 @@ func TestStored(t *testing.T) {
 	ca.DefaultExtensions = map[string]string{"permit-pty": ""}
 	otp.Type, otp.DefaultUser, otp.CIDRs = typeOTP, "ubuntu", "10.0.0.0/8"
 	caRole, otpRole := ca.show(), otp.show()
-	storagetest.Vectors(t, "../../docs/format/ssh.md", &caRole, &otpRole,
+	storagetest.Vectors(t, "../../docs/format/vectors/engines.txt", &caRole, &otpRole,
 		&caRecord{[]byte("PKCS #8"), authorityInfo{"ssh-ed25519 AAAA our authority\n"}},
 		&otpRecord{login{"ubuntu", "10.0.0.1", "hosts"}, 946684800}, &rolesOf{[]string{"any"}})
 	if key := otpStorageKey("2f7e25a2-24c9-4b7b-8d35-27d5e5203a5c"); key != "password/0795d9e0a495c2931108c73118b3850ec1a9acbf35375b346774ab07b2199be3" {

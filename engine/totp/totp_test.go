@@ -202,10 +202,10 @@ func TestRefuses(t *testing.T) {
 	}
 }
 
-// TestStored checks the stored formats against docs/format/totp.md.
+// TestStored checks the stored formats against docs/format/vectors/engines.txt.
 func TestStored(t *testing.T) {
 	t.Parallel()
-	storagetest.Vectors(t, "../../docs/format/totp.md", &key{info{"ada@example.com", "SHA1", 6, "Example", 30}, 1, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"}, &usage{Steps: []int64{31556952}}, &usage{Failures: 2, LastFailure: 946684800})
+	storagetest.Vectors(t, "../../docs/format/vectors/engines.txt", &key{info{"ada@example.com", "SHA1", 6, "Example", 30}, 1, "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ"}, &usage{Steps: []int64{31556952}}, &usage{Failures: 2, LastFailure: 946684800})
 }
 
 // The largest QR code can be generated in reasonable time and memory.

@@ -4,19 +4,16 @@ import (
 	"bytes"
 	"encoding/json"
 	"os"
-	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// The vectors of docs/format/transit.md: what is stored there is understood, is
+// The vectors of docs/format/vectors/transit.json: what is stored there is understood, is
 // written again to the byte, and makes the texts that stand there.
 func TestFormat(t *testing.T) {
 	t.Parallel()
-	page := string(must1(os.ReadFile("../../docs/format/transit.md")))
-	_, rest, _ := strings.Cut(page, "```json\n")
-	block, _, _ := strings.Cut(rest, "```")
+	file := must1(os.ReadFile("../../docs/format/vectors/transit.json"))
 	var vector struct {
 		Key     json.RawMessage `json:"k/vector"`
 		Version json.RawMessage `json:"v/vector/1"`
@@ -26,7 +23,7 @@ func TestFormat(t *testing.T) {
 			HMAC           string `json:"hmac"`
 		}
 	}
-	if err := json.Unmarshal([]byte(block), &vector); err != nil || len(vector.Texts) != 6 {
+	if err := json.Unmarshal(file, &vector); err != nil || len(vector.Texts) != 6 {
 		t.Fatalf("%d texts, %v", len(vector.Texts), err)
 	}
 	m := mount(t)

@@ -52,7 +52,7 @@ func TestEvaluate(t *testing.T) {
 	}
 }
 
-// TestStored holds the stored form to docs/format/declare.md.
+// TestStored holds the stored form to docs/format/vectors/core.txt.
 func TestStored(t *testing.T) {
 	s := new(state)
 	s.note("base/kv", "applied")
@@ -61,7 +61,7 @@ func TestStored(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	doc, err := os.ReadFile("../../../docs/format/declare.md")
+	doc, err := os.ReadFile("../../../docs/format/vectors/core.txt")
 	if err != nil || !strings.Contains(string(doc), "\n"+string(got)+"\n") {
 		t.Errorf("the document does not have %s (%v)", got, err)
 	}

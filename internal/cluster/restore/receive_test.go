@@ -72,8 +72,8 @@ func TestSecondServerLeavesARunningRestoreAlone(t *testing.T) {
 func TestRecordMatchesTheDocs(t *testing.T) {
 	meta := snapshot.Meta{ID: "3-42-1700000000000", Created: time.Unix(1700000000, 0), ClusterID: "id", ClusterName: "name"}
 	form, err1 := json.Marshal(newRecord(&snapshot.Checked{Meta: meta, Sums: []byte("sums"), Sealed: []byte("sealed")}, fromUpload))
-	docs, err2 := os.ReadFile("../../../docs/format/snapshot.md")
+	docs, err2 := os.ReadFile("../../../docs/format/vectors/snapshot.txt")
 	if err := errors.Join(err1, err2); err != nil || !bytes.Contains(docs, form) {
-		t.Errorf("docs/format/snapshot.md lacks %s: %v", form, err)
+		t.Errorf("docs/format/vectors/snapshot.txt lacks %s: %v", form, err)
 	}
 }

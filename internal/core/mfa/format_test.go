@@ -9,10 +9,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
-// TestStored checks the stored formats against docs/format/mfa.md.
+// TestStored checks the stored formats against docs/format/vectors/core.txt.
 func TestStored(t *testing.T) {
 	const id, method = "0f1e2d3c-4b5a-4978-8695-a4b3c2d1e0f0", "4c6b1968-b385-4c46-ac5e-9b74e7b206be"
-	storagetest.Vectors(t, "../../../docs/format/mfa.md",
+	storagetest.Vectors(t, "../../../docs/format/vectors/core.txt",
 		&TOTPConfig{Name: "app", Issuer: "Strongroom", Period: 30, KeySize: 20, QRSize: 200, Algorithm: "SHA1", Digits: 6, Skew: 1, MaxAttempts: 5},
 		&enforcements{[]Enforcement{{ID: id, Name: "people", Methods: []string{method}, Accessors: []string{}, Types: []string{"userpass"}, Groups: []string{}, Entities: []string{}}}},
 		&secret{Key: "GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ", Algorithm: "SHA1", Digits: 6, Period: 30, Skew: 1, LastStep: 37037036},

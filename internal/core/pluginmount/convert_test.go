@@ -16,7 +16,7 @@ import (
 )
 
 func TestStored(t *testing.T) {
-	storagetest.Vectors(t, "../../../docs/format/plugins.md",
+	storagetest.Vectors(t, "../../../docs/format/vectors/core.txt",
 		&catalog.Entry{Versions: []catalog.Plugin{{Version: "v1.0.0", Command: "aws-1.0.0", SHA256: bytes.Repeat([]byte{0xab}, 32), Args: []string{"-a"}, Env: []string{"A=b"}}}, Pinned: "v1.0.0"},
 		&mount.Entry{Path: "aws/", Type: "aws", Accessor: "aws_0a1b2c3d", UUID: "6c2ba10a-7d3f-4a44-9d3c-1b2e3f405162", Plugin: &mount.Plugin{Version: "v1.0.0", Backend: "0f1e2d3c-4b5a-4978-8695-a4b3c2d1e0f0"}},
 		&secret{Path: "creds/app", Internal: []byte(`{"secret_type":"user","user":"u"}`), Data: []byte(`{"password":"p"}`), TTL: time.Second, MaxTTL: 2 * time.Second},

@@ -7,9 +7,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/storagetest"
 )
 
-// TestStored holds the stored form to docs/format/quota.md.
+// TestStored holds the stored form to docs/format/vectors/core.txt.
 func TestStored(t *testing.T) {
-	storagetest.Vectors(t, "../../../docs/format/quota.md", &Rules{
+	storagetest.Vectors(t, "../../../docs/format/vectors/core.txt", &Rules{
 		Config: Config{ExemptPaths: []string{"sys/health"}, ResponseHeaders: true},
 		All: []Rule{
 			{ID: "r1", Type: "rate-limit", Name: "all", Rate: 10, Interval: time.Second, BlockInterval: time.Minute, GroupBy: "ip"},

@@ -173,9 +173,9 @@ func TestSampleMatchesItsVector(t *testing.T) {
 	got := toJSON(t, r.sample(t.Context(), 1767323040, func(context.Context) Gauges {
 		return Gauges{Leases: &Leases{Total: 12, Tokens: 5}, Lag: map[string]uint64{"vault-1": 2}}
 	}))
-	page, err := os.ReadFile("../../../docs/format/cluster.md")
+	page, err := os.ReadFile("../../../docs/format/vectors/cluster.txt")
 	if err != nil || !strings.Contains(string(page), got) {
-		t.Errorf("docs/format/cluster.md lacks %s (%v)", got, err)
+		t.Errorf("docs/format/vectors/cluster.txt lacks %s (%v)", got, err)
 	}
 }
 

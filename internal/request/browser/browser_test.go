@@ -42,7 +42,7 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// TestStored holds the stored form to docs/format/browser.md.
+// TestStored holds the stored form to docs/format/vectors/core.txt.
 func TestStored(t *testing.T) {
 	store := storage.NewMem()
 	tx := storage.Begin(store)
@@ -55,7 +55,7 @@ func TestStored(t *testing.T) {
 	}
 	got, err := Open().Get(t.Context(), storage.Begin(store))
 	text, _ := json.Marshal(got)
-	doc, derr := os.ReadFile("../../../docs/format/browser.md")
+	doc, derr := os.ReadFile("../../../docs/format/vectors/core.txt")
 	if err != nil || derr != nil || !strings.Contains(string(doc), "\n"+string(text)+"\n") {
 		t.Errorf("the document does not have %s (%v, %v)", text, err, derr)
 	}

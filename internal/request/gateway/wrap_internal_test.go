@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// The vector of docs/format/wrap.md, and an answer with everything.
+// The vector of docs/format/vectors/core.txt, and an answer with everything.
 func TestKeptAnswers(t *testing.T) {
 	simple := &Response{MountType: "kv"}
 	simple.Data = json.RawMessage(`{"data":{"k":"v"},"metadata":{"version":1}}`)

@@ -37,7 +37,7 @@ func TestRecorderRetriesAndReportsOnceADay(t *testing.T) {
 		if len(reports) != 2 {
 			t.Fatalf("%d reports in two days", len(reports))
 		}
-		const want = `{"reads":[{"namespace":"root","mount":"6f1c","name":"app/db","day":"2000-01-01"}]}` // in docs/format/cluster.md
+		const want = `{"reads":[{"namespace":"root","mount":"6f1c","name":"app/db","day":"2000-01-01"}]}` // in docs/format/vectors/cluster.txt
 		if got, _ := json.Marshal(<-reports); string(got) != want {
 			t.Errorf("got %s", got)
 		}

@@ -321,7 +321,7 @@ func TestRecordsOfADeletedSecret(t *testing.T) {
 		s.read("secret/data/app/db")
 		s.check()
 		prefix := s.storagePrefix("secret")
-		for key, want := range map[string]string{ // the vectors of docs/format/kv.md
+		for key, want := range map[string]string{ // the vectors of docs/format/vectors/kv.txt
 			"e/app/db": `{"created_time":"2000-01-01T00:00:00Z","rotate_after":3600000000000,"expires_at":"1999-01-01T00:00:00Z"}`,
 			"r/app/db": `{"first_seen":"2000-01-01","last_read":"2000-01-01","reported":["expired"]}`,
 		} {

@@ -16,9 +16,9 @@ import (
 // readVector decodes the named block of the format page, and checks that we would write the same JSON.
 func readVector(t *testing.T, name string, into any) {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/format/seals.md")
-	_, text, _ := strings.Cut(string(page), "```json "+name+"\n")
-	text, _, _ = strings.Cut(text, "```")
+	page, err := os.ReadFile("../../../docs/format/vectors/seals.txt")
+	_, text, _ := strings.Cut(string(page), "["+name+"]\n")
+	text, _, _ = strings.Cut(text, "\n\n")
 	var compact bytes.Buffer
 	if err := errors.Join(err, json.Unmarshal([]byte(text), into), json.Compact(&compact, []byte(text))); err != nil {
 		t.Fatal(err)

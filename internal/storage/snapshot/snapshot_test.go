@@ -273,21 +273,21 @@ func TestOtherFaults(t *testing.T) {
 	}
 }
 
-// The vector of docs/format/snapshot.md.
+// The vector of docs/format/vectors/snapshot.txt.
 func TestVector(t *testing.T) {
-	text, err := os.ReadFile("../../../docs/format/snapshot.md")
+	text, err := os.ReadFile("../../../docs/format/vectors/snapshot.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	block := func(after string) string {
-		_, rest, ok := strings.Cut(string(text), after+"\n```\n")
-		body, _, closed := strings.Cut(rest, "\n```")
+	block := func(name string) string {
+		_, rest, ok := strings.Cut(string(text), "["+name+"]\n")
+		body, _, closed := strings.Cut(rest, "\n\n")
 		if !ok || !closed {
-			t.Fatalf("the page has no block after %q", after)
+			t.Fatalf("the file has no vector %q", name)
 		}
 		return body
 	}
-	data, err := base64.StdEncoding.DecodeString(strings.ReplaceAll(block("The archive, in base64:"), "\n", ""))
+	data, err := base64.StdEncoding.DecodeString(strings.ReplaceAll(block("archive"), "\n", ""))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -297,10 +297,10 @@ func TestVector(t *testing.T) {
 		t.Fatal(err)
 	}
 	meta, _ := json.Marshal(c.Meta)
-	if want := block("`meta.json`:"); string(meta) != want {
+	if want := block("meta.json"); string(meta) != want {
 		t.Errorf("meta %s, want %s", meta, want)
 	}
-	if want := block("`SHA256SUMS`:") + "\n"; string(c.Sums) != want {
+	if want := block("SHA256SUMS") + "\n"; string(c.Sums) != want {
 		t.Errorf("sums %s, want %s", c.Sums, want)
 	}
 	if want := []string{"a1", "b/c2"}; !slices.Equal(keys, want) || string(c.Sealed) != "sealed by the barrier" {

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Vectors holds what is stored as JSON to the page of docs/format at that path: each value, a pointer, is a line of its own
+// Vectors holds what is stored as JSON to the file of docs/format at that path: each value, a pointer, is a line of its own
 // there, byte for byte as it is stored, and nothing of it is lost when it is read.
 func Vectors(t *testing.T, page string, values ...any) {
 	t.Helper()

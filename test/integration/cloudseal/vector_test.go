@@ -18,7 +18,7 @@ import (
 func TestDocumentedVectors(t *testing.T) {
 	cloud := cloudtest.New(t)
 	importRecordedKey(t, cloud)
-	page, pageErr := os.ReadFile("../../../docs/format/seals.md")
+	page, pageErr := os.ReadFile("../../../docs/format/vectors/seals.txt")
 	gcp, gcpErr := gcpckms.New(gcpckms.Config{Project: "my-project", Region: "global", KeyRing: "strongroom", CryptoKey: "unseal",
 		Credentials: cloud.ServiceAccount(), Endpoint: cloud.URL, Transport: cloud.Transport})
 	azure, azureErr := azurekeyvault.New(azurekeyvault.Config{VaultName: "my-vault", Key: "unseal", Signed: true, Endpoint: cloud.URL, Transport: cloud.Transport,
@@ -27,8 +27,8 @@ func TestDocumentedVectors(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, s := range []seal.Auto{gcp, azure} {
-		_, vector, _ := strings.Cut(string(page), "```json "+s.Type()+"\n")
-		vector, _, _ = strings.Cut(vector, "```")
+		_, vector, _ := strings.Cut(string(page), "["+s.Type()+"]\n")
+		vector, _, _ = strings.Cut(vector, "\n\n")
 		if key, err := s.Unwrap(t.Context(), []byte(vector)); err != nil || !bytes.Equal(key, bytes.Repeat([]byte{1}, 32)) {
 			t.Errorf("%s: %x, %v", s.Type(), key, err)
 		}

@@ -73,7 +73,7 @@ func TestSettings(t *testing.T) {
 	}
 }
 
-// The vector of docs/format/seals.md.
+// The vector of docs/format/vectors/seals.txt.
 func TestStoredForm(t *testing.T) {
 	e, err := parseEnvelope([]byte(vector))
 	check(t, err)

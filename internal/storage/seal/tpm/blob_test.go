@@ -15,12 +15,12 @@ import (
 )
 
 func TestDocumentedVector(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/format/seals.md")
+	page, err := os.ReadFile("../../../../docs/format/vectors/seals.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, vector, _ := strings.Cut(string(page), "```tpm\n")
-	vector, _, _ = strings.Cut(vector, "```")
+	_, vector, _ := strings.Cut(string(page), "[tpm]\n")
+	vector, _, _ = strings.Cut(vector, "\n\n")
 	data, err := hex.DecodeString(strings.Join(strings.Fields(vector), ""))
 	if err != nil {
 		t.Fatal(err)
