@@ -1,5 +1,5 @@
 // Package kubernetes owns the secrets engine that issues service account tokens: for an existing account, or for one that it creates with a
-// binding and perhaps a role (docs/format/kubernetes-engine.md).
+// binding and perhaps a role (docs/format/engines.md).
 //
 // A lease is durable, and names all its objects, before the first is created. Each object carries the lease's mark, and revocation deletes
 // only objects with that mark.

@@ -1,6 +1,6 @@
 // Package ldap is the secrets engine that rotates the passwords of existing entries in an LDAP
 // directory, and of its own bind account. It stores each password before it sets it (ADR 27).
-// docs/format/ldap-engine.md specifies its records.
+// docs/format/engines.md specifies its records.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/ldap
 package ldap

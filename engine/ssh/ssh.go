@@ -1,5 +1,5 @@
 // Package ssh implements the SSH secrets engine. It signs user and host keys within the limits of a role, and issues one-time
-// passwords. Certificates are not stored, and passwords are stored only as hashes. docs/format/ssh.md describes the storage
+// passwords. Certificates are not stored, and passwords are stored only as hashes. docs/format/engines.md describes the storage
 // format.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/ssh

@@ -1,7 +1,7 @@
 // Package totp implements the secrets engine for time-based one-time passwords (RFC 6238). The engine generates codes for logging
 // in to other services. It also validates codes from users' authenticator apps. A generated key is returned only once, when it is
 // created.
-// docs/format/totp.md describes the storage format.
+// docs/format/engines.md describes the storage format.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/totp
 package totp

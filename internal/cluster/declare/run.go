@@ -20,7 +20,7 @@ import (
 )
 
 // statePath is where the progress is stored, inside the barrier
-// (docs/format/declare.md).
+// (docs/format/core.md).
 const statePath = "core/declared"
 
 // state is how far a cluster's plan has come. A cluster without one was made

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// key is where the Settings are stored (docs/format/browser.md).
+// key is where the Settings are stored (docs/format/core.md).
 const key = "core/browser"
 
 // Settings are all that is set.

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// kept is an answer as it is stored for who unwraps it (docs/format/wrap.md).
+// kept is an answer as it is stored for who unwraps it (docs/format/core.md).
 type kept struct {
 	Data      json.RawMessage `json:"data,omitempty"`
 	TopLevel  bool            `json:"top_level,omitempty"`
