@@ -26,6 +26,9 @@ func (e *Event) Operation() string {
 	return op
 }
 
+// Subscribe is the capability to receive the events about a path. No handler sees it.
+const Subscribe Operation = "subscribe"
+
 // Emit has subscribers told of e once what the handler wrote is committed, and
 // of nothing if that fails, or if it wrote nothing.
 func (r *Request) Emit(e Event) { r.events = append(r.events, e) }

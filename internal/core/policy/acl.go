@@ -320,10 +320,9 @@ func operationBit(op engine.Operation) Capability {
 		return Patch
 	case engine.Scan:
 		return Scan
-	case engine.Recover:
-		return Recover
 	}
-	return 0
+	bit, _ := capabilityOf(string(op)) // the cases above are only faster
+	return bit &^ modifiers
 }
 
 // Decide says whether op is allowed on path, which has no leading slash. A

@@ -9,6 +9,16 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
+// Operations returns an operation for each capability that allows one.
+func Operations() (ops []engine.Operation) {
+	for bit := Create; bit != 0; bit <<= 1 {
+		if bit&modifiers == 0 && bit.Names() != nil {
+			ops = append(ops, engine.Operation(bit.String()))
+		}
+	}
+	return ops
+}
+
 // Grants is Decide for a request whose parameters meet the rule's constraints.
 func (a *ACL) Grants(op engine.Operation, path string) Decision {
 	return a.decide(op, path, nil, false)
@@ -48,6 +58,16 @@ func (r *Rule) Accessors() (accessors []string) {
 		}
 	}
 	return accessors
+}
+
+// Templates returns the names of the rule's templates, as Bindings has them.
+func (r *Rule) Templates() (names []string) {
+	for _, p := range r.template {
+		if p.parts != nil {
+			names = append(names, templateName(p.parts))
+		}
+	}
+	return names
 }
 
 // Pattern returns the rule's path with a wildcard for each segment that has a template.

@@ -65,6 +65,9 @@ const (
 	Scan
 )
 
+// modifiers are the capabilities that allow no operation of their own.
+const modifiers = Sudo | Deny
+
 // capabilityNames is in the order of the names, which is the order in which
 // sys/capabilities answers them.
 var capabilityNames = [...]struct {

@@ -24,13 +24,21 @@ func (a *ACL) Follows(path string) bool {
 // capability and name the type: see
 // https://developer.hashicorp.com/vault/docs/concepts/events#policies.
 func (a *ACL) Subscribes(path, eventType string) bool {
+	return a.subscribes(path, func(pattern string) bool { return glob.Glob(pattern, eventType) })
+}
+
+// SubscribesTo reports whether Subscribes is true for some types of events about path, and whether it is for all types.
+func (a *ACL) SubscribesTo(path string) (some, all bool) {
+	return a.subscribes(path, func(string) bool { return true }), a.Subscribes(path, "*") // only a wildcard matches "*"
+}
+
+func (a *ACL) subscribes(path string, matches func(pattern string) bool) bool {
 	if a == nil || a.root {
 		return a != nil
 	}
-	if path == "" || a.limit != nil && !a.limit.Subscribes(path, eventType) {
+	if path == "" || a.limit != nil && !a.limit.subscribes(path, matches) {
 		return false
 	}
 	c := a.find(path, false)
-	return c != nil && c.Capabilities&Deny == 0 && c.Capabilities&Subscribe != 0 &&
-		slices.ContainsFunc(c.EventTypes, func(pattern string) bool { return glob.Glob(pattern, eventType) })
+	return c != nil && c.Allows(engine.Subscribe) && slices.ContainsFunc(c.EventTypes, matches)
 }

@@ -14,10 +14,13 @@ type Target struct {
 	Path      string        // in the request's namespace
 	Canonical string        // Path as the handler understands it; policies must allow both
 	Route     *engine.Route // nil if nothing serves the path
+	Snapshot  bool          // the request reads a loaded snapshot
 }
 
 // Open reports whether the request needs no grant.
-func (t Target) Open() bool { return t.Route != nil && (t.Route.Public || t.Route.Self) }
+func (t Target) Open() bool {
+	return t.Route != nil && (t.Route.Public || t.Route.Self) && t.Operation != engine.Recover
+}
 
 // Routes below sys/ that need no grant, but that a rule with the capability deny closes.
 const (
@@ -29,7 +32,7 @@ const (
 // Deniable reports whether the request is open, unless a rule denies it. That applies to the routes above, and to those
 // outside sys/ with which users manage their own credentials. OIDC's authorize checks the policies itself.
 func (t Target) Deniable() bool {
-	if t.Route == nil || !t.Route.Self {
+	if !t.Open() || !t.Route.Self {
 		return false
 	}
 	if strings.HasPrefix(t.Path, "sys/") {
@@ -48,12 +51,12 @@ func (t Target) NeedsSudo() bool { return t.Route != nil && t.Route.Sudo }
 
 // Decide checks the request against acl. prefix is the path from the namespace of acl to that of the request.
 func (t Target) Decide(acl *policy.ACL, prefix string, params func() map[string]policy.Param) policy.Decision {
-	return t.decide(func(path string) policy.Decision { return acl.Decide(t.Operation, prefix+path, params) })
+	return t.decide(acl, prefix, func(path string) policy.Decision { return acl.Decide(t.Operation, prefix+path, params) })
 }
 
 // Grants is Decide for a request whose parameters meet the constraints of acl.
 func (t Target) Grants(acl *policy.ACL, prefix string) policy.Decision {
-	return t.decide(func(path string) policy.Decision { return acl.Grants(t.Operation, prefix+path) })
+	return t.decide(acl, prefix, func(path string) policy.Decision { return acl.Grants(t.Operation, prefix+path) })
 }
 
 // AllowsPlain reports whether acl allows the request without parameters and without response wrapping.
@@ -74,7 +77,26 @@ func (t Target) ListFilters(acl *policy.ACL, prefix string) []policy.ListFilter 
 	return filters
 }
 
-func (t Target) decide(check func(path string) policy.Decision) policy.Decision {
+// Recovers reports whether acl has the capability recover for the request, and whether it constrains parameters there.
+func (t Target) Recovers(acl *policy.ACL, prefix string) (granted, constrained bool) {
+	granted, constrained = acl.Recovers(t.Operation, prefix+t.Path)
+	if !granted || t.Canonical == t.Path {
+		return granted, constrained
+	}
+	granted, also := acl.Recovers(t.Operation, prefix+t.Canonical)
+	return granted, constrained || also
+}
+
+func (t Target) decide(acl *policy.ACL, prefix string, check func(path string) policy.Decision) policy.Decision {
+	switch {
+	case t.Operation == engine.Subscribe: // an event is not a request, so only its type is constrained
+		some, _ := acl.SubscribesTo(prefix + t.Path)
+		return policy.Decision{Allowed: some}
+	case t.Operation == engine.Recover || t.Snapshot:
+		if granted, constrained := t.Recovers(acl, prefix); !granted || constrained && !t.Operation.Reads() {
+			return policy.Decision{}
+		}
+	}
 	d := check(t.Path)
 	if d.Allowed && t.Canonical != t.Path {
 		d = d.And(check(t.Canonical))

@@ -53,14 +53,8 @@ func (v snapshotVisit) checkAccess() error {
 		op = engine.Recover
 	}
 	v.decided = true
-	for _, path := range []string{v.path, v.canonical()} {
-		granted, constrained := v.ACL.Recovers(op, v.Prefix+path)
-		if !granted {
-			return ErrForbidden
-		}
-		if constrained && v.req.recovers() {
-			return errConstrained
-		}
+	if granted, constrained := targetOf(v.visit, op).Recovers(v.ACL, v.Prefix); granted && constrained && v.req.recovers() {
+		return errConstrained
 	}
 	return v.checkPolicies(op)
 }

@@ -9,13 +9,16 @@ import (
 
 // targetOf returns what policies see of v, if its operation is op.
 func targetOf(v *visit, op engine.Operation) call.Target {
-	return call.Target{Operation: op, Path: v.path, Canonical: v.canonical(), Route: v.route}
+	return call.Target{Operation: op, Path: v.path, Canonical: v.canonical(), Route: v.route, Snapshot: v.req.Snapshot.ID != ""}
 }
 
 // Target implements call.Places. It routes with the same steps as admit.
 func (*places) Target(ctx context.Context, in *call.Place, op engine.Operation, path string) (call.Target, error) {
 	v := &visit{Call: call.Call{Place: *in}, req: &Request{Operation: op}, path: path}
-	if op == engine.Create {
+	switch op {
+	case engine.Subscribe: // events are not routed
+		return call.Target{Operation: op, Path: path, Canonical: path}, nil
+	case engine.Create, engine.Recover:
 		v.req.Operation = engine.Update
 	}
 	rest, _ := match(v)
