@@ -26,8 +26,33 @@ func (t *Token) Role(folder, name string, extra ...string) engine.Role {
 	return engine.Role{Path: folder + name, Name: name, Policies: append(g.Policies, extra...), NoDefaultPolicy: g.NoDefaultPolicy}
 }
 
+// DescribeLogin sets role.Alias and role.Login from the code that logs in, so that the two cannot differ.
+//
+// login must return the grant for a caller whose attributes all contain sample, which is a number. It is called for two
+// callers, and whatever differs between their grants is known only at login.
+func DescribeLogin(role *engine.Role, login func(sample string) *engine.Grant) {
+	first, second := login("1"), login("2")
+	if first.Alias == second.Alias {
+		role.Alias = first.Alias
+	}
+	l := &engine.Login{Metadata: map[string]string{}, CustomMetadata: first.CustomMetadata, Groups: len(first.Groups) > 0}
+	for key, value := range first.MetadataOfAlias() {
+		switch other, found := second.MetadataOfAlias()[key]; {
+		case !found:
+			l.AnyKey = true
+		case other == value:
+			l.Metadata[key] = value
+		default:
+			l.VariableKeys = append(l.VariableKeys, key)
+		}
+	}
+	role.Login = l
+}
+
 // FixAlias describes a role whose logins all get the same alias, with the role's name under nameKey in its metadata.
 // otherKeys says whether a login can add more metadata.
+//
+// Deprecated: use DescribeLogin.
 func FixAlias(role *engine.Role, alias, nameKey string, otherKeys bool) {
 	role.Alias = alias
 	role.Subjects = func(a engine.Alias) ([]string, bool) {

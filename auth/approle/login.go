@@ -73,12 +73,17 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	if !auth.Within(g.BoundCIDRs, req.Remote.Addr()) {
 		return nil, engine.ErrDenied
 	}
+	return &engine.Response{Grant: r.identify(g, name)}, nil
+}
+
+// identify adds the role's alias and name to g, which has the metadata of the secret ID.
+func (r *role) identify(g *engine.Grant, name string) *engine.Grant {
 	if g.Metadata == nil {
 		g.Metadata = map[string]string{}
 	}
 	g.Metadata["role_name"] = name
 	g.Alias, g.Role = r.RoleID, name
-	return &engine.Response{Grant: g}, nil
+	return g
 }
 
 // roleOf finds the role with an id. For an id that no role has it returns a role

@@ -26,12 +26,15 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	if !r.Token.Admits(req.Remote.Addr()) {
 		return nil, engine.ErrDenied
 	}
-	leaf := req.Peer[0]
+	return &engine.Response{Grant: r.grant(name, req.Peer[0])}, nil
+}
+
+func (r *role) grant(name string, leaf *x509.Certificate) *engine.Grant {
 	g := r.Token.Grant()
 	g.Role, g.Alias, g.DisplayName = name, leaf.Subject.CommonName, r.DisplayName
 	g.Metadata = r.metadata(name, leaf)
 	g.Proof = proof(leaf)
-	return &engine.Response{Grant: g}, nil
+	return g
 }
 
 // proof is what a token remembers of the certificate that it was given for.

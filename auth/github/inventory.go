@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 )
 
@@ -23,9 +24,18 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		}
 		everyone.Policies = slices.Concat(everyone.Policies, defaults)
 	}
+	describe := func(folder, name string, policies ...string) engine.Role {
+		out := everyone.Role(folder, name, policies...)
+		auth.DescribeLogin(&out, func(sample string) *engine.Grant {
+			who := &member{org: sample, teams: []string{sample}}
+			who.user.Login = sample
+			return who.identify(everyone.Grant())
+		})
+		return out
+	}
 	for _, s := range kinds {
 		err := s.stored.Visit(ctx, req, func(name string, mapped *mapping) error {
-			out := everyone.Role(s.path()+"/", name, mapped.policies()...)
+			out := describe(s.path()+"/", name, mapped.policies()...)
 			if s == m.users && name != defaultKey {
 				out.Alias = name
 			}
@@ -35,5 +45,5 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 			return err
 		}
 	}
-	return visit(everyone.Role("", "config"))
+	return visit(describe("", "config"))
 }

@@ -1,6 +1,7 @@
 package jwt
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/strongroom/strongroom/auth"
@@ -18,18 +19,35 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		auth.Bind(&out, params, bool(r.ClaimsGlob))
 		subjects, _ := out.Subjects(engine.Alias{})
 		out.Subjects = func(a engine.Alias) ([]string, bool) { return subjects, r.canCreate(a) }
+		var err error
+		auth.DescribeLogin(&out, func(sample string) (g *engine.Grant) {
+			g, err = sampleGrant(*r, name, sample)
+			return cmp.Or(g, &engine.Grant{})
+		})
+		if err != nil {
+			return err
+		}
 		return visit(out)
 	})
 }
 
-// canCreate reports whether a login by r can result in the alias.
-func (r *role) canCreate(alias engine.Alias) bool {
-	claimOf := map[string]string{}
+// sampleGrant returns the grant for a token that has sample in every claim that r reads.
+// It renames the claims in a copy of r, so that it need not build what a JSON pointer refers to.
+func sampleGrant(r role, name, sample string) (*engine.Grant, error) {
+	c, mappings := claims{"user": sample, "groups": sample}, map[string]string{}
 	for claim, key := range r.Mappings {
-		claimOf[key] = claim
+		c["mapped "+claim], mappings["mapped "+claim] = sample, key
 	}
-	for key, value := range alias.Metadata {
-		if claim, mapped := claimOf[key]; key != "role" && (!mapped || !r.allowsClaim(claim, value)) {
+	if r.UserClaim, r.Mappings = "user", mappings; r.GroupsClaim != "" {
+		r.GroupsClaim = "groups"
+	}
+	return r.grant(name, c)
+}
+
+// canCreate reports whether the bound claims of r allow a login that results in the alias.
+func (r *role) canCreate(alias engine.Alias) bool {
+	for claim, key := range r.Mappings {
+		if value, known := alias.Metadata[key]; known && !r.allowsClaim(claim, value) {
 			return false
 		}
 	}

@@ -12,10 +12,18 @@ import (
 
 // VisitRoles implements engine.RoleLister.
 func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func(engine.Role) error) error {
+	conf, _, err := m.loadConfig(ctx, req)
+	if err != nil {
+		return err
+	}
 	return m.roles.Visit(ctx, req, func(name string, r *role) error {
 		out := r.Token.Role("role/", name)
 		auth.Bind(&out, map[string][]string{"bound_service_account_names": r.Names, "bound_service_account_namespaces": r.Namespaces}, true)
 		out.Subjects = r.serviceAccounts
+		auth.DescribeLogin(&out, func(sample string) *engine.Grant {
+			return r.grant(name, account{Namespace: sample, Name: sample, UID: sample})
+		})
+		out.Login.AnyKey = conf != nil && conf.AliasAnnotations
 		return visit(out)
 	})
 }
@@ -25,10 +33,8 @@ const maxListedAccounts = 1000
 
 // serviceAccounts returns, as NAMESPACE/NAME, the accounts that can log in by r and get the alias.
 func (r *role) serviceAccounts(alias engine.Alias) ([]string, bool) {
-	for key := range alias.Metadata {
-		if !slices.Contains([]string{"role", "service_account_name", "service_account_namespace", "service_account_uid", "service_account_secret_name"}, key) {
-			return nil, false // no login sets it
-		}
+	if alias.Name != "" && strings.Contains(alias.Name, "/") != (r.AliasSource == aliasByName) {
+		return nil, false
 	}
 	namespace, name := alias.Metadata["service_account_namespace"], alias.Metadata["service_account_name"]
 	if before, after, ok := strings.Cut(alias.Name, "/"); ok {

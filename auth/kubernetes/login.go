@@ -60,6 +60,11 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	if err := m.checkNamespace(ctx, conf, version, r, jwt, who); err != nil {
 		return nil, err
 	}
+	g := r.grant(name, who)
+	return &engine.Response{Grant: g}, nil
+}
+
+func (r *role) grant(name string, who account) *engine.Grant {
 	g := r.Token.Grant()
 	g.Role = name
 	g.Alias = r.alias(who)
@@ -71,7 +76,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 		"service_account_uid":         who.UID,
 		"service_account_secret_name": "",
 	}
-	return &engine.Response{Grant: g}, nil
+	return g
 }
 
 // Renew implements engine.Renewer: the role must still exist, and its current TTLs apply. As in Vault, Kubernetes is not asked again.

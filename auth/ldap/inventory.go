@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
 )
 
@@ -14,10 +15,17 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		return err
 	}
 	c = cmp.Or(c, &config{})
-	if err := visit(c.Token.Role("", "config")); err != nil {
+	describe := func(folder, name string, policies ...string) engine.Role {
+		out := c.Token.Role(folder, name, policies...)
+		auth.DescribeLogin(&out, func(sample string) *engine.Grant {
+			return (&person{name: sample, alias: sample}).identify(c.Token.Grant(), []string{sample})
+		})
+		return out
+	}
+	if err := visit(describe("", "config")); err != nil {
 		return err
 	}
-	err = m.groups.Visit(ctx, req, func(name string, e *entry) error { return visit(c.Token.Role("groups/", name, e.Policies...)) })
+	err = m.groups.Visit(ctx, req, func(name string, e *entry) error { return visit(describe("groups/", name, e.Policies...)) })
 	if err != nil {
 		return err
 	}
@@ -26,6 +34,6 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		if err != nil {
 			return err
 		}
-		return visit(c.Token.Role("users/", name, e.policies...))
+		return visit(describe("users/", name, e.policies...))
 	})
 }

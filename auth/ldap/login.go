@@ -50,13 +50,18 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	if err != nil {
 		return nil, err
 	}
-	g := c.Token.Grant()
-	g.Policies, g.Groups = e.policies, e.groups
-	g.Alias, g.DisplayName = p.alias, p.name
-	g.Metadata, g.AliasMetadata = map[string]string{"username": p.name}, p.aliasMetadata()
+	g := p.identify(c.Token.Grant(), e.groups)
+	g.Policies = e.policies
 	proof, err := json.Marshal(proof{fold(p.dn), e.granting})
 	g.Proof = string(proof)
 	return &engine.Response{Grant: g}, err
+}
+
+// identify adds the person's alias, group aliases and metadata to g.
+func (p *person) identify(g *engine.Grant, groups []string) *engine.Grant {
+	g.Alias, g.DisplayName, g.Groups = p.alias, p.name, groups
+	g.Metadata, g.AliasMetadata = map[string]string{"username": p.name}, p.aliasMetadata()
+	return g
 }
 
 // aliasMetadata has "name" too, because policy templates written for Vault use it.

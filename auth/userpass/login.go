@@ -38,10 +38,14 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	if !u.Token.Admits(req.Remote.Addr()) {
 		return nil, engine.ErrDenied
 	}
+	return &engine.Response{Grant: u.grant(name)}, nil
+}
+
+func (u *user) grant(name string) *engine.Grant {
 	g := u.Token.Grant()
 	g.Alias, g.DisplayName = name, name
 	g.Metadata = map[string]string{"username": name}
-	return &engine.Response{Grant: g}, nil
+	return g
 }
 
 // Renew implements engine.Renewer: the user must be there with the policies that
