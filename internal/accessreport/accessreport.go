@@ -41,7 +41,7 @@ type Grant struct {
 // Conditions limit an access.
 type Conditions struct {
 	If           map[string]string `json:"if,omitempty" help:"For a templated rule: the rule applies only to clients that have these identity values."`
-	Restrictions []string          `json:"restrictions,omitempty" enum:"parameters,wrapping,list_filter" help:"Other restrictions that the rule imposes."`
+	Restrictions []string          `json:"restrictions,omitempty" enum:"parameters,wrapping,list_filter,event_types" help:"Other restrictions that the rule imposes."`
 }
 
 // Request is the request that a report is about.
@@ -53,9 +53,10 @@ type Request struct {
 // Who is the response of sys/access/who.
 type Who struct {
 	Request
-	Open   bool    `json:"open" help:"Whether the path is accessible without a policy."`
-	Grants []Grant `json:"grants"`
-	Total  int     `json:"total" help:"Total number of grants, including any that were omitted because of the limit parameter."`
+	Open      bool     `json:"open" help:"Whether the path is accessible without a policy."`
+	Grants    []Grant  `json:"grants"`
+	Total     int      `json:"total" help:"Total number of grants, including any that were omitted because of the limit parameter."`
+	Omissions []string `json:"omissions,omitempty" help:"What the report leaves out or cannot know."`
 }
 
 // Explanation is the response of sys/access/explain and explain-self.
@@ -65,8 +66,9 @@ type Explanation struct {
 	Summary string `json:"summary"`
 	Rules   []Rule `json:"rules" help:"The rule that allows or denies the request. Empty if no rule matches the request."`
 	Conditions
-	Hints      []Hint `json:"hints"`
-	Suggestion string `json:"suggestion,omitempty" help:"A policy rule, in HCL, that would allow the request."`
+	Hints      []Hint   `json:"hints"`
+	Suggestion string   `json:"suggestion,omitempty" help:"A policy rule, in HCL, that would allow the request."`
+	Omissions  []string `json:"omissions,omitempty" help:"What the report leaves out or cannot know."`
 }
 
 // Hint is a likely cause of a denial.
@@ -84,6 +86,7 @@ type DryRun struct {
 	Effects    []Effect     `json:"effects"`
 	Total      int          `json:"total" help:"Total number of effects, including any that were omitted because of the limit parameter."`
 	Incomplete bool         `json:"incomplete" help:"True if the server stopped before it had checked all holders of the policy."`
+	Omissions  []string     `json:"omissions,omitempty" help:"What the report leaves out or cannot know."`
 }
 
 // RuleChange is a rule that is added, removed or changed. With equal capabilities, its constraints have changed.
@@ -102,7 +105,7 @@ type Effect struct {
 
 // Change is one action that a holder gains or loses.
 type Change struct {
-	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"Type of change. \"restricted\" means that access now requires certain parameters, response wrapping or a list filter. \"constraints\" means that access was already restricted, but the requirements are now different."`
+	Change  string   `json:"change" enum:"gains,loses,restricted,constraints" help:"Type of change. \"restricted\" means that access now requires certain parameters, response wrapping, a list filter or certain event types. \"constraints\" means that access was already restricted, but the requirements are now different."`
 	Action  string   `json:"action" help:"The action, such as \"read\", \"write\", \"list\" or \"read metadata\"."`
 	Secrets []string `json:"secrets" help:"The affected secrets or folders. A long list is truncated. Paths are written as you would pass them to the \"vault kv\" commands."`
 	Total   int      `json:"total"`
@@ -110,8 +113,9 @@ type Change struct {
 
 // Review is the response of sys/access/review.
 type Review struct {
-	Findings []Finding      `json:"findings" help:"The findings, with the most urgent types first."`
-	Counts   map[string]int `json:"counts" help:"Number of findings for each code, including any that were omitted because of the limit parameter."`
+	Findings  []Finding      `json:"findings" help:"The findings, with the most urgent types first."`
+	Counts    map[string]int `json:"counts" help:"Number of findings for each code, including any that were omitted because of the limit parameter."`
+	Omissions []string       `json:"omissions,omitempty" help:"What the report leaves out or cannot know."`
 }
 
 // Finding is something that needs attention.

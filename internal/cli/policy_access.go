@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"flag"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -22,7 +23,7 @@ type accessQuery struct {
 
 func (q *accessQuery) declare(f *flag.FlagSet) {
 	mountFlag(f, &q.mount)
-	f.StringVar(&q.capability, "capability", "", "`Name` of the capability to check: read, list, scan, create, update, patch or delete. "+
+	f.StringVar(&q.capability, "capability", "", "`Name` of the capability to check, as a policy spells it. The report always accounts for sudo and deny. "+
 		"The default is list if the path ends in a slash, and read otherwise.")
 	f.BoolVar(&q.apiPath, "api", false, "Treat PATH as an API path, and do not add data/ or metadata/ for KV version 2.")
 }
@@ -77,8 +78,13 @@ func printAccessReport[T any](ctx context.Context, c *call, client *api.Client, 
 	if err := json.Unmarshal(raw, &report); err != nil {
 		return nil, answerf("Error decoding the response of %s: %w", path, err)
 	}
-	defer c.warnings(secret.Warnings)
-	return &report, c.print(secret, func() string { return text(report) })
+	table := ""
+	err = c.print(secret, func() string {
+		table = text(report)
+		return table
+	})
+	c.warnings(slices.DeleteFunc(secret.Warnings, func(w string) bool { return strings.Contains(table, w) }))
+	return &report, err
 }
 
 func policyWhoCommand() *command {

@@ -27,6 +27,19 @@ token a\x1b[2J\nb (2 tokens, such as the one with accessor x)
 			sent:    []string{`PUT sys/access/dry-run/p {"policy":"rules"}`},
 		},
 		{
+			name: "a dry run states its limits, once", args: []string{"policy", "write", "-dry-run", "p", "-"}, stdin: "rules",
+			answers: map[string]answer{"PUT sys/access/dry-run/p": ok(`{"warnings":["No plugins."],"data":{"policy":"p","rules":[{"path":"a","after":["read"]}],"omissions":["No plugins."]}}`)},
+			stdout: `Dry run: the policy p would be created. Nothing was written.
+
++ "a" [read]
+
+Nobody gains or loses access to an existing KV secret, within the limits below.
+
+Limits of this report:
+  - No plugins.
+`,
+		},
+		{
 			name: "a dry run stays on its route", args: []string{"policy", "write", "-dry-run", "../../policy/p", "-"}, stdin: "rules", code: exitUsage,
 			stderr: `Invalid policy name "../../policy/p": remove any path segment that is empty, "." or ".."` + "\n", sent: []string{},
 		},

@@ -65,13 +65,32 @@ func (l *reportLines) addRules(rules []accessreport.Rule) {
 	}
 }
 
+// withOmissions returns the text, followed by what the report leaves out.
+func (l reportLines) withOmissions(omissions []string) string {
+	if len(omissions) > 0 {
+		l = append(l, "", "Limits of this report:")
+	}
+	for _, text := range omissions {
+		l.add("  - %s", text)
+	}
+	return l.String()
+}
+
+// withinLimits ends a sentence that says that a report found nothing.
+func withinLimits(omissions []string) string {
+	if len(omissions) > 0 {
+		return ", within the limits below."
+	}
+	return "."
+}
+
 func whoText(report accessreport.Who) string {
 	var l reportLines
 	switch {
 	case report.Open:
 		l.add("%s needs no policy. Even so, policy rules grant %s to the following:", report.Path, report.Capability)
 	case report.Total == 0:
-		l.add("Nobody can %s %s.", report.Capability, report.Path)
+		l.add("Nobody can %s %s%s", report.Capability, report.Path, withinLimits(report.Omissions))
 	default:
 		l.add("Who can %s %s:", report.Capability, report.Path)
 	}
@@ -80,7 +99,7 @@ func whoText(report accessreport.Who) string {
 		l.addRules(g.Rules)
 		l.addField("only", strings.Join(g.Phrases(), " and "))
 	}
-	return l.String()
+	return l.withOmissions(report.Omissions)
 }
 
 func explanationText(report accessreport.Explanation) string {
@@ -94,19 +113,19 @@ func explanationText(report accessreport.Explanation) string {
 	if report.Suggestion != "" {
 		l = append(l, "", "This rule would allow the request:", "", report.Suggestion)
 	}
-	return l.String()
+	return l.withOmissions(report.Omissions)
 }
 
 func reviewText(report accessreport.Review) string {
-	if len(report.Findings) == 0 {
-		return "Nothing needs attention."
-	}
 	var l reportLines
+	if len(report.Findings) == 0 {
+		l.add("Nothing needs attention%s", withinLimits(report.Omissions))
+	}
 	for _, f := range report.Findings {
 		l.addHolder(f.Holder)
 		l.add("  %s: %s", strings.ReplaceAll(f.Code, "_", " "), f.Message)
 	}
-	return l.String()
+	return l.withOmissions(report.Omissions)
 }
 
 func dryRunText(report accessreport.DryRun) string {
@@ -128,7 +147,7 @@ func dryRunText(report accessreport.DryRun) string {
 	if len(report.Rules) == 0 {
 		l.add("No rules would change.")
 	} else if report.Total == 0 && !report.Incomplete {
-		l = append(l, "", "Nobody gains or loses access to an existing KV secret.")
+		l = append(l, "", "Nobody gains or loses access to an existing KV secret"+withinLimits(report.Omissions))
 	}
 	for _, effect := range report.Effects {
 		l.addHolder(effect.Holder)
@@ -142,7 +161,7 @@ func dryRunText(report accessreport.DryRun) string {
 			l.addField(cmp.Or(label, change.Change), change.Action+": "+strings.Join(names, ", "))
 		}
 	}
-	return l.String()
+	return l.withOmissions(report.Omissions)
 }
 
 // mergeActions joins the changes that differ only in their action.

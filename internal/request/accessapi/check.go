@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
 	"github.com/strongroom/strongroom/internal/core/policy"
 	"github.com/strongroom/strongroom/internal/request/call"
@@ -40,7 +41,7 @@ func (k *checker) grants(ctx context.Context, h *holder) []accessreport.Grant {
 		if len(ps) == 0 {
 			continue
 		}
-		if g, ok := k.grant(compile(ps, h.caller)); ok {
+		if g, ok := k.grant(h.compile(ps)); ok {
 			if g.Holder, ok = h.describe(); !ok {
 				return nil
 			}
@@ -67,6 +68,12 @@ func (k *checker) grant(set ruleSet) (g accessreport.Grant, allowed bool) {
 
 // restrictions names what else acl demands of a request that it grants.
 func restrictions(acl *policy.ACL, prefix string, t call.Target) (names []string) {
+	if t.Operation == engine.Subscribe {
+		if _, all := acl.SubscribesTo(prefix + t.Path); !all {
+			return []string{"event_types"}
+		}
+		return nil
+	}
 	if acl.Constrains(t.Operation, prefix+t.Path) || t.Canonical != t.Path && acl.Constrains(t.Operation, prefix+t.Canonical) {
 		names = append(names, "parameters")
 	}
@@ -93,7 +100,7 @@ func (k *checker) appendConditional(ctx context.Context, grants []accessreport.G
 			if !possible || slices.ContainsFunc(grants, func(g accessreport.Grant) bool { return maps.Equal(g.If, bindings) }) {
 				continue
 			}
-			if g, ok := k.grant(compileAssuming(ps, h, bindings)); ok {
+			if g, ok := k.grant(h.compileWith(ps, bindings)); ok {
 				g.Holder, g.If = h.Holder, bindings
 				g.Subjects = subjects
 				grants = append(grants, g)
@@ -101,21 +108,6 @@ func (k *checker) appendConditional(ctx context.Context, grants []accessreport.G
 		}
 	}
 	return grants
-}
-
-// compileAssuming is compile for an identity that has the bindings, and otherwise the values of h's entity.
-func compileAssuming(ps []*policy.Policy, h *holder, bindings policy.Bindings) ruleSet {
-	set := compile(ps, nil)
-	for _, p := range ps {
-		set.filled = append(set.filled, p.Fill(func(parts []string) (string, bool) {
-			if value, ok := bindings.Value(parts); ok || h.caller == nil {
-				return value, ok
-			}
-			return h.caller.Value(parts)
-		}))
-	}
-	set.acl = set.acl.With(set.filled...)
-	return set
 }
 
 // solve returns the template values with which a rule of p matches the request.

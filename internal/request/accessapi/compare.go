@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
 	"github.com/strongroom/strongroom/internal/core/acl"
 	"github.com/strongroom/strongroom/internal/core/policy"
@@ -37,19 +38,19 @@ func levelOf(acls []*policy.ACL, t call.Target) level {
 func (d *dryRunner) changesOf(ctx context.Context, h *holder) ([]accessreport.Change, error) {
 	all := d.policies.pick(acl.WithIdentity(h.policies, h.caller))
 	key := fmt.Sprint(h.chooses, namesKey(all))
-	if h.caller != nil && (h.chooses || d.dependsOnEntity(all)) {
-		key += h.caller.Entity.ID
+	if h.chooses || d.dependsOnEntity(all) {
+		key += h.identityKey()
 	}
 	if changes, ok := d.known[key]; ok {
 		return changes, nil
 	}
 	rules := slices.DeleteFunc(slices.Clone(d.changed.Rules), func(r policy.Rule) bool { return r.Templated() })
-	if h.caller != nil && d.changed.Templated() {
-		for _, p := range acl.Fill([]*policy.Policy{d.changed}, h.caller) {
+	if d.changed.Templated() {
+		for _, p := range h.fill([]*policy.Policy{d.changed}) {
 			rules = slices.Concat(rules, p.Rules, p.Limits)
 		}
 	}
-	before, after := d.compileBoth(h, func(ps []*policy.Policy) ruleSet { return compile(ps, h.caller) })
+	before, after := d.compileBoth(h, h.compile)
 	changes, err := d.compare(ctx, before, after, prefixesOf(rules))
 	if (len(d.known)+1)*d.perChange > maxNamed/4 {
 		clear(d.known)
@@ -69,7 +70,8 @@ func (d *dryRunner) compileBoth(h *holder, build func([]*policy.Policy) ruleSet)
 // compare checks every action on the secrets below the prefixes.
 func (d *dryRunner) compare(ctx context.Context, before, after []*policy.ACL, prefixes prefixSet) (changes []accessreport.Change, _ error) {
 	for _, index := range d.indexes {
-		for _, a := range actionsOf(index.mounted) {
+		for _, a := range index.actions {
+			action := a.String()
 			for name, target := range index.targets(a, prefixes) {
 				if err := ctx.Err(); err != nil {
 					return nil, err
@@ -78,9 +80,9 @@ func (d *dryRunner) compare(ctx context.Context, before, after []*policy.ACL, pr
 				if kind == "" {
 					continue
 				}
-				i := slices.IndexFunc(changes, func(c accessreport.Change) bool { return c.Change == kind && c.Action == a.name })
+				i := slices.IndexFunc(changes, func(c accessreport.Change) bool { return c.Change == kind && c.Action == action })
 				if i < 0 {
-					i, changes = len(changes), append(changes, accessreport.Change{Change: kind, Action: a.name})
+					i, changes = len(changes), append(changes, accessreport.Change{Change: kind, Action: action})
 				}
 				if changes[i].Total++; changes[i].Total <= d.perChange {
 					changes[i].Secrets = append(changes[i].Secrets, index.path+name)
@@ -95,6 +97,9 @@ func (d *dryRunner) compare(ctx context.Context, before, after []*policy.ACL, pr
 func changeKind(before, after []*policy.ACL, t call.Target) string {
 	sameConstraints := func(a, b *policy.ACL) bool {
 		x, y := a.Deciding(t.Operation, t.Path), b.Deciding(t.Operation, t.Path)
+		if x != nil && y != nil && t.Operation == engine.Subscribe {
+			return slices.Equal(x.EventTypes, y.EventTypes)
+		}
 		return x == y || x != nil && y != nil && x.SameConstraints(y)
 	}
 	switch was, is := levelOf(before, t), levelOf(after, t); {

@@ -34,7 +34,7 @@ type dryRunner struct {
 	limit, perChange int // of effects, and of secrets in a change
 	named, solved    int // secrets in the response, and entries of solutions
 	tokens           tokenGroups
-	known            map[string][]accessreport.Change // by policies, and by entity if they are templated
+	known            map[string][]accessreport.Change // by policies, and by identity if they are templated
 }
 
 func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string) (_ *engine.Response, err error) {
@@ -55,6 +55,7 @@ func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string)
 	if d.indexes, err = loadSecrets(ctx, d.scope, mounts, d.prefixes); err != nil {
 		return nil, err
 	}
+	d.omitOtherPaths(d.changed.Rules, mounts)
 	ctx, cancel := context.WithTimeout(ctx, dryRunTimeout)
 	defer cancel()
 	if len(d.indexes) > 0 {
@@ -65,6 +66,9 @@ func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string)
 	}
 	if d.out.Incomplete = d.out.Incomplete || err != nil; d.out.Incomplete {
 		d.warn("The report is incomplete, because the change affects too many roles, identities and secrets. Preview fewer rules at a time.")
+	}
+	if len(d.changed.Rules) > 0 {
+		d.out.Omissions = append(d.omissions, omitsNewSecrets, omitsTokens, omitsIndirect)
 	}
 	return &engine.Response{Data: d.out, Warnings: appendTruncated(d.warnings, len(d.out.Effects), d.out.Total)}, nil
 }
@@ -132,6 +136,7 @@ func diffRules(old, updated *policy.Policy) ([]accessreport.RuleChange, *policy.
 }
 
 func (d *dryRunner) check(ctx context.Context, h *holder) error {
+	d.omitLogins(h)
 	names := acl.WithIdentity(h.policies, h.caller)
 	if h.refusal != nil || !slices.Contains(names, d.out.Policy) {
 		return nil

@@ -43,8 +43,9 @@ func TestDryRunCoversFirstLogins(t *testing.T) {
 func TestDryRunFindsUncoveredTemplates(t *testing.T) {
 	s := start(t, "approle")
 	s.put("old/red/db", "old/blue/db")
-	s.write("auth/approle/role/ci", fields{"role_id": "ci", "bind_secret_id": false, "secret_id_bound_cidrs": "10.0.0.0/8", "token_policies": "team,blocked"})
-	s.Must("", engine.Update, "auth/approle/login", `{"role_id":"ci"}`) // a later login can have other metadata
+	s.write("auth/approle/role/ci", fields{"role_id": "ci", "token_policies": "team,blocked"})
+	s.write("auth/approle/role/ci/custom-secret-id", fields{"secret_id": "a-custom-secret-id"})
+	s.Must("", engine.Update, "auth/approle/login", `{"role_id":"ci","secret_id":"a-custom-secret-id"}`) // a later login can have other metadata
 	s.policy("team", rule("old/{{identity.entity.aliases."+s.Accessor("approle/")+".metadata.team}}/*", "read"))
 	s.policy("blocked", rule("old/red/db", "deny"))
 	wantLines(t, effects(s.dryRun("blocked", rule("none", "deny"))), "role auth/approle/role/ci gains read old/red/db")

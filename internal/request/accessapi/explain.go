@@ -77,6 +77,10 @@ func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(po
 	if problem := q.routeProblem(); problem != "" && e.out.Allowed && (q.mount != nil || q.privileged || h.self) {
 		e.hint("no_route", nil, "%s", problem)
 	}
+	if h.Kind == accessreport.Role {
+		s.omitForRole(h)
+	}
+	e.out.Omissions = append(q.omissions(), s.omissions...)
 	return &engine.Response{Data: e.out, Warnings: q.warnings}, ctx.Err()
 }
 
@@ -95,7 +99,7 @@ func (e *explainer) load(ctx context.Context, mayRead func(string) bool) error {
 			}
 		}
 	}
-	e.set, e.visible = compile(e.policies.pick(names), e.holder.caller), compile(e.policies.pick(readable), e.holder.caller)
+	e.set, e.visible = e.holder.compile(e.policies.pick(names)), e.holder.compile(e.policies.pick(readable))
 	e.seesAll = len(readable) == len(names)
 	return nil
 }
@@ -131,10 +135,10 @@ func (e *explainer) explainGrant(g accessreport.Grant) {
 	if !e.seesAll { // report only what trying the request would show
 		e.out.Rules = e.show(e.set.acl.Deciding(op, e.path()))
 		passes := e.target.Decide(e.set.acl, e.prefix, nil).Allowed
-		e.out.Restrictions = slices.DeleteFunc(g.Restrictions, func(name string) bool { return name != "wrapping" })
+		e.out.Restrictions = slices.DeleteFunc(g.Restrictions, func(name string) bool { return name == "parameters" || name == "list_filter" })
 		if !passes {
 			e.out.Restrictions = []string{"parameters"}
-		} else if !op.Reads() {
+		} else if !op.Reads() && op != engine.Recover && op != engine.Subscribe {
 			e.hint("parameters", nil, "If the request is still denied, check whether the policy restricts the request's parameters.")
 		}
 	}
@@ -160,7 +164,7 @@ func (e *explainer) explainDenial() {
 		path = e.prefix + e.target.Canonical
 		rule = e.set.acl.Deciding(op, path)
 	}
-	switch {
+	switch _, constrained := e.target.Recovers(e.set.acl, e.prefix); {
 	case rule == nil:
 		e.out.Summary = fmt.Sprintf("No rule matches %s.", path)
 		e.suggest(path)
@@ -170,6 +174,10 @@ func (e *explainer) explainDenial() {
 		e.out.Summary = fmt.Sprintf("The rule %q applies, but it lacks the %s capability.", rule.Path, op)
 	case !e.suffices(rule):
 		e.out.Summary = fmt.Sprintf("The rule %q has the %s capability, but this path also needs sudo.", rule.Path, op)
+	case op == engine.Subscribe && len(rule.EventTypes) == 0:
+		e.out.Summary = fmt.Sprintf("The rule %q has the subscribe capability, but no subscribe_event_types.", rule.Path)
+	case op == engine.Recover && constrained:
+		e.out.Summary = "The policy has the recover capability, but it restricts parameters on this path, and a recover would bypass those restrictions."
 	default:
 		e.out.Summary = fmt.Sprintf(`The rule %q has the %s capability, but a templated rule overrides that rule. The templated rule uses an identity value that is empty or contains "/", "*", "+" or a control character.`, rule.Path, op)
 	}
@@ -193,5 +201,9 @@ func (e *explainer) suggest(path string) {
 	if e.target.NeedsSudo() {
 		needed += `, "sudo"`
 	}
-	e.out.Suggestion = fmt.Sprintf("path %q {\n  capabilities = [%s]\n}", path, needed)
+	eventTypes := ""
+	if e.target.Operation == engine.Subscribe {
+		eventTypes = "  subscribe_event_types = [\"*\"]\n"
+	}
+	e.out.Suggestion = fmt.Sprintf("path %q {\n  capabilities = [%s]\n%s}", path, needed, eventTypes)
 }

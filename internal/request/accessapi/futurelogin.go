@@ -33,8 +33,8 @@ func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names [
 	}
 	for _, key := range slices.Sorted(maps.Keys(found)) {
 		bindings := found[key]
-		before, after := d.compileBoth(role, func(ps []*policy.Policy) ruleSet { return compileAssuming(ps, role, bindings) })
-		changes, err := d.compare(ctx, before, after, prefixesOf(templated.Fill(bindings.Value).Rules))
+		before, after := d.compileBoth(role, func(ps []*policy.Policy) ruleSet { return role.compileWith(ps, bindings) })
+		changes, err := d.compare(ctx, before, after, prefixesOf(templated.Fill(role.valuesWith(bindings)).Rules))
 		if err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ func (d *dryRunner) solve(ctx context.Context, r policy.Rule) (map[string]policy
 	found = map[string]policy.Bindings{}
 	d.solutions[r.Path] = found
 	for _, index := range d.indexes {
-		for _, a := range actionsOf(index.mounted) {
+		for _, a := range index.actions {
 			for _, target := range index.targets(a, prefixSet{r.Prefix()}) {
 				if err := ctx.Err(); err != nil {
 					return nil, err

@@ -3,7 +3,6 @@ package accessapi
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
@@ -28,7 +27,9 @@ type holder struct {
 	self          bool        // the calling token
 	variant       bool        // the previous holder again, with an entity or a login added
 	token         *token.Token
-	logins        []*holder // for an entity with the policies of a login: the roles that have them
+	logins        []*holder       // for an entity with the policies of a login: the roles that have them
+	lastLogin     identity.Alias  // of such an entity: its alias as it is stored
+	firstLogin    policy.Bindings // of a role whose entity is unknown: the template values that every new alias gets
 }
 
 // policySets returns the combinations of policies to check. h has access if one of them allows it.
@@ -50,6 +51,11 @@ func (h *holder) subjects(alias engine.Alias) ([]string, bool) {
 	if h.role.Alias != "" && alias.Name != "" && identity.Fold(alias.Name) != identity.Fold(h.role.Alias) {
 		return nil, false
 	}
+	for key, value := range alias.Metadata {
+		if fixed, ok := h.login().Metadata[key]; (!ok || fixed != value) && !h.varies(key) {
+			return nil, false
+		}
+	}
 	if h.role.Subjects == nil {
 		return nil, true
 	}
@@ -61,51 +67,11 @@ func (h *holder) describe() (accessreport.Holder, bool) {
 	out := h.Holder
 	out.Subjects, _ = h.subjects(engine.Alias{})
 	for _, role := range h.logins {
-		alias, _ := h.caller.Entity.In(role.mountAccessor)
-		if subjects, ok := role.subjects(engine.Alias{Name: alias.Name, Metadata: alias.Metadata}); ok {
+		if subjects, ok := role.subjects(engine.Alias{Name: h.lastLogin.Name, Metadata: role.metadataAfter(h.lastLogin.Metadata)}); ok {
 			out.Via, out.Subjects = append(out.Via, role.Path), slices.Compact(append(out.Subjects, subjects...))
 		}
 	}
 	return out, h.logins == nil || out.Via != nil
-}
-
-func (h *holder) aliasTemplate() string { return "identity.entity.aliases." + h.mountAccessor + "." }
-
-// loginSets reports whether a login by the role h decides all of the bindings, without any change to an entity or a group.
-func (h *holder) loginSets(bindings policy.Bindings) bool {
-	for name := range bindings {
-		if field, _ := strings.CutPrefix(name, h.aliasTemplate()); field != "name" && !strings.HasPrefix(field, "metadata.") {
-			return false
-		}
-	}
-	return true
-}
-
-// hasValues reports whether h has an entity with all of the bindings.
-func (h *holder) hasValues(bindings policy.Bindings) bool {
-	if h.caller == nil {
-		return false
-	}
-	for name, value := range bindings {
-		if actual, _ := policy.Expand("{{"+name+"}}", h.caller.Value); actual != value {
-			return false
-		}
-	}
-	return true
-}
-
-// subjectsWith returns who can log in by h and have the bindings, or false if nobody can.
-func (h *holder) subjectsWith(bindings policy.Bindings) ([]string, bool) {
-	own := h.aliasTemplate()
-	alias := engine.Alias{Name: bindings[own+"name"], Metadata: map[string]string{}}
-	for name, value := range bindings {
-		if key, ok := strings.CutPrefix(name, own+"metadata."); ok { // each login replaces the alias's metadata
-			alias.Metadata[key] = value
-		} else if h.caller != nil && !h.hasValues(policy.Bindings{name: value}) {
-			return nil, false
-		}
-	}
-	return h.subjects(alias)
 }
 
 // tokenGroups lets one row stand for all tokens with the same name, path, entity and policies. It maps each group to the index of its row.

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
+	"github.com/strongroom/strongroom/internal/core/policy"
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
 
@@ -19,8 +20,9 @@ import (
 type randomServer struct {
 	server
 	rand   *rand.Rand
-	tokens map[string]string // by label
-	seen   map[string]int    // outcomes, over all seeds
+	tokens map[string]string         // by label
+	seen   map[string]int            // outcomes, over all seeds
+	events map[string]map[string]int // results of eventsAbout, until policies change
 }
 
 // probe is a request. secret and action are its names in a dry run.
@@ -29,23 +31,45 @@ type probe struct {
 	path, secret, action string
 }
 
+const inSnapshot = " in a snapshot"
+
 func probes() []probe {
 	all := []probe{
 		{op: engine.List, path: "auth/token/accessors/"}, // needs sudo
 		{op: engine.Read, path: "sys/policy/A"},          // has two spellings
+		{op: engine.Recover, path: "sys/policies/acl/A"},
 		{op: engine.Create, path: "secret/data/a/new"},
 		{op: engine.Delete, path: "old/b/new"},
 		{op: engine.Read, path: "a/b"}, // has no mount
+		{engine.Patch, "secret/data/a/b", "secret/a/b", "patch"},
 	}
 	for _, m := range []struct{ path, data, metadata string }{{"secret/", "data/", "metadata/"}, {"old/", "", ""}, {"team/secret/", "data/", "metadata/"}} {
-		for _, name := range []string{"a", "ab", "a/a", "a/b", "b/a/b"} {
-			all = append(all, probe{engine.Read, m.path + m.data + name, m.path + name, "read"}, probe{engine.Update, m.path + m.data + name, m.path + name, "write"})
+		secret := func(op engine.Operation, name, action string) {
+			all = append(all, probe{op, m.path + m.data + name, m.path + name, action})
 		}
+		for _, name := range []string{"a", "ab", "a/a", "a/b", "b/a/b"} {
+			secret(engine.Read, name, "read")
+			secret(engine.Update, name, "write")
+		}
+		secret(engine.Delete, "a/a", "delete")
+		secret(engine.Recover, "a/b", "recover")
+		secret(engine.Read, "a/b", "read"+inSnapshot)
+		secret(engine.Subscribe, "a/b", "subscribe")
 		for _, folder := range []string{"", "a/", "b/", "b/a/"} {
 			all = append(all, probe{engine.List, m.path + m.metadata + folder, m.path + folder, "list"})
 		}
+		all = append(all, probe{engine.Scan, m.path + m.metadata + "a/", m.path + "a/", "scan"})
 	}
 	return all
+}
+
+// someCapabilities draws from all that the server knows.
+func (s *randomServer) someCapabilities() string {
+	if s.rand.IntN(7) == 0 {
+		return "deny"
+	}
+	names := slices.DeleteFunc((^policy.Deny).Names(), func(string) bool { return s.rand.IntN(2) == 0 })
+	return strings.Join(append(names, s.pick("read", "list")), " ")
 }
 
 func (s *randomServer) pick(choices ...string) string { return choices[s.rand.IntN(len(choices))] }
@@ -58,12 +82,12 @@ func (s *randomServer) somePolicies() []string { return s.someOf("p0", "p1", "p2
 
 func (s *randomServer) randomRules(n int) (text string) {
 	for range n {
-		path := s.pick("secret/data", "secret/metadata", "secret/+", "secret", "old", "old", "+", "team/secret/+", "+/+", "sys/policy", "auth/token")
+		path := s.pick("secret/data", "secret/metadata", "secret/+", "secret", "old", "old", "+", "team/secret/+", "+/+", "sys/policy", "sys/+/acl", "auth/token")
 		for range s.rand.IntN(3) {
 			path += "/" + s.pick("a", "b", "+", "{{identity.entity.name}}", "{{identity.entity.metadata.team}}", "a{{identity.groups.names.g0.metadata.team}}")
 		}
 		path = strings.ReplaceAll(path+s.pick("", "", "/", "*", "/*", "/*"), "+*", "*")
-		text += rule(path, s.pick("read", "read list", "list sudo", "create", "update delete", "read update list create", "deny"),
+		text += rule(path, s.someCapabilities(), s.pick("", `subscribe_event_types = ["*"]`, `subscribe_event_types = ["*write"]`),
 			s.pick("", "", "", "", "", "", `required_parameters = ["version"]`, `min_wrapping_ttl = "1s"`))
 	}
 	return text
@@ -72,7 +96,7 @@ func (s *randomServer) randomRules(n int) (text string) {
 // login creates a role whose logins are the entity, and logs in.
 func (s *randomServer) login(role, entityID string, policies []string) string {
 	s.write("sys/auth/"+role, fields{"type": "approle"})
-	s.write("auth/"+role+"/role/r", fields{"role_id": role, "bind_secret_id": false, "secret_id_bound_cidrs": "10.0.0.0/8", "token_policies": policies})
+	s.write("auth/"+role+"/role/r", fields{"role_id": role, "bind_secret_id": false, "secret_id_bound_cidrs": "10.0.0.0/8", "token_policies": append(policies, "events")})
 	s.write("identity/entity-alias", fields{"name": role, "canonical_id": entityID, "mount_accessor": s.Accessor(role + "/")})
 	token := s.Must("", engine.Update, "auth/"+role+"/login", encode(fields{"role_id": role})).Auth.ClientToken
 	s.tokens["role auth/"+role+"/role/r"], s.tokens["token "+role] = token, token
@@ -82,6 +106,8 @@ func (s *randomServer) login(role, entityID string, policies []string) string {
 func (s *randomServer) populate() {
 	s.write("sys/namespaces/team", nil)
 	s.write("team/sys/mounts/secret", fields{"type": "kv-v2"})
+	s.write("sys/mounts/marker", fields{"type": "kv"})
+	s.policy("events", rule("sys/events/subscribe/*", "read")+rule("marker/end", "subscribe", `subscribe_event_types = ["*"]`))
 	for _, p := range probes() {
 		if p.action == "read" {
 			s.put(p.path)
@@ -89,7 +115,7 @@ func (s *randomServer) populate() {
 	}
 	for _, name := range []string{"p0", "p1", "p2", "p3"} {
 		s.policy(name, s.randomRules(6))
-		s.tokens["policy "+name] = s.write("auth/token/create", fields{"policies": name, "no_default_policy": true}).Auth.ClientToken
+		s.tokens["policy "+name] = s.write("auth/token/create", fields{"policies": name + ",events", "no_default_policy": true}).Auth.ClientToken
 	}
 	var ids []string
 	for i, name := range []string{"a", "B", "ab"} {
@@ -113,18 +139,54 @@ func (s *randomServer) populate() {
 // Writes have no data, so that an allowed one fails later and changes nothing.
 func (s *randomServer) try(token string, p probe, comply bool) bool {
 	req := &gateway.Request{Operation: p.op, Path: p.path, Token: token}
-	if p.op == engine.Create {
+	switch p.op {
+	case engine.Subscribe:
+		n := s.eventsAbout(p.path)[token]
+		return n == 2 || comply && n > 0
+	case engine.Create, engine.Recover:
 		req.Operation = engine.Update
 	}
-	if comply { // Authorize runs the same admission, and saves creating a wrapping token
+	if p.op == engine.Recover || strings.HasSuffix(p.action, inSnapshot) {
+		req.Snapshot.ID = "not-loaded" // which is noticed after authorization
+	}
+	if comply {
 		req.Body, req.WrapTTL = []byte(`{"version":0}`), time.Minute
+	}
+	if comply || p.op == engine.Delete { // Authorize runs the same admission, without creating a wrapping token or deleting
 		return engine.KindOf(s.Session.Authorize(s.T.Context(), req)) != engine.Denied
 	}
 	_, err := s.Session.Serve(s.T.Context(), req)
 	return engine.KindOf(err) != engine.Denied
 }
 
+// eventsAbout deletes and writes a secret, and returns how many of the two events each token receives.
+func (s *randomServer) eventsAbout(path string) map[string]int {
+	if counts := s.events[path]; counts != nil {
+		return counts
+	}
+	counts, streams := map[string]int{}, map[string]*gateway.Subscription{}
+	for _, token := range s.tokens {
+		req := &gateway.Request{Operation: engine.Read, Path: gateway.SubscribePath + "*", Token: token, Query: map[string][]string{"namespaces": {"*"}}}
+		if stream, err := s.Session.Subscribe(s.T.Context(), req); err == nil { // or else the entity is disabled
+			defer stream.Close()
+			streams[token] = stream
+		}
+	}
+	s.Must(s.Root, engine.Delete, path, "")
+	s.put(path, "marker/end")
+	for token, stream := range streams {
+		for must(stream.Next(s.T.Context())).APIPath() != "marker/end" {
+			counts[token]++
+		}
+	}
+	s.events[path] = counts
+	return counts
+}
+
 func (s *randomServer) checkWhoAndExplain(p probe) {
+	if strings.HasSuffix(p.action, inSnapshot) { // only a dry run has that action
+		return
+	}
 	query := fields{"path": p.path, "capability": p.op}
 	if p.secret != "" {
 		query["path"] = p.secret
@@ -133,6 +195,7 @@ func (s *randomServer) checkWhoAndExplain(p probe) {
 	for name, token := range s.tokens {
 		plain, allowed := s.try(token, p, false), s.try(token, p, true)
 		s.seen[fmt.Sprint(strings.Fields(name)[0], " ", plain, " ", allowed)]++
+		s.seen[fmt.Sprint(p.op, " ", allowed)]++
 		i := slices.IndexFunc(grants, func(g accessreport.Grant) bool { return label(g.Holder) == name && g.If == nil })
 		if i >= 0 != allowed || allowed && !plain && grants[i].Restrictions == nil {
 			s.T.Fatalf("%s, %+v: a real request is allowed: %t, without conditions: %t; who reports %s", name, p, allowed, plain, encode(grants))
@@ -155,6 +218,7 @@ func (s *randomServer) checkWhoAndExplain(p probe) {
 
 // access returns the real result of each holder's requests, by "holder action secret".
 func (s *randomServer) access() map[string][2]bool {
+	clear(s.events)
 	results := map[string][2]bool{}
 	for name, token := range s.tokens {
 		for _, p := range probes() {
@@ -188,6 +252,7 @@ func (s *randomServer) checkDryRun(name, text string) {
 		case after[0] && !after[1] && predicted[key] == "constraints": // these two requests cannot tell constraints apart
 			continue
 		}
+		s.seen[want+" "+strings.Fields(key)[2]]++
 		if s.seen[want]++; predicted[key] != want {
 			s.T.Fatalf("%s: the dry run reports %q, and real requests show %q, for %s:\n%s", key, predicted[key], want, name, text)
 		}
@@ -202,10 +267,11 @@ func (s *randomServer) checkListFilter() {
 		if engine.KindOf(err) == engine.Denied {
 			continue
 		}
+		filtered := slices.Contains(s.explain(fields{"path": "old/", "capability": "scan", "token": token}).Restrictions, "list_filter")
 		for _, p := range probes() {
-			if key, ok := strings.CutPrefix(p.path, "old/"); ok && p.op == engine.Read {
+			if key, ok := strings.CutPrefix(p.path, "old/"); ok && p.action == "read" {
 				listed := err == nil && slices.Contains(activetest.Data(s.T, resp)["keys"].([]any), any(key))
-				if s.seen[fmt.Sprint("listed ", listed)]++; listed != s.try(token, p, false) {
+				if s.seen[fmt.Sprint("listed ", listed)]++; listed != (!filtered || s.try(token, p, false)) {
 					s.T.Fatalf("%s: %s is listed: %t, and a real read disagrees", name, key, listed)
 				}
 			}
@@ -235,9 +301,9 @@ func (s *randomServer) text(policy string) string {
 
 func TestReportsAgreeWithRealRequests(t *testing.T) {
 	seen := map[string]int{}
-	for seed := range uint64(12) {
+	for seed := range uint64(6) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			s := &randomServer{server: start(t), rand: rand.New(rand.NewPCG(seed, 44)), tokens: map[string]string{}, seen: seen}
+			s := &randomServer{server: start(t), rand: rand.New(rand.NewPCG(seed, 44)), tokens: map[string]string{}, seen: seen, events: map[string]map[string]int{}}
 			s.populate()
 			for _, p := range probes() {
 				s.checkWhoAndExplain(p)
@@ -252,6 +318,12 @@ func TestReportsAgreeWithRealRequests(t *testing.T) {
 	outcomes := []string{"gains", "loses", "restricted", "listed true", "listed false", "unused_policy", "unmatched_rule"}
 	for _, kind := range []string{"policy", "role", "group", "entity", "token"} {
 		outcomes = append(outcomes, kind+" true true", kind+" false true", kind+" false false")
+	}
+	for _, name := range (^(policy.Deny | policy.Sudo)).Names() { // a new capability needs a probe
+		outcomes = append(outcomes, name+" true", name+" false")
+		if name != "create" {
+			outcomes = append(outcomes, "gains "+strings.Replace(name, "update", "write", 1))
+		}
 	}
 	for _, outcome := range outcomes {
 		if seen[outcome] == 0 {

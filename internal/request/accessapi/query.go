@@ -11,19 +11,25 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/accessreport"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/policy"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-const (
-	maxPath      = 4096 // bytes
-	capabilities = "read, list, scan, create, update, patch, delete"
-)
+const maxPath = 4096 // bytes
+
+// capabilities returns those that a report can be about. sudo and deny are part of every verdict.
+func capabilities() (names []string) {
+	for _, op := range policy.Operations() {
+		names = append(names, string(op))
+	}
+	return names
+}
 
 func queryFields() []engine.Field {
 	return []engine.Field{
 		{Name: "path", Required: true, Help: "Either an API path, or a secret's path as you would pass it to vault kv, such as secret/app."},
-		{Name: "capability", Help: "One of " + capabilities + ". The default is list if the path ends in a slash, and read otherwise."},
+		{Name: "capability", Enum: capabilities(), Help: "One of " + strings.Join(capabilities(), ", ") + ". The default is list if the path ends in a slash, and read otherwise."},
 		{Name: "path_type", Help: `How to interpret a KV version 2 path. "kv" inserts data/ or metadata/ after the mount, and "api" uses the path as given. By default, data/ or metadata/ is inserted only where it is missing.`},
 	}
 }
@@ -77,8 +83,8 @@ func readQueryFields(d engine.Data) (op engine.Operation, path string, err error
 		return "", "", engine.Invalidf("path must have at most %d bytes, and no control characters", maxPath)
 	case slices.ContainsFunc(segments, func(s string) bool { return s == "" || s == "." || s == ".." }):
 		return "", "", engine.Invalidf(`path segments must not be empty, "." or "..": give a secret's path, such as secret/app`)
-	case !slices.Contains(strings.Split(capabilities, ", "), string(op)):
-		return "", "", engine.Invalidf("capability must be one of %s", capabilities)
+	case !slices.Contains(capabilities(), string(op)):
+		return "", "", engine.Invalidf("capability must be one of %s", strings.Join(capabilities(), ", "))
 	case !slices.Contains([]string{"", "kv", "api"}, d.String("path_type")):
 		return "", "", engine.Invalidf(`path_type must be "kv" or "api", or be left out`)
 	case op.Lists():
@@ -155,7 +161,8 @@ func (q *query) routeProblem() string {
 	switch {
 	case q.mount == nil && q.Route == nil:
 		return fmt.Sprintf("Nothing is mounted at %s. Check the path and the namespace.", q.report.Path)
-	case q.Route == nil || q.Route.Handler(q.Operation) == nil:
+	case q.Operation == engine.Subscribe: // events have no route
+	case q.Route == nil || !serves(q.mount, q.Route, q.Operation):
 		return fmt.Sprintf("The mount does not support %s on %s.", q.Operation, q.report.Path)
 	case isKV2(q.mount):
 		if response, _ := q.Route.Answer(q.Operation); response == (engine.Never{}) {
@@ -163,6 +170,21 @@ func (q *query) routeProblem() string {
 		}
 	}
 	return ""
+}
+
+// serves reports whether a route of m has a handler for op.
+func serves(m *mount.Mounted, route *engine.Route, op engine.Operation) bool {
+	if op == engine.Recover {
+		return m != nil && recoveries(m)[route.Path].Recover != nil
+	}
+	return route.Handler(op) != nil
+}
+
+func recoveries(m *mount.Mounted) map[string]engine.Recovery {
+	if r, ok := m.Engine.(engine.Recoverer); ok {
+		return r.Recoveries()
+	}
+	return nil
 }
 
 // engineRequest gives an engine its storage in a transaction that is never committed, so a report conflicts with no write.

@@ -43,7 +43,7 @@ func review(ctx context.Context, c *call.Call, req *engine.Request) (_ *engine.R
 			r.add("unused_policy", r.policyHolder(name), "No role, group, entity or service token has this policy.")
 		}
 	}
-	out, total := accessreport.Review{Findings: []accessreport.Finding{}, Counts: r.counts}, 0
+	out, total := accessreport.Review{Findings: []accessreport.Finding{}, Counts: r.counts, Omissions: append(r.omissions, omitsInReview)}, 0
 	for _, code := range []string{"root_token", "wildcard_role", "unreadable_policy", "missing_policy", "unmatched_rule", "unused_policy"} {
 		out.Findings, total = append(out.Findings, r.findings[code]...), total+r.counts[code]
 	}

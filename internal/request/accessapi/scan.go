@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/core/acl"
 	"github.com/strongroom/strongroom/internal/core/identity"
 	"github.com/strongroom/strongroom/internal/core/mount"
-	"github.com/strongroom/strongroom/internal/core/policy"
 	"github.com/strongroom/strongroom/internal/core/token"
 )
 
@@ -37,7 +36,7 @@ func (s *scope) visitHolders(ctx context.Context, visit visitor) error {
 	logins := templatedLogins{}
 	err := s.visitRoles(ctx, func(h *holder) error {
 		if ps := s.policies.pick(h.policies); h.role.Alias == "" && !h.chooses && s.dependsOnEntity(ps) { // the other roles are visited with their entities
-			logins.add(h, ps)
+			logins.add(h, namesKey(ps)+h.metadataKey(s.templateNames()))
 		}
 		return visit(h)
 	})
@@ -107,6 +106,9 @@ func (s *scope) visitRole(ctx context.Context, m *mount.Mounted, r engine.Role, 
 			return err
 		}
 	}
+	if h.caller = h.callerAfter(h.caller, nil); h.caller == nil {
+		h.firstLogin = h.firstLoginValues(s.templateNames())
+	}
 	return visit(h)
 }
 
@@ -165,15 +167,14 @@ func (s *scope) visitEntities(ctx context.Context, logins templatedLogins, visit
 	return nil
 }
 
-// templatedLogins has the roles whose access depends on who logs in, by mount accessor and then by their policies.
+// templatedLogins has the roles whose access depends on who logs in, by mount accessor and then by their policies and metadata.
 type templatedLogins map[string]map[string][]*holder
 
-func (l templatedLogins) add(role *holder, ps []*policy.Policy) {
+func (l templatedLogins) add(role *holder, key string) {
 	if l[role.mountAccessor] == nil {
 		l[role.mountAccessor] = map[string][]*holder{}
 	}
-	byPolicies, key := l[role.mountAccessor], namesKey(ps)
-	byPolicies[key] = append(byPolicies[key], role)
+	l[role.mountAccessor][key] = append(l[role.mountAccessor][key], role)
 }
 
 // of returns a holder for each set of policies that an entity may get by a login.
@@ -184,7 +185,10 @@ func (l templatedLogins) of(entity *holder) (out []*holder) {
 	for _, alias := range entity.caller.Entity.Aliases {
 		for _, key := range slices.Sorted(maps.Keys(l[alias.Accessor])) {
 			roles := l[alias.Accessor][key]
-			out = append(out, &holder{Holder: entity.Holder, caller: entity.caller, policies: roles[0].policies, variant: true, logins: roles})
+			out = append(out, &holder{
+				Holder: entity.Holder, caller: roles[0].callerAfter(entity.caller, alias.Metadata), policies: roles[0].policies,
+				mountAccessor: alias.Accessor, variant: true, logins: roles, lastLogin: alias,
+			})
 		}
 	}
 	return out

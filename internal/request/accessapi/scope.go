@@ -2,10 +2,10 @@ package accessapi
 
 import (
 	"context"
+	"iter"
 	"slices"
 
-	"github.com/strongroom/strongroom/internal/core/acl"
-	"github.com/strongroom/strongroom/internal/core/identity"
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/policy"
 	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -31,12 +31,11 @@ type ruleSet struct {
 	policies, filled []*policy.Policy
 }
 
-// compile builds the ACL of a token with these policies and this entity, which may be nil.
-func compile(ps []*policy.Policy, caller *identity.Caller) ruleSet {
-	set := ruleSet{acl: policy.Compile(ps...), policies: ps}
-	if caller != nil {
-		set.filled = acl.Fill(ps, caller)
-		set.acl = set.acl.With(set.filled...)
+// compile builds the ACL of a token with these policies, and the filled forms of their templated rules.
+func compile(ps, filled []*policy.Policy) ruleSet {
+	set := ruleSet{acl: policy.Compile(ps...), policies: ps, filled: filled}
+	if filled != nil {
+		set.acl = set.acl.With(filled...)
 	}
 	return set
 }
@@ -44,10 +43,12 @@ func compile(ps []*policy.Policy, caller *identity.Caller) ruleSet {
 // scope is the policies and holders of one namespace. It reads outside the request's transaction, so a report conflicts with no write.
 type scope struct {
 	*call.Place
-	store    storage.Store
-	policies policySet // only the rules that matter to the report
-	before   policySet // in a dry run: policies without the change
-	warnings []string
+	store     storage.Store
+	policies  policySet // only the rules that matter to the report
+	before    policySet // in a dry run: policies without the change
+	warnings  []string
+	omissions []string // what the report leaves out or cannot know
+	templates []string // the result of templateNames
 }
 
 func newScope(c *call.Call, place *call.Place) *scope {
@@ -71,10 +72,41 @@ func (s *scope) dependsOnEntity(ps []*policy.Policy) bool {
 	return slices.ContainsFunc(ps, func(p *policy.Policy) bool { return p.Templated() || s.before[p.Name].Templated() })
 }
 
-func (s *scope) warn(text string) {
-	if !slices.Contains(s.warnings, text) {
-		s.warnings = append(s.warnings, text)
+// rules yields the rules of the policies, before and after the change of a dry run.
+func (s *scope) rules() iter.Seq[*policy.Rule] {
+	return func(yield func(*policy.Rule) bool) {
+		for _, set := range []policySet{s.policies, s.before} {
+			for _, p := range set {
+				for i := 0; p != nil && i < len(p.Rules); i++ {
+					if !yield(&p.Rules[i]) {
+						return
+					}
+				}
+			}
+		}
 	}
+}
+
+func (s *scope) anyRuleAllows(op engine.Operation) bool {
+	for r := range s.rules() {
+		if r.Allows(op) {
+			return true
+		}
+	}
+	return false
+}
+
+// templateNames returns the sorted names of all templates in the rules. The policies must have been loaded.
+func (s *scope) templateNames() []string {
+	if s.templates == nil {
+		names := []string{}
+		for r := range s.rules() {
+			names = append(names, r.Templates()...)
+		}
+		slices.Sort(names)
+		s.templates = slices.Compact(names)
+	}
+	return s.templates
 }
 
 // namesKey identifies a list of policies in a map.

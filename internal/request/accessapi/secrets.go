@@ -1,12 +1,15 @@
 package accessapi
 
 import (
+	"cmp"
 	"context"
 	"iter"
 	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/policy"
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
@@ -15,28 +18,53 @@ const maxNameBytes = 64 << 20
 
 // action is a request that can be made for each secret or folder of a KV mount.
 type action struct {
-	name    string
-	op      engine.Operation
-	section string
+	op       engine.Operation
+	section  string
+	snapshot bool
 }
 
-func actionsOf(m mounted) []action {
-	if !isKV2(m.Mounted) {
-		return []action{{"read", engine.Read, ""}, {"write", engine.Update, ""}, {"delete", engine.Delete, ""}, {"list", engine.List, ""}, {"scan", engine.Scan, ""}}
+// actionsOf returns what the routes of m can do with an existing secret or folder.
+func actionsOf(m *mount.Mounted) (actions []action) {
+	for _, route := range m.Engine.Routes() {
+		section, named := strings.CutSuffix(route.Path, "{path...}")
+		if !named || section == "" && isKV2(m) { // that route only gives advice
+			continue
+		}
+		_, inSnapshots := recoveries(m)[route.Path]
+		for _, op := range policy.Operations() {
+			response, _ := route.Answer(op)
+			emits := op == engine.Subscribe && route.Write != nil
+			if op == engine.Create || response == (engine.Never{}) || !emits && !serves(m, &route, op) {
+				continue
+			}
+			if actions = append(actions, action{op, section, false}); inSnapshots && op.Reads() {
+				actions = append(actions, action{op, section, true})
+			}
+		}
 	}
-	return []action{
-		{"read", engine.Read, "data/"}, {"write", engine.Update, "data/"}, {"patch", engine.Patch, "data/"}, {"delete", engine.Delete, "data/"},
-		{"list", engine.List, "metadata/"}, {"scan", engine.Scan, "metadata/"}, {"read subkeys", engine.Read, "subkeys/"},
-		{"read metadata", engine.Read, "metadata/"}, {"write metadata", engine.Update, "metadata/"},
-		{"patch metadata", engine.Patch, "metadata/"}, {"delete metadata", engine.Delete, "metadata/"},
-		{"delete versions", engine.Update, "delete/"}, {"undelete", engine.Update, "undelete/"}, {"destroy", engine.Update, "destroy/"},
+	return actions
+}
+
+// String returns the action's name in a report, such as "read metadata".
+func (a action) String() string {
+	name, section := string(a.op), strings.TrimSuffix(a.section, "/")
+	if a.op == engine.Update {
+		name = "write"
 	}
+	if section != "" && a.section != sectionFor(a.op) {
+		name += " " + section
+	}
+	if a.snapshot {
+		return name + " in a snapshot"
+	}
+	return cmp.Or(map[string]string{"write delete": "delete versions", "write undelete": "undelete", "write destroy": "destroy"}[name], name)
 }
 
 // secretIndex has the sorted names in one KV mount.
 type secretIndex struct {
 	mounted
 	secrets, folders []string
+	actions          []action
 }
 
 // loadSecrets indexes the KV mounts that overlap the prefixes.
@@ -55,7 +83,9 @@ func loadSecrets(ctx context.Context, s *scope, mounts []mounted, prefixes prefi
 		if !ok {
 			continue
 		}
-		index := secretIndex{mounted: m}
+		index := secretIndex{mounted: m, actions: slices.DeleteFunc(actionsOf(m.Mounted), func(a action) bool {
+			return !s.anyRuleAllows(a.op) || a.snapshot && !s.anyRuleAllows(engine.Recover)
+		})}
 		for name, err := range lister.SecretNames(ctx, engineRequest(s.store, m.place, m.Mounted), "") {
 			if err != nil {
 				return nil, err
@@ -97,7 +127,7 @@ func (x *secretIndex) targets(a action, prefixes prefixSet) iter.Seq2[string, ca
 			}
 			start := prefix[min(len(prefix), len(base)):]
 			for i, _ := slices.BinarySearch(names, start); i < len(names) && strings.HasPrefix(names[i], start); i++ {
-				if path := base + names[i]; !yield(names[i], call.Target{Operation: a.op, Path: path, Canonical: path}) {
+				if path := base + names[i]; !yield(names[i], call.Target{Operation: a.op, Path: path, Canonical: path, Snapshot: a.snapshot}) {
 					return
 				}
 			}

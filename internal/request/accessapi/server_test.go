@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/auth/approle"
+	"github.com/strongroom/strongroom/auth/cert"
 	"github.com/strongroom/strongroom/auth/github"
 	"github.com/strongroom/strongroom/auth/jwt"
 	"github.com/strongroom/strongroom/auth/kubernetes"
@@ -25,11 +26,15 @@ type fields = map[string]any
 // server has KV version 2 at secret/, and version 1 at old/.
 type server struct{ *activetest.Server }
 
+func authMethods() map[string]engine.Factory {
+	return map[string]engine.Factory{
+		"approle": approle.Factory, "cert": cert.Factory, "github": github.Factory, "jwt": jwt.Factory, "kubernetes": kubernetes.Factory, "ldap": ldap.Factory, "userpass": userpass.Factory,
+	}
+}
+
 func start(t *testing.T, methods ...string) server {
 	types := map[string]mount.Type{}
-	for name, factory := range map[string]engine.Factory{
-		"approle": approle.Factory, "github": github.Factory, "jwt": jwt.Factory, "kubernetes": kubernetes.Factory, "ldap": ldap.Factory, "userpass": userpass.Factory,
-	} {
+	for name, factory := range authMethods() {
 		types[name] = mount.Type{Factory: factory, Auth: true}
 	}
 	s := server{activetest.StartWith(t, types)}

@@ -28,6 +28,7 @@ func findSubject(ctx context.Context, c *call.Call, req *engine.Request, q *quer
 			return nil, nil, err
 		}
 		h, err := findRole(ctx, k, strings.Trim(req.Data.String("role"), "/"))
+		s.omissions = nil // they are about other roles too
 		return s, h, err
 	case "accessor":
 		find = tokenapi.ByAccessor

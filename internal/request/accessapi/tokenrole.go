@@ -63,7 +63,7 @@ func (s *scope) entitiesByAlias(ctx context.Context, m *mount.Mounted) (map[stri
 
 func (s *scope) tokenRoleHolder(m *mount.Mounted, name string, r *token.Role) *holder {
 	h := s.newHolder(accessreport.Role, name, m.Entry.Path+"roles/"+name, r.AllowedPolicies)
-	h.chooses, h.mountAccessor = true, m.Entry.Accessor
+	h.chooses, h.mountAccessor, h.role.Login = true, m.Entry.Accessor, &engine.Login{}
 	h.role.Subjects = func(a engine.Alias) ([]string, bool) { // a child token inherits the entity of its creator
 		return nil, !r.Orphan || len(r.AllowedEntityAliases) > 0 && (a.Name == "" || r.AllowsAlias(a.Name))
 	}

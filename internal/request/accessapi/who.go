@@ -29,6 +29,7 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 		return nil, err
 	}
 	report := whoReport{Who: accessreport.Who{Request: q.report, Open: q.needsNoPolicy(), Grants: []accessreport.Grant{}}, limit: limit, tokens: tokenGroups{}}
+	report.Omissions = append(q.omissions(), omitsTokens, omitsIndirect)
 	if q.Deniable() {
 		q.warnings = append(q.warnings, "This path is allowed without a policy, but a deny rule can block access. To check one token or role, use sys/access/explain.")
 	}
@@ -41,14 +42,15 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 			return nil, err
 		}
 		if place == nil {
-			q.warnings = append(q.warnings, fmt.Sprintf("Access granted in the namespace %s is not included, because your token is not allowed to run this report there.", cmp.Or(n.Path, "root")))
+			text := fmt.Sprintf("Access granted in the namespace %s is not included, because your token is not allowed to run this report there.", cmp.Or(n.Path, "root"))
+			q.warnings, report.Omissions = append(q.warnings, text), append(report.Omissions, text)
 			continue
 		}
 		k := newChecker(newScope(c, place), q)
 		if err := report.collect(ctx, k); err != nil {
 			return nil, err
 		}
-		q.warnings = append(q.warnings, k.warnings...)
+		q.warnings, report.Omissions = append(q.warnings, k.warnings...), append(report.Omissions, k.omissions...)
 	}
 	return &engine.Response{Data: report.Who, Warnings: appendTruncated(q.warnings, len(report.Grants), report.Total)}, nil
 }
@@ -75,7 +77,7 @@ func (r *whoReport) collect(ctx context.Context, k *checker) error {
 	}
 	listed := "" // the last holder with access, so that its variants do not repeat it
 	return k.visitHolders(ctx, func(h *holder) error {
-		if h.variant && h.Path == listed {
+		if k.omitLogins(h); h.variant && h.Path == listed {
 			return nil
 		}
 		for _, g := range k.grants(ctx, h) {

@@ -10,7 +10,7 @@ import (
 
 func (s server) kubernetesRole(name, namespaces, accounts, policies string) {
 	s.T.Helper()
-	s.write("auth/kubernetes/role/"+name, fields{"bound_service_account_namespaces": namespaces, "bound_service_account_names": accounts, "policies": policies})
+	s.write("auth/kubernetes/role/"+name, fields{"bound_service_account_namespaces": namespaces, "bound_service_account_names": accounts, "policies": policies, "alias_name_source": "serviceaccount_name"})
 }
 
 func TestWhoCoversEachAuthMethod(t *testing.T) {

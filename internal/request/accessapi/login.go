@@ -1,0 +1,164 @@
+package accessapi
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/acl"
+	"github.com/strongroom/strongroom/internal/core/identity"
+	"github.com/strongroom/strongroom/internal/core/policy"
+)
+
+// login returns what a login by the role h adds to an identity.
+func (h *holder) login() engine.Login {
+	if h.role.Login == nil {
+		return engine.Login{AnyKey: true, Groups: true}
+	}
+	return *h.role.Login
+}
+
+// varies reports whether a login by the role h can set the metadata key, to a value that is known only then.
+func (h *holder) varies(key string) bool {
+	l := h.login()
+	_, fixed := l.Metadata[key]
+	return !fixed && (l.AnyKey || slices.Contains(l.VariableKeys, key))
+}
+
+// metadataAfter returns an alias's metadata after a login by the role h. What varies is taken from last.
+func (h *holder) metadataAfter(last map[string]string) map[string]string {
+	metadata := map[string]string{}
+	maps.Copy(metadata, h.login().Metadata)
+	for key, value := range last {
+		if h.varies(key) {
+			metadata[key] = value
+		}
+	}
+	return metadata
+}
+
+// callerAfter returns a copy of c with the metadata of metadataAfter, because each login replaces the alias's metadata.
+func (h *holder) callerAfter(c *identity.Caller, last map[string]string) *identity.Caller {
+	if c == nil {
+		return nil
+	}
+	after := *c
+	after.Entity = c.Entity.Clone()
+	for i, alias := range after.Entity.Aliases {
+		if alias.Accessor == h.mountAccessor {
+			after.Entity.Aliases[i].Metadata = h.metadataAfter(last)
+		}
+	}
+	return &after
+}
+
+func (h *holder) aliasTemplate() string { return "identity.entity.aliases." + h.mountAccessor + "." }
+
+// firstLoginValues returns the values of those templates that are the same for every alias that the role h creates.
+func (h *holder) firstLoginValues(templates []string) policy.Bindings {
+	values := policy.Bindings{}
+	for field, metadata := range map[string]map[string]string{"metadata.": h.login().Metadata, "custom_metadata.": h.login().CustomMetadata} {
+		for key, value := range metadata {
+			name := h.aliasTemplate() + field + key
+			if _, used := slices.BinarySearch(templates, name); used {
+				values[name] = value
+			}
+		}
+	}
+	return values
+}
+
+// metadataKey is equal for two roles of a mount if their logins give the templates the same metadata.
+func (h *holder) metadataKey(templates []string) (text string) {
+	for _, name := range templates {
+		if key, ok := strings.CutPrefix(name, h.aliasTemplate()+"metadata."); ok {
+			value, fixed := h.login().Metadata[key]
+			text += fmt.Sprintf("%t %t %q", h.varies(key), fixed, value)
+		}
+	}
+	return text
+}
+
+// identityKey is equal for two holders if they have the same template values.
+func (h *holder) identityKey() string {
+	if h.caller == nil {
+		return fmt.Sprintf("%q", h.firstLogin)
+	}
+	alias, _ := h.caller.Entity.In(h.mountAccessor)
+	return fmt.Sprintf("%q %q %q", h.caller.Entity.ID, h.mountAccessor, alias.Metadata)
+}
+
+// valuesWith returns the template values of h, with bindings taking precedence.
+func (h *holder) valuesWith(bindings policy.Bindings) policy.Values {
+	return func(parts []string) (string, bool) {
+		if value, ok := bindings.Value(parts); ok {
+			return value, true
+		}
+		if h.caller != nil {
+			return h.caller.Value(parts)
+		}
+		return h.firstLogin.Value(parts)
+	}
+}
+
+// fill returns the templated rules of ps with the values of h.
+func (h *holder) fill(ps []*policy.Policy) []*policy.Policy {
+	switch {
+	case h.caller != nil:
+		return acl.Fill(ps, h.caller)
+	case len(h.firstLogin) > 0:
+		return fillAll(ps, h.firstLogin.Value)
+	}
+	return nil
+}
+
+func fillAll(ps []*policy.Policy, values policy.Values) (filled []*policy.Policy) {
+	for _, p := range ps {
+		filled = append(filled, p.Fill(values))
+	}
+	return filled
+}
+
+func (h *holder) compile(ps []*policy.Policy) ruleSet { return compile(ps, h.fill(ps)) }
+
+// compileWith is compile for an identity that has the bindings, and otherwise the values of h.
+func (h *holder) compileWith(ps []*policy.Policy, bindings policy.Bindings) ruleSet {
+	return compile(ps, fillAll(ps, h.valuesWith(bindings)))
+}
+
+// loginSets reports whether a login by the role h can result in the bindings, without any change to an entity or a group.
+func (h *holder) loginSets(bindings policy.Bindings) bool {
+	for name, value := range bindings {
+		field, _ := strings.CutPrefix(name, h.aliasTemplate())
+		if field != "name" && !strings.HasPrefix(field, "metadata.") && !h.hasValues(policy.Bindings{name: value}) {
+			return false
+		}
+	}
+	return true
+}
+
+// hasValues reports whether h is known to have all of the bindings.
+func (h *holder) hasValues(bindings policy.Bindings) bool {
+	for name, value := range bindings {
+		if actual, _ := policy.Expand("{{"+name+"}}", h.valuesWith(nil)); actual != value {
+			return false
+		}
+	}
+	return true
+}
+
+// subjectsWith returns who can log in by h and have the bindings, or false if nobody can.
+func (h *holder) subjectsWith(bindings policy.Bindings) ([]string, bool) {
+	own := h.aliasTemplate()
+	alias := engine.Alias{Name: bindings[own+"name"], Metadata: map[string]string{}}
+	for name, value := range bindings {
+		if key, ok := strings.CutPrefix(name, own+"metadata."); ok {
+			alias.Metadata[key] = value
+		} else if h.caller != nil && !h.hasValues(policy.Bindings{name: value}) {
+			return nil, false
+		}
+	}
+	return h.subjects(alias)
+}
