@@ -3,7 +3,7 @@ import { read, write } from './client'
 
 // The reports of sys/access/.
 
-export const operations = ['read', 'list', 'scan', 'create', 'update', 'patch', 'delete'] as const
+export const operations = ['read', 'list', 'scan', 'create', 'update', 'patch', 'delete', 'recover', 'subscribe'] as const
 export type Operation = (typeof operations)[number]
 
 /** The request that a report is about. Without path_type, the server adds data/ or metadata/ where KV version 2 needs it. */

@@ -435,7 +435,7 @@ export interface components {
             /** @description The action, such as "read", "write", "list" or "read metadata". */
             action: string;
             /**
-             * @description Type of change. "restricted" means that access now requires certain parameters, response wrapping or a list filter. "constraints" means that access was already restricted, but the requirements are now different.
+             * @description Type of change. "restricted" means that access now requires certain parameters, response wrapping, a list filter or certain event types. "constraints" means that access was already restricted, but the requirements are now different.
              * @enum {string}
              */
             change: "gains" | "loses" | "restricted" | "constraints";
@@ -594,6 +594,8 @@ export interface components {
             exists: boolean;
             /** @description True if the server stopped before it had checked all holders of the policy. */
             incomplete: boolean;
+            /** @description What the report leaves out or cannot know. */
+            omissions?: string[];
             policy: string;
             rules: components["schemas"]["RuleChange"][];
             /** @description Total number of effects, including any that were omitted because of the limit parameter. */
@@ -645,10 +647,12 @@ export interface components {
             if?: {
                 [key: string]: string;
             };
+            /** @description What the report leaves out or cannot know. */
+            omissions?: string[];
             /** @description The API path that was checked. */
             path: string;
             /** @description Other restrictions that the rule imposes. */
-            restrictions?: ("parameters" | "wrapping" | "list_filter")[];
+            restrictions?: ("parameters" | "wrapping" | "list_filter" | "event_types")[];
             /** @description The rule that allows or denies the request. Empty if no rule matches the request. */
             rules: components["schemas"]["Rule"][];
             /** @description A policy rule, in HCL, that would allow the request. */
@@ -679,7 +683,7 @@ export interface components {
             /** @description API path of the policy, role, group or entity. For a token, the API path at which it was created. */
             path: string;
             /** @description Other restrictions that the rule imposes. */
-            restrictions?: ("parameters" | "wrapping" | "list_filter")[];
+            restrictions?: ("parameters" | "wrapping" | "list_filter" | "event_types")[];
             /** @description The rule that grants the access. If several policies contain this rule, the list has one entry for each policy. */
             rules: components["schemas"]["Rule"][];
             /** @description For a role, the identities that can log in with the role. For Kubernetes, the format is NAMESPACE/SERVICE-ACCOUNT. */
@@ -2477,6 +2481,8 @@ export interface components {
             };
             /** @description The findings, with the most urgent types first. */
             findings: components["schemas"]["Finding"][];
+            /** @description What the report leaves out or cannot know. */
+            omissions?: string[];
         };
         Rule: {
             capabilities: string[];
@@ -3790,6 +3796,8 @@ export interface components {
         Who: {
             capability: string;
             grants: components["schemas"]["Grant"][];
+            /** @description What the report leaves out or cannot know. */
+            omissions?: string[];
             /** @description Whether the path is accessible without a policy. */
             open: boolean;
             /** @description The API path that was checked. */
@@ -6693,7 +6701,8 @@ export interface components {
                 };
                 takes: {
                     accessor?: string;
-                    capability?: string;
+                    /** @enum {string} */
+                    capability?: "create" | "read" | "update" | "delete" | "list" | "patch" | "subscribe" | "recover" | "scan";
                     path: string;
                     path_type?: string;
                     role?: string;

@@ -4,7 +4,7 @@ import { useSession } from '../api/queries'
 import { Badge } from '.'
 import { Loaded, Snippet } from './parts'
 import { RuleList } from './RuleList'
-import { Warnings } from './report'
+import { Omissions, Warnings } from './report'
 
 /** Why a request is allowed or denied: for a subject, or else for the session's token. */
 export function Explanation({ query, subject }: { query: AccessQuery; subject?: Subject }) {
@@ -26,6 +26,7 @@ export function Explanation({ query, subject }: { query: AccessQuery; subject?: 
             </div>
           ))}
           {data.suggestion && <Snippet title="A rule that would allow this request" text={data.suggestion} />}
+          <Omissions of={data.omissions} warnings={warnings} />
         </div>
       )}
     </Loaded>

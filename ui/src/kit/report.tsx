@@ -17,6 +17,12 @@ export function Warnings({ of }: { of: string[] | null }) {
   )
 }
 
+/** What a report leaves out or cannot know, unless a warning already says so. */
+export function Omissions({ of = [], warnings }: { of: string[] | undefined; warnings: string[] | null }) {
+  const omissions = of.filter((text) => !warnings?.includes(text))
+  return omissions.length > 0 && <p className="muted">Limits of this report: {omissions.join(' ')}</p>
+}
+
 export function RaiseLimit({ limit, onChange }: { limit: number; onChange: (limit: number) => void }) {
   if (limit >= maxLimit) return <p className="muted">Use the command line to see more.</p>
   return (

@@ -1,6 +1,11 @@
 import type { Grant } from '../../api/generated'
 
-const restrictions = { parameters: 'with certain parameters', wrapping: 'with response wrapping', list_filter: 'for keys that pass the policy’s list filter' }
+const restrictions = {
+  parameters: 'with certain parameters',
+  wrapping: 'with response wrapping',
+  list_filter: 'for keys that pass the policy’s list filter',
+  event_types: 'for certain event types',
+}
 
 /** The template values and constraints that limit an access. */
 export function Conditions({ grant }: { grant: Pick<Grant, 'if' | 'restrictions'> }) {

@@ -7,7 +7,7 @@ import { useMay } from '../../api/queries'
 import { Badge } from '../../kit'
 import { Card, Loaded } from '../../kit/parts'
 import { ReportRows } from '../../kit/ReportRows'
-import { firstLimit, RaiseLimit, Reload, Warnings } from '../../kit/report'
+import { firstLimit, Omissions, RaiseLimit, Reload, Warnings } from '../../kit/report'
 import { HolderName } from './HolderName'
 
 export const useMayReview = () => useMay('sys/access/review', 'read', 'sudo')
@@ -34,6 +34,7 @@ export function Review({ top }: { top?: number }) {
               </p>
             )}
             {top === undefined && total(data) > data.findings.length && <RaiseLimit limit={limit} onChange={setLimit} />}
+            {top === undefined && <Omissions of={data.omissions} warnings={warnings} />}
           </>
         )}
       </Loaded>

@@ -6,7 +6,7 @@ import { Note } from '../../kit'
 import { Card, Loaded } from '../../kit/parts'
 import { ReportRows } from '../../kit/ReportRows'
 import { RuleList } from '../../kit/RuleList'
-import { firstLimit, RaiseLimit, Reload, Warnings } from '../../kit/report'
+import { firstLimit, Omissions, RaiseLimit, Reload, Warnings } from '../../kit/report'
 import { Conditions } from './Conditions'
 import { HolderName } from './HolderName'
 
@@ -31,6 +31,7 @@ export function WhoHasAccess({ query }: { query: AccessQuery }) {
               details={(grant) => <GrantRules grant={grant} />}
             />
             {data.total > data.grants.length && <RaiseLimit limit={limit} onChange={setLimit} />}
+            <Omissions of={data.omissions} warnings={warnings} />
           </>
         )}
       </Loaded>

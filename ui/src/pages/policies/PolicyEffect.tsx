@@ -12,7 +12,9 @@ export function PolicyEffect({ report }: { report: DryRun }) {
       {report.rules.length === 0 && <p className="muted">No rules are changed.</p>}
       <ReportRows label="Changed rules" rows={report.rules} name={(rule) => <code>{rule.path}</code>} details={describeRule} />
       <h3>Access to existing KV secrets</h3>
-      {report.total === 0 && <p className="muted">{report.incomplete ? 'The check did not finish.' : 'Nobody gains or loses access.'}</p>}
+      {report.total === 0 && (
+        <p className="muted">{report.incomplete ? 'The check did not finish.' : 'Nobody gains or loses access, within the limits of this report.'}</p>
+      )}
       <ReportRows label="Changed access" rows={report.effects} name={(effect) => <HolderName holder={effect} />} details={describeEffect} />
     </>
   )

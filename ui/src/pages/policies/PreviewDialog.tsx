@@ -1,6 +1,6 @@
 import { explain } from '../../api/errors'
 import { Button, Dialog, Note } from '../../kit'
-import { Warnings } from '../../kit/report'
+import { Omissions, Warnings } from '../../kit/report'
 import { PolicyEffect } from './PolicyEffect'
 import type { Draft, Preview } from './preview'
 
@@ -14,6 +14,7 @@ export function PreviewDialog({ preview, onSave, onClose }: { preview: Preview; 
           <>
             <Warnings of={response.warnings} />
             <PolicyEffect report={response.data} />
+            <Omissions of={response.data.omissions} warnings={response.warnings} />
           </>
         ) : (
           <Note kind="warn">

@@ -20,6 +20,8 @@ function queriesFor(kv: Kv, path: string): Record<string, AccessQuery> {
     update: byName('update'),
     ...(kv.v2 && { patch: byName('patch') }),
     delete: byName('delete'),
+    recover: byName('recover'),
+    subscribe: byName('subscribe'),
     'list its folder': byName('list', path.slice(0, path.lastIndexOf('/') + 1)),
     ...(kv.v2 && {
       'read metadata': byApiPath('read', at.metadata(kv, path)),
