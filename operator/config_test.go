@@ -39,6 +39,7 @@ func testConfigResources(t *testing.T, p *plane) {
 	w.begin(t)
 	t.Run("off by default", w.testOffByDefault)
 	t.Run("crash after the first write", w.testCrashAfterWrite)
+	t.Run("claims in a tenant's server namespace", w.testClaimSpellings)
 	t.Run("side by side", func(t *testing.T) {
 		for name, run := range map[string]func(*testing.T){
 			"any order": w.testAnyOrder, "drift": w.testDrift, "adoption": w.testAdoption, "deletion": w.testDeletion,

@@ -93,6 +93,10 @@ type PathClaim struct {
 	Namespace string `json:"namespace,omitempty"`
 	// Path is the API path on the server, without the /v1/ prefix.
 	Path string `json:"path"`
+	// Authorized means that the operator has checked that the resource's login may write to the path in this namespace.
+	// Resources in other Kubernetes namespaces trust only an authorized claim.
+	// +optional
+	Authorized bool `json:"authorized,omitempty"`
 	// Owned means that this resource created or adopted the path. The operator sets this field before it first writes to the
 	// path.
 	// +optional

@@ -244,6 +244,11 @@ spec:
                   address:
                     description: Address of the server.
                     type: string
+                  authorized:
+                    description: |-
+                      Authorized means that the operator has checked that the resource's login may write to the path in this namespace.
+                      Resources in other Kubernetes namespaces trust only an authorized claim.
+                    type: boolean
                   clusterID:
                     description: ClusterID identifies the server, regardless of which
                       address is used to reach it.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strings"
 
 	vault "github.com/hashicorp/vault/api"
 )
@@ -18,6 +19,19 @@ func (c *Client) In(namespace string) *Client {
 	other := *c
 	other.vault = c.vault.WithNamespace(namespace)
 	return &other
+}
+
+// NamespacePrefix returns what a namespace header adds to a request's path: "" for the root namespace, or a path that
+// ends in a slash. HTTP drops a header's outer spaces, and servers drop its outer slashes.
+func NamespacePrefix(namespace string) string {
+	prefix := strings.Trim(strings.TrimSpace(namespace), "/") + "/"
+	for strings.HasPrefix(prefix, "root/") {
+		prefix = strings.TrimPrefix(prefix, "root/")
+	}
+	if prefix == "/" {
+		return ""
+	}
+	return prefix
 }
 
 // ReadWith is Read with a query.

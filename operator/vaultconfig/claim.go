@@ -4,6 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
+	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -13,15 +16,58 @@ import (
 
 	"github.com/strongroom/strongroom/api/v1beta1"
 	"github.com/strongroom/strongroom/operator/condition"
+	"github.com/strongroom/strongroom/operator/serverconfig"
+	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
 // claimIndex finds resources by the path that they claim.
 const claimIndex = "status.claim"
 
-// claimKey ignores case, as servers do for the names of policies and most roles. The namespace "root" is the same as none.
-func claimKey(claim *v1beta1.PathClaim) string {
-	namespace := strings.TrimPrefix(claim.Namespace+"/", "root/")
-	return strings.ToLower(strings.TrimPrefix(namespace+claim.Path, "/"))
+// fullPath returns the claimed path as the root namespace names it. A namespace can also be the start of claim.Path.
+func fullPath(claim *v1beta1.PathClaim) string {
+	return vaultclient.NamespacePrefix(claim.Namespace) + claim.Path
+}
+
+// claimKey is the same for all claims that might name the same object.
+func claimKey(claim *v1beta1.PathClaim) string { return strings.ToLower(fullPath(claim)) }
+
+// foldedName matches the paths that end in a name whose case servers ignore: that of a policy, role, user or identity.
+var foldedName = regexp.MustCompile(`(?:^|/)(?:sys/policies/acl/(.+)|(?:auth/.+|identity)/(?:role|roles|users|groups|certs|entity/name|group/name)/([^/]+))$`)
+
+// samePath reports whether two claims certainly name the same object. Namespaces, mounts and most names in a secrets
+// engine are case-sensitive, so the right to write one spelling says nothing about another.
+func samePath(a, b *v1beta1.PathClaim) bool {
+	fold := func(path string) string {
+		match := foldedName.FindStringSubmatch(path)
+		if match == nil {
+			return path
+		}
+		name := match[1] + match[2]
+		return strings.TrimSuffix(path, name) + strings.ToLower(name)
+	}
+	return fold(fullPath(a)) == fold(fullPath(b))
+}
+
+// targetNamespace returns the namespace that a resource writes to, without outer slashes. A spec.namespace of only
+// slashes names no namespace, so the login's applies.
+func targetNamespace(spec *v1beta1.ManagedSpec, login vaultclient.Login) (string, error) {
+	// The client resolves "..", so such a mount could return a token of another namespace than the login names.
+	if _, err := serverconfig.CleanPath(login.Mount); err != nil {
+		return "", invalidSpec(fmt.Errorf("the mount of the VaultAuth: %w", err))
+	}
+	namespace := strings.TrimSuffix(vaultclient.NamespacePrefix(cmp.Or(strings.Trim(spec.Namespace, "/"), login.Namespace)), "/")
+	if _, err := serverconfig.CleanPath(namespace); namespace != "" && err != nil {
+		return "", invalidSpec(fmt.Errorf("the Vault namespace %w", err))
+	}
+	return namespace, nil
+}
+
+// lacksNamespace reports whether an earlier release stored the claim for "namespace: /". Such a claim names the root
+// namespace, but the resource wrote to the namespace of its login.
+func lacksNamespace(object resource) bool {
+	spec, status := object.Managed()
+	return status.Claim != nil && !status.Claim.Authorized && status.Claim.Namespace == "" &&
+		spec.Namespace != "" && strings.Trim(spec.Namespace, "/") == ""
 }
 
 func claimOf(object resource) *v1beta1.PathClaim {
@@ -29,10 +75,21 @@ func claimOf(object resource) *v1beta1.PathClaim {
 	return status.Claim
 }
 
-// sameAddress ignores the optional suffixes of a Service's name.
+// serviceHost matches the name of a Service with its optional suffixes.
+var serviceHost = regexp.MustCompile(`^([^.]+\.[^.]+)\.svc(?:\.cluster\.local\.?)?$`)
+
+// sameAddress ignores the case of the host, a default port, and the optional suffixes of a Service's name.
 func sameAddress(a, b string) bool {
-	short := strings.NewReplacer(".svc.cluster.local:", ":", ".svc:", ":")
-	return strings.EqualFold(short.Replace(a), short.Replace(b))
+	canonical := func(address string) string {
+		u, err := url.Parse(address)
+		if err != nil {
+			return address
+		}
+		host := serviceHost.ReplaceAllString(strings.ToLower(u.Hostname()), "$1")
+		port := cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme])
+		return u.Scheme + "://" + net.JoinHostPort(host, port) + strings.TrimRight(u.Path, "/")
+	}
+	return canonical(a) == canonical(b)
 }
 
 func sameServer(a, b *v1beta1.PathClaim) bool {
@@ -43,8 +100,9 @@ func sameServer(a, b *v1beta1.PathClaim) bool {
 type rival struct {
 	resource
 	kind string
-	// verified is false for a resource of another namespace with another address. Its tenant may run a server that
-	// imitates the cluster ID and grants everything, so such a claim must not obstruct a resource that works.
+	// verified is false for a resource of another namespace whose claim is not authorized, or has another address. Its
+	// tenant may run a server that imitates the cluster ID and grants everything, so such a claim must not obstruct a
+	// resource that works.
 	verified bool
 }
 
@@ -78,9 +136,12 @@ func (r *Reconciler) rivals(ctx context.Context, object resource) ([]rival, erro
 			return nil, err
 		}
 		for _, other := range claimants {
-			if other.GetUID() != object.GetUID() && sameServer(claim, claimOf(other)) {
-				verified := other.GetNamespace() == object.GetNamespace() || sameAddress(claim.Address, claimOf(other).Address)
-				rivals = append(rivals, rival{other, each.name, verified})
+			switch theirs := claimOf(other); {
+			case other.GetUID() == object.GetUID() || !sameServer(claim, theirs):
+			case other.GetNamespace() == object.GetNamespace(): // one tenant, so a possible conflict is worth reporting
+				rivals = append(rivals, rival{other, each.name, true})
+			case samePath(claim, theirs) && !lacksNamespace(other):
+				rivals = append(rivals, rival{other, each.name, theirs.Authorized && sameAddress(claim.Address, theirs.Address)})
 			}
 		}
 	}

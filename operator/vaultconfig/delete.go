@@ -92,7 +92,7 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if !sameServer(claim, now) || claimKey(claim) != claimKey(now) {
+	if !sameServer(claim, now) || !samePath(claim, now) {
 		return condition.Problemf(v1beta1.ReasonInvalidSpec, "the path was written on the server at %s, but this resource now logs in to another server or Vault namespace", claim.Address)
 	}
 	auth, err := s.dependentAuth(ctx, login, func(ctx context.Context) (values serverconfig.Values, err error) {

@@ -85,7 +85,7 @@ type readFunc func(context.Context) (serverconfig.Values, error)
 
 // needs reports whether deleting the path with this claim key could break the login, or reduce its permissions.
 func (p loginProbe) needs(ctx context.Context, key string) (bool, error) {
-	home := claimKey(&v1beta1.PathClaim{Namespace: strings.Trim(p.login.Namespace, "/")})
+	home := claimKey(&v1beta1.PathClaim{Namespace: p.login.Namespace})
 	if parent, child, ok := strings.Cut(key, "sys/namespaces/"); ok && strings.HasPrefix(home, parent+child+"/") {
 		return true, nil
 	}
@@ -179,7 +179,7 @@ func (p loginProbe) token(ctx context.Context, do doFunc) (serverconfig.Values, 
 
 func (p loginProbe) read(ctx context.Context, do doFunc, path string) (data serverconfig.Values, err error) {
 	err = do(ctx, p.login, func(ctx context.Context, client *vaultclient.Client) (err error) {
-		data, err = server{client: client, login: p.login, path: path}.read(ctx)
+		data, err = server{client: client, login: p.login, namespace: p.login.Namespace, path: path}.read(ctx)
 		return err
 	})
 	return data, err

@@ -1,6 +1,7 @@
 package vaultconfig
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -22,10 +23,29 @@ type server struct {
 	path      string
 }
 
-// checkAccess fails unless the login may read and write the path.
-func (s server) checkAccess(ctx context.Context) error {
+// relativePath returns the path as the login's policies name it. They apply only in its namespace and below.
+func (s server) relativePath() (path string, inside bool) {
+	return strings.CutPrefix(vaultclient.NamespacePrefix(s.namespace)+s.path, vaultclient.NamespacePrefix(s.login.Namespace))
+}
+
+// inNamespace returns a client for the path's namespace. Client.In would take "" for the login's namespace.
+func (s server) inNamespace() *vaultclient.Client {
+	if s.namespace == "" && vaultclient.NamespacePrefix(s.login.Namespace) != "" {
+		return s.client.In("root")
+	}
+	return s.client.In(s.namespace)
+}
+
+// checkAccess fails unless the login may read and write the path. The capability "create" is enough only if nothing is
+// at the path yet, or the resource owns it.
+func (s server) checkAccess(ctx context.Context, owned bool) error {
+	relative, inside := s.relativePath()
+	if !inside {
+		return condition.Problemf(v1beta1.ReasonPermissionDenied,
+			"role %q logs in to the Vault namespace %q, so it has no access to the namespace %q: correct spec.namespace, or use a VaultAuth of that namespace",
+			s.login.Role, s.login.Namespace, cmp.Or(s.namespace, "root"))
+	}
 	// The default policy allows this request only in the login's own namespace.
-	relative := strings.TrimPrefix(s.namespace+"/"+s.path, strings.Trim(s.login.Namespace, "/")+"/")
 	response, err := s.client.Write(ctx, "sys/capabilities-self", map[string]any{"paths": []string{relative}})
 	if err != nil {
 		return s.problem(err, "sys/capabilities-self", `"update"`)
@@ -35,8 +55,13 @@ func (s server) checkAccess(ctx context.Context) error {
 		granted, _ = response.Data["capabilities"].([]any)
 	}
 	has := func(capability any) bool { return slices.Contains(granted, capability) }
-	if has("root") || has("read") && (has("create") || has("update")) {
+	if has("root") || has("read") && has("update") {
 		return nil
+	}
+	if has("read") && has("create") {
+		if existing, err := s.read(ctx); err != nil || existing == nil || owned {
+			return err
+		}
 	}
 	request := denial.Request{Namespace: s.namespace, Path: s.path, Capability: "read"}
 	if has("read") {
@@ -49,7 +74,7 @@ func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
 	if schema, ok := serverconfig.BuiltinSchema(s.path); ok {
 		return schema, nil
 	}
-	help, err := s.client.In(s.namespace).Help(ctx, s.path)
+	help, err := s.inNamespace().Help(ctx, s.path)
 	if err != nil {
 		return serverconfig.Schema{}, s.problem(err, s.path, `"read"`)
 	}
@@ -67,7 +92,7 @@ func (s server) schema(ctx context.Context) (serverconfig.Schema, error) {
 
 // read returns nil if nothing exists at the path.
 func (s server) read(ctx context.Context) (serverconfig.Values, error) {
-	response, err := s.client.In(s.namespace).Read(ctx, s.path)
+	response, err := s.inNamespace().Read(ctx, s.path)
 	var refused *vaultclient.Refused
 	switch {
 	case errors.As(err, &refused) && !refused.NoRoute() && serverconfig.MeansAbsent(s.path, refused.Status):
@@ -81,12 +106,12 @@ func (s server) read(ctx context.Context) (serverconfig.Values, error) {
 }
 
 func (s server) write(ctx context.Context, request serverconfig.Request) error {
-	_, err := s.client.In(s.namespace).Write(ctx, request.Path, request.Body)
+	_, err := s.inNamespace().Write(ctx, request.Path, request.Body)
 	return s.problem(err, request.Path, `"create", "update"`)
 }
 
 func (s server) delete(ctx context.Context) error {
-	err := s.client.In(s.namespace).Delete(ctx, s.path)
+	err := s.inNamespace().Delete(ctx, s.path)
 	var refused *vaultclient.Refused
 	if errors.As(err, &refused) && refused.Status == http.StatusNotFound {
 		return nil

@@ -1,7 +1,6 @@
 package vaultconfig
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -72,10 +71,17 @@ func (s *syncRun) handleProblem(problem *condition.Problem) *condition.Problem {
 	return &condition.Problem{Reason: problem.Reason, Message: redact(problem.Message, s.secrets), Cause: problem.Cause}
 }
 
-// claimFor identifies the path on the server and in the namespace that login leads to.
+// claimFor identifies the path on the server and in the namespace that login leads to. It also completes a stored claim
+// that lacks its namespace.
 func (s *syncRun) claimFor(ctx context.Context, login vaultclient.Login, path string) (*v1beta1.PathClaim, error) {
+	namespace, err := targetNamespace(s.spec, login)
+	if err != nil {
+		return nil, err
+	}
+	if lacksNamespace(s.object) {
+		s.status.Claim.Namespace = namespace
+	}
 	health, err := s.Pool.Probe(ctx, login.Server)
-	namespace := strings.Trim(cmp.Or(s.spec.Namespace, login.Namespace), "/")
 	return &v1beta1.PathClaim{Address: login.Address, ClusterID: health.ClusterID, Namespace: namespace, Path: path}, err
 }
 
@@ -83,12 +89,17 @@ func (s *syncRun) claimFor(ctx context.Context, login vaultclient.Login, path st
 // claim it, so a tenant cannot obstruct what is not theirs.
 func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) error {
 	old := s.status.Claim
-	unmoved := old != nil && claimKey(old) == claimKey(claim) && sameServer(old, claim)
-	if !unmoved || !old.Owned || old.Address != claim.Address {
-		if err := s.server.checkAccess(ctx); err != nil {
+	unmoved := old != nil && samePath(old, claim) && sameServer(old, claim)
+	if _, inside := s.server.relativePath(); unmoved && !old.Authorized && !inside {
+		// An earlier release stored this claim, although the login cannot reach the namespace.
+		s.status.Claim, s.status.Applied = nil, nil
+	}
+	if !unmoved || !old.Owned || !old.Authorized || old.Address != claim.Address {
+		if err := s.server.checkAccess(ctx, unmoved && old.Owned && sameAddress(old.Address, claim.Address)); err != nil {
 			return err
 		}
 	}
+	claim.Authorized = true
 	switch {
 	case unmoved:
 		claim.Owned, claim.AccessRule = old.Owned, old.AccessRule
@@ -141,7 +152,7 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 		return "", conflict
 	}
 	if len(rivals) > 0 {
-		return fmt.Sprintf("%s matches the spec; %s also claims this path, but its claim is untrusted because its Kubernetes namespace and server address both differ", s.want.Path, rivals[0]), nil
+		return fmt.Sprintf("%s matches the spec; %s also claims this path, but its claim is untrusted: its Kubernetes namespace differs, and its login is not known to have access at this server address", s.want.Path, rivals[0]), nil
 	}
 	return s.want.Path + " matches the spec", nil
 }
