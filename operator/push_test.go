@@ -175,6 +175,19 @@ func testPushMoves(t *testing.T, w *world, root *vault.Client, status func(strin
 	if secret, err := kv.Get(t.Context(), "push/m3"); err == nil && secret.Data != nil {
 		t.Errorf("the place that was left still holds %v", secret.Data)
 	}
+	// Another spelling is not a move, so the former location must not be deleted.
+	for _, spelling := range [][3]string{{"secret/", "push/m4", ""}, {"secret", "push/m4", "root"}, {"secret", "/push/m4", "/"}} {
+		w.apply(t, pushManifest("app", "m", spelling[0], spelling[1], "deletionPolicy: Delete\n  namespace: '"+spelling[2]+"'"))
+		poll.Within(t, limit, func() error {
+			if now := status("m", "Valid"); now.Status.SyncedGeneration != now.Generation {
+				return fmt.Errorf("%q is not pushed yet", spelling)
+			}
+			return nil
+		})
+		if secret, err := kv.GetVersion(t.Context(), "push/m4", 1); err != nil || secret.Data == nil {
+			t.Errorf("the spelling %q deleted the secret: %v", spelling, err)
+		}
+	}
 	w.remove(t, &v1beta1.VaultPushSecret{}, "app", "m")
 }
 

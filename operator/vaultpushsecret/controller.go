@@ -249,7 +249,7 @@ func (r *Reconciler) push(ctx context.Context, push, before *v1beta1.VaultPushSe
 		return "", soon, err
 	}
 	r.note(push, secret, where, version, done, next)
-	if err := r.clear(ctx, push); err != nil {
+	if err := r.clear(ctx, push, location(login, push.Spec.Namespace, where)); err != nil {
 		return "", soon, err
 	}
 	says = fmt.Sprintf("%s matches Secret %s", where.path, secret.Name)

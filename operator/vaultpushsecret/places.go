@@ -1,6 +1,7 @@
 package vaultpushsecret
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -92,12 +93,12 @@ func without(places []v1beta1.PushedPlace, here v1beta1.PushedPlace) []v1beta1.P
 	return others
 }
 
-// clear gives back the places that the resource has left, once it holds the new one. What a server that is away keeps is
-// tried again at the next look; of what cannot be given back an event tells.
-func (r *Reconciler) clear(ctx context.Context, push *v1beta1.VaultPushSecret) error {
+// clear releases the resource's former locations, once it has pushed to the one that current identifies. A location on an
+// unreachable server is retried at the next sync. Any other failure is reported in an event.
+func (r *Reconciler) clear(ctx context.Context, push *v1beta1.VaultPushSecret, current string) error {
 	var left []v1beta1.PushedPlace
 	for _, former := range push.Status.Former {
-		err := r.release(ctx, push, former)
+		err := r.release(ctx, push, former, current)
 		_, known := condition.As(err)
 		switch {
 		case err != nil && !known:
@@ -136,7 +137,7 @@ func (r *Reconciler) finalize(ctx context.Context, request reconcile.Request, pu
 		places = append(places, *pushed)
 	}
 	for _, where := range places {
-		err := r.release(ctx, push, where)
+		err := r.release(ctx, push, where, "")
 		problem, known := condition.As(err)
 		switch {
 		case err != nil && !known:
@@ -156,8 +157,14 @@ func (r *Reconciler) finalize(ctx context.Context, request reconcile.Request, pu
 	return reconcile.Result{}, client.IgnoreNotFound(r.Client.Patch(ctx, push, client.MergeFrom(before)))
 }
 
-// release deletes at a place what is the resource's own, or takes its mark off.
-func (r *Reconciler) release(ctx context.Context, push *v1beta1.VaultPushSecret, from v1beta1.PushedPlace) error {
+// location identifies a secret, however a spec spells its namespace, mount and path.
+func location(login vaultclient.Login, namespace string, where place) string {
+	return login.Address + " " + vaultclient.NamespacePrefix(cmp.Or(namespace, login.Namespace)) + where.data
+}
+
+// release deletes the resource's secret at a former location, or removes its mark. It does nothing if that location
+// is another spelling of current.
+func (r *Reconciler) release(ctx context.Context, push *v1beta1.VaultPushSecret, from v1beta1.PushedPlace, current string) error {
 	where, err := at(v1beta1.VaultPushSecretSpec{Mount: from.Mount, Type: from.Type, Path: from.Path})
 	if err != nil {
 		return err
@@ -168,6 +175,9 @@ func (r *Reconciler) release(ctx context.Context, push *v1beta1.VaultPushSecret,
 	}
 	if from.Address != "" && login.Address != from.Address {
 		return condition.Problemf(v1beta1.ReasonInvalidSpec, "the secret is on %s, but this resource now logs in to %s", from.Address, login.Address)
+	}
+	if location(login, from.Namespace, where) == current {
+		return nil
 	}
 	who := r.self(push, where)
 	where.login, who.claim = login, from.Claim
