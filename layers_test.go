@@ -41,7 +41,7 @@ func unranked() []area {
 		{"internal/csi", []string{"internal/csi", "internal/agent", "internal/kube", "settings"}}, // and so are the programs for volumes
 		{"internal/injector", []string{"internal/injector", "internal/agent/config", "internal/kube", "internal/observe/httplog", "settings", "usertext"}},
 		{"api", []string{"api"}},
-		{"operator", []string{"operator", "api", "internal/accessreport", "internal/reconnect", "usertext"}},
+		{"operator", []string{"operator", "api", "internal/accessreport", "internal/reconnect", "internal/templatelimit", "usertext"}},
 		{"config", []string{"config"}},
 		{"cmd/strongroom-operator", []string{"operator", "api", "config"}},
 		{"ui", []string{"ui"}},

@@ -29,6 +29,9 @@ func sensible(name string) bool {
 		!strings.ContainsFunc(name, func(r rune) bool { return !unicode.IsPrint(r) })
 }
 
+// maxFilter bounds a filter with its values, in bytes before they are escaped.
+const maxFilter = 256 << 10
+
 // variable is where a value goes in a filter's template.
 var variable = regexp.MustCompile(`\{\{-?\s*\.([A-Za-z]+)\s*-?\}\}`)
 
@@ -36,6 +39,7 @@ var variable = regexp.MustCompile(`\{\{-?\s*\.([A-Za-z]+)\s*-?\}\}`)
 // template once, so a value that looks like a variable stays text.
 func render(template string, values map[string]string) (string, error) {
 	var unknown string
+	length := len(template)
 	template = strings.TrimSpace(template) // it is stored as written, perhaps with a heredoc's newline
 	filter := variable.ReplaceAllStringFunc(template, func(found string) string {
 		name := variable.FindStringSubmatch(found)[1]
@@ -43,8 +47,14 @@ func render(template string, values map[string]string) (string, error) {
 		if !ok {
 			unknown = name
 		}
+		if length += len(value); length > maxFilter {
+			return ""
+		}
 		return ldap.EscapeFilter(value)
 	})
+	if length > maxFilter {
+		return "", fmt.Errorf("the filter is longer than %d KiB with its values: use fewer variables", maxFilter>>10)
+	}
 	if unknown != "" {
 		return "", fmt.Errorf("unknown variable {{.%s}}", unknown)
 	}

@@ -33,13 +33,13 @@ func (c *connection) username(k kind, displayName, role string) (string, error) 
 		return "", fmt.Errorf("username_template: %w", err)
 	}
 	data := struct{ DisplayName, RoleName string }{plain(displayName), plain(role)}
-	name, err := render(t, data)
+	name, err := nametemplate.Execute(t, data)
 	if err == nil && k.keepUnique && len(name) > minRandom && lostRandomPart(t, data, len(name)) {
 		name = name[:len(name)-minRandom] + strings.ToLower(rand.Text()[:minRandom])
 	}
 	switch {
 	case err != nil:
-		return "", errors.New("username_template cannot be executed")
+		return "", fmt.Errorf("username_template cannot be executed: %.500s", err)
 	case name == "" || len(name) > limit:
 		return "", fmt.Errorf("username_template generates a name of %d bytes, but the length must be 1 to %d: add \"| truncate %[2]d\" to the template to shorten the name", len(name), limit)
 	case unquotable(name):
@@ -48,18 +48,12 @@ func (c *connection) username(k kind, displayName, role string) (string, error) 
 	return name, nil
 }
 
-func render(t *template.Template, data any) (string, error) {
-	var b strings.Builder
-	err := t.Execute(&b, data)
-	return b.String(), err
-}
-
 // lostRandomPart reports whether t truncates the whole name, which has that length, and keeps fewer than minRandom
 // random characters. It counts them by rendering t with two different constants in their place, so it changes t.
 func lostRandomPart(t *template.Template, data any, length int) bool {
 	truncated := false
 	probe := func(digit string) string {
-		name, _ := render(t.Funcs(template.FuncMap{ // it has just rendered without an error
+		name, _ := nametemplate.Execute(t.Funcs(template.FuncMap{ // it has just rendered without an error
 			"random": func(n int) string { return strings.Repeat(digit, n) },
 			"uuid":   func() string { return strings.Repeat(digit, len(uuid.Nil.String())) },
 			"truncate": func(n int, s string) string {

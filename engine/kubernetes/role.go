@@ -134,17 +134,17 @@ func (r *role) lists(namespace string) bool {
 // generateName returns the name of a lease's objects.
 func (r *role) generateName(displayName, roleName string) (string, error) {
 	t, err := nametemplate.Parse(cmp.Or(r.NameTemplate, defaultTemplate))
-	var name strings.Builder
+	var name string
 	if err == nil {
-		err = t.Execute(&name, struct{ DisplayName, RoleName string }{nameSafe(displayName), nameSafe(roleName)})
+		name, err = nametemplate.Execute(t, struct{ DisplayName, RoleName string }{nameSafe(displayName), nameSafe(roleName)})
 	}
 	if err != nil {
 		return "", engine.Invalidf("the role's name_template failed: %v", err)
 	}
-	if len(content.IsDNS1123Subdomain(name.String())) > 0 {
-		return "", engine.Invalidf("the role's name_template generates the invalid name %.300q: %s", name.String(), nameRule)
+	if len(content.IsDNS1123Subdomain(name)) > 0 {
+		return "", engine.Invalidf("the role's name_template generates the invalid name %.300q: %s", name, nameRule)
 	}
-	return name.String(), nil
+	return name, nil
 }
 
 // nameSafe lowers s, and replaces all but letters and digits with "-". Display names often have "@" or "_".

@@ -17,11 +17,17 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+
+	"github.com/strongroom/strongroom/internal/templatelimit"
 )
 
-const maxRandom = 256 // characters
+const (
+	maxRandom = 256 // characters
+	// limit applies to a name, and to the result of each function. Without loops, a template's length bounds its calls.
+	limit templatelimit.Limit = 16 << 10
+)
 
-// Parse reads a template of text and function calls. It refuses loops, which might never finish.
+// Parse reads a template of text and function calls. It refuses loops, which might never finish. Run the result with Execute.
 func Parse(text string) (*template.Template, error) {
 	if len(text) > 4096 {
 		return nil, errors.New("it is over 4096 bytes long")
@@ -38,8 +44,11 @@ func Parse(text string) (*template.Template, error) {
 	return t, nil
 }
 
+// Execute returns the name that a template from Parse generates.
+func Execute(t *template.Template, data any) (string, error) { return limit.Execute(t, data) }
+
 func functions() template.FuncMap {
-	return template.FuncMap{
+	return limit.Funcs(template.FuncMap{
 		"random": func(n int) (string, error) {
 			if n < 1 || n > maxRandom {
 				return "", fmt.Errorf("random: 1 to %d", maxRandom)
@@ -68,7 +77,7 @@ func functions() template.FuncMap {
 		},
 		"uppercase": strings.ToUpper,
 		"lowercase": strings.ToLower,
-		"replace":   func(old, instead, s string) string { return strings.ReplaceAll(s, old, instead) },
+		"replace":   limit.Replace,
 		"sha256":    func(s string) string { sum := sha256.Sum256([]byte(s)); return hex.EncodeToString(sum[:]) },
 		"base64":    func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) },
 		"unix_time": func() string { return strconv.FormatInt(time.Now().Unix(), 10) },
@@ -77,7 +86,7 @@ func functions() template.FuncMap {
 		},
 		"timestamp": func(layout string) string { return time.Now().UTC().Format(layout) },
 		"uuid":      uuid.NewString,
-	}
+	}, nil)
 }
 
 func noise(n int) []byte {

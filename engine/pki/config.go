@@ -12,6 +12,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/templatelimit"
 )
 
 // configPlace is the one record of all settings, and of what issuers and keys there
@@ -342,12 +343,16 @@ func isURL(s string) bool {
 	return err == nil && u.Host != "" && slices.Contains([]string{"http", "https", "ldap", "ldaps", "ftp"}, u.Scheme)
 }
 
-// filled are the URLs that a certificate by the issuer id names.
+// maxURLs limits the total length of a certificate's URLs.
+const maxURLs templatelimit.Limit = 64 << 10
+
+// filled returns the URLs for a certificate from the issuer id, with their templates expanded.
 func (u urls) filled(c *config, id string) (urls, error) {
 	if !u.Templated {
 		return u, nil
 	}
 	var missing string
+	room := maxURLs
 	fill := func(list []string) []string {
 		out := make([]string, len(list))
 		for i, s := range list {
@@ -357,11 +362,18 @@ func (u urls) filled(c *config, id string) (urls, error) {
 			case strings.Contains(s, "{{cluster_aia_path}}") && c.AIAPath == "":
 				missing = "aia_path"
 			}
-			out[i] = strings.NewReplacer("{{issuer_id}}", id, "{{cluster_path}}", c.Path, "{{cluster_aia_path}}", c.AIAPath).Replace(s)
+			var err error
+			if out[i], err = room.Expand(s, "{{issuer_id}}", id, "{{cluster_path}}", c.Path, "{{cluster_aia_path}}", c.AIAPath); err != nil {
+				room = -1
+			}
+			room -= templatelimit.Limit(len(out[i]))
 		}
 		return out
 	}
 	out := urls{Issuing: fill(u.Issuing), CRL: fill(u.CRL), Delta: fill(u.Delta), OCSP: fill(u.OCSP)}
+	if room < 0 {
+		return urls{}, engine.Invalidf("the certificate's URL templates expand to more than %d KiB: shorten them, or the paths in config/cluster", maxURLs>>10)
+	}
 	if missing != "" {
 		return out, engine.Invalidf("unable to expand the certificate's URL templates: set %s in config/cluster", missing)
 	}

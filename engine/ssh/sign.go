@@ -17,6 +17,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/internal/templatelimit"
 )
 
 // certificateRequest holds the parameters common to the sign and issue endpoints.
@@ -149,6 +150,8 @@ func (a *certAuthority) signCertificate(c *ssh.Certificate, algorithm string) (s
 	return signed{strconv.FormatUint(c.Serial, 16), string(ssh.MarshalAuthorizedKey(c))}, nil
 }
 
+const maxKeyID templatelimit.Limit = 64 << 10
+
 // keyID returns the certificate's key ID, which appears in the host's log.
 func (c *caParams) keyID(role, requested string, public ssh.PublicKey, caller engine.Caller) (string, error) {
 	if requested != "" {
@@ -162,7 +165,11 @@ func (c *caParams) keyID(role, requested string, public ssh.PublicKey, caller en
 		format = "vault-{{token_display_name}}-{{public_key_hash}}"
 	}
 	sum := sha256.Sum256(public.Marshal())
-	return strings.NewReplacer("{{token_display_name}}", caller.DisplayName, "{{role_name}}", role, "{{public_key_hash}}", hex.EncodeToString(sum[:])).Replace(format), nil
+	id, err := maxKeyID.Expand(format, "{{token_display_name}}", caller.DisplayName, "{{role_name}}", role, "{{public_key_hash}}", hex.EncodeToString(sum[:]))
+	if err != nil {
+		return "", engine.Invalidf("the role's key_id_format: %v: use fewer placeholders", err)
+	}
+	return id, nil
 }
 
 // applyRequest sets c's type, principals, critical options and extensions from the request, if the role allows them.

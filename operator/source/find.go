@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/templatelimit"
 	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
@@ -41,7 +42,7 @@ func ParseFind(spec v1beta1.FindSource) (Find, error) {
 	}
 	find := Find{KV: KV{Path: path, Version: version}}
 	if spec.Match != "" {
-		if find.Match, err = regexp.Compile(spec.Match); err != nil {
+		if find.Match, err = templatelimit.CompileRegexp(spec.Match); err != nil {
 			return Find{}, condition.Problemf(v1beta1.ReasonInvalidSpec, "find.match %q is not a valid regular expression: %v", spec.Match, err)
 		}
 	}

@@ -11,13 +11,44 @@ import (
 	texttemplate "text/template"
 )
 
-// maxDeep bounds how deep lists and maps lie in one another.
-const maxDeep = 64
+const (
+	maxDeep  = 64  // levels of nested lists and maps in one copy
+	mapBytes = 128 // what a map costs without its elements
+)
 
-// collections is what a template may do with maps, lists and numbers, under the names that Helm's users know. What makes
-// a list or a map of others copies them, and the budget pays for that: were they shared, thirty lists of the list before,
-// twice, would be a text that no memory holds.
+// collections returns the functions for maps, lists and numbers, under the names that Helm's users know.
 func collections(budget *budget) texttemplate.FuncMap {
+	pretty := func(v any) (string, error) {
+		text, err := json.MarshalIndent(v, "", "  ")
+		if err != nil {
+			return "", errors.New("the value cannot be encoded as JSON")
+		}
+		return string(text), nil
+	}
+	sorted := func(v any) ([]string, error) {
+		texts, err := textsOf(v)
+		return slices.Sorted(slices.Values(texts)), err
+	}
+	return texttemplate.FuncMap{
+		"dict":         budget.dict,
+		"keys":         func(m map[string]any) []string { return slices.Sorted(maps.Keys(m)) },
+		"mustToJson":   func(v any) string { return jsonOf(v) },
+		"toRawJson":    func(v any) string { return jsonOf(v) },
+		"toPrettyJson": pretty, "mustToPrettyJson": pretty, "mustFromJson": fromJSON,
+		"first": func(v any) (any, error) { return at(v, 0) }, "last": func(v any) (any, error) { return at(v, -1) },
+		"has": has, "sortAlpha": sorted, "uniq": uniq,
+		"splitList": func(separator string, v any) []string { return strings.Split(textOf(v), separator) },
+		"toString":  textOf, "int": whole, "int64": whole, "atoi": whole,
+		"add": func(v ...any) (int64, error) { return fold(v, func(a, b int64) int64 { return a + b }) },
+		"sub": func(v ...any) (int64, error) { return fold(v, func(a, b int64) int64 { return a - b }) },
+		"mul": func(v ...any) (int64, error) { return fold(v, func(a, b int64) int64 { return a * b }) },
+	}
+}
+
+// accessors returns the functions that select or copy parts of their arguments. Templates call them on large maps in
+// loops, so their arguments and results are not measured. Instead, the budget pays for each copy. Lists and maps never
+// share elements: thirty lists that each hold the previous one twice would print as more than any memory holds.
+func accessors(budget *budget) texttemplate.FuncMap {
 	copied := func(v any) (any, error) { return budget.clone(v, maxDeep) }
 	list := func(v ...any) ([]any, error) {
 		all, err := budget.clone(v, maxDeep)
@@ -26,32 +57,12 @@ func collections(budget *budget) texttemplate.FuncMap {
 		}
 		return all.([]any), atMost(len(v)) //nolint:forcetypeassert // as it was
 	}
-	pretty := func(v any) (string, error) {
-		text, err := json.MarshalIndent(v, "", "  ")
-		if err != nil {
-			return "", errors.New("the value cannot be encoded as JSON")
-		}
-		return bounded(string(text))
-	}
-	sorted := func(v any) ([]string, error) {
-		texts, err := textsOf(v)
-		return slices.Sorted(slices.Values(texts)), err
-	}
 	return texttemplate.FuncMap{
 		"get": get, "set": budget.set, "unset": unset, "hasKey": func(m map[string]any, key string) bool { _, ok := m[key]; return ok },
-		"dict": budget.dict, "list": list,
-		"keys":     func(m map[string]any) []string { return slices.Sorted(maps.Keys(m)) },
-		"values":   func(m map[string]any) ([]any, error) { return list(values(m)...) },
-		"pick":     func(m map[string]any, keys ...string) (map[string]any, error) { return budget.copied(pick(m, keys...)) },
-		"omit":     func(m map[string]any, keys ...string) (map[string]any, error) { return budget.copied(omit(m, keys...)) },
-		"dig":      dig,
-		"deepCopy": copied, "mustDeepCopy": copied,
-		"mustToJson":   func(v any) (string, error) { return bounded(jsonOf(v)) },
-		"toRawJson":    func(v any) (string, error) { return bounded(jsonOf(v)) },
-		"toPrettyJson": pretty, "mustToPrettyJson": pretty, "mustFromJson": fromJSON,
-		"first": func(v any) (any, error) { return at(v, 0) }, "last": func(v any) (any, error) { return at(v, -1) },
-		"has": has, "sortAlpha": sorted, "uniq": uniq,
-		"splitList": func(separator string, v any) []string { return strings.Split(textOf(v), separator) },
+		"list": list, "dig": dig, "default": fallback, "deepCopy": copied, "mustDeepCopy": copied,
+		"values": func(m map[string]any) ([]any, error) { return list(values(m)...) },
+		"pick":   func(m map[string]any, keys ...string) (map[string]any, error) { return budget.copied(pick(m, keys...)) },
+		"omit":   func(m map[string]any, keys ...string) (map[string]any, error) { return budget.copied(omit(m, keys...)) },
 		"ternary": func(yes, no any, v bool) any {
 			if v {
 				return yes
@@ -66,11 +77,7 @@ func collections(budget *budget) texttemplate.FuncMap {
 			}
 			return ""
 		},
-		"empty":    func(v any) bool { truth, ok := texttemplate.IsTrue(v); return !ok || !truth },
-		"toString": textOf, "int": whole, "int64": whole, "atoi": whole,
-		"add": func(v ...any) (int64, error) { return fold(v, func(a, b int64) int64 { return a + b }) },
-		"sub": func(v ...any) (int64, error) { return fold(v, func(a, b int64) int64 { return a - b }) },
-		"mul": func(v ...any) (int64, error) { return fold(v, func(a, b int64) int64 { return a * b }) },
+		"empty": func(v any) bool { truth, ok := texttemplate.IsTrue(v); return !ok || !truth },
 	}
 }
 
@@ -208,6 +215,7 @@ func (b *budget) clone(v any, depth int) (any, error) {
 	}
 	switch v := v.(type) {
 	case map[string]any:
+		b.made += mapBytes
 		copied := make(map[string]any, len(v))
 		for key, element := range v {
 			c, err := b.clone(element, depth-1)

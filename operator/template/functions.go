@@ -12,88 +12,51 @@ import (
 	"regexp"
 	"strings"
 	texttemplate "text/template"
-)
 
-// maxArguments bounds print and printf, so that one call cannot multiply a large value.
-const maxArguments = 64
+	"github.com/strongroom/strongroom/internal/templatelimit"
+)
 
 // wide matches a width or precision that would make a little template a large text.
 var wide = regexp.MustCompile(`%[^a-zA-Z%]*(\*|[0-9]{4,})`)
 
-// functions is what a template may call beside text/template's own; those of its own that can make long texts
-// (print, printf, println, html, js, urlquery) are replaced by bounded ones. The value comes last, as in a pipe.
+// functions returns what a template may call, besides text/template's own functions. The value comes last, as in a
+// pipeline. All functions are subject to limit and to the budget.
 func functions(budget *budget, hasher *hasher) texttemplate.FuncMap {
 	all := texttemplate.FuncMap{
-		"b64enc": func(v any) (string, error) {
-			return bounded(base64.StdEncoding.EncodeToString([]byte(textOf(v))))
-		},
+		"b64enc":     func(v any) string { return base64.StdEncoding.EncodeToString([]byte(textOf(v))) },
 		"b64dec":     decodeBase64,
-		"toJson":     func(v any) (string, error) { return bounded(jsonOf(v)) },
+		"toJson":     func(v any) string { return jsonOf(v) },
 		"fromJson":   fromJSON,
-		"quote":      func(v any) (string, error) { return bounded(fmt.Sprintf("%q", textOf(v))) },
-		"squote":     func(v any) (string, error) { return bounded("'" + textOf(v) + "'") },
+		"quote":      func(v any) string { return fmt.Sprintf("%q", textOf(v)) },
+		"squote":     func(v any) string { return "'" + textOf(v) + "'" },
 		"trim":       func(v any) string { return strings.TrimSpace(textOf(v)) },
 		"trimPrefix": func(prefix string, v any) string { return strings.TrimPrefix(textOf(v), prefix) },
 		"trimSuffix": func(suffix string, v any) string { return strings.TrimSuffix(textOf(v), suffix) },
-		"upper":      func(v any) (string, error) { return bounded(strings.ToUpper(textOf(v))) },
-		"lower":      func(v any) (string, error) { return bounded(strings.ToLower(textOf(v))) },
+		"upper":      func(v any) string { return strings.ToUpper(textOf(v)) },
+		"lower":      func(v any) string { return strings.ToLower(textOf(v)) },
 		"contains":   func(part string, v any) bool { return strings.Contains(textOf(v), part) },
 		"hasPrefix":  func(prefix string, v any) bool { return strings.HasPrefix(textOf(v), prefix) },
 		"hasSuffix":  func(suffix string, v any) bool { return strings.HasSuffix(textOf(v), suffix) },
 		"replace":    replace,
 		"split":      func(separator string, v any) []string { return strings.Split(textOf(v), separator) },
 		"join":       join,
-		"default":    fallback,
 		"indent":     func(spaces int, v any) (string, error) { return indent(spaces, textOf(v)) },
 		"nindent":    func(spaces int, v any) (string, error) { return nindent(spaces, textOf(v)) },
-		"print":      func(v ...any) (string, error) { return printed(v, fmt.Sprint) },
-		"println":    func(v ...any) (string, error) { return printed(v, fmt.Sprintln) },
 		"printf":     printf,
-		"html":       func(v any) (string, error) { return bounded(html.EscapeString(textOf(v))) },
-		"js":         func(v any) (string, error) { return bounded(texttemplate.JSEscapeString(textOf(v))) },
-		"urlquery":   func(v any) (string, error) { return bounded(url.QueryEscape(textOf(v))) },
+		"html":       func(v any) string { return html.EscapeString(textOf(v)) },
+		"js":         func(v any) string { return texttemplate.JSEscapeString(textOf(v)) },
+		"urlquery":   func(v any) string { return url.QueryEscape(textOf(v)) },
 	}
 	maps.Copy(all, collections(budget))
-	maps.Copy(all, texts())
+	maps.Copy(all, texts(budget))
 	maps.Copy(all, keystores(budget))
 	maps.Copy(all, hasher.functions())
-	for name, function := range all {
-		all[name] = timed(function, budget)
+	all = limit.Funcs(all, budget.allocate)
+	maps.Copy(all, accessors(budget))
+	for name, function := range all { // one action may call thousands of functions
+		all[name] = templatelimit.Wrap(function, func([]reflect.Value) error { _, err := budget.step(); return err }, nil)
 	}
-	all[tickName], all[callName], all[stepName] = budget.turn, budget.call, budget.step
 	return all
-}
-
-// timed is a function that fails when the time is up: one action may call thousands of them.
-func timed(function any, budget *budget) any {
-	value := reflect.ValueOf(function)
-	kind := value.Type()
-	in := make([]reflect.Type, kind.NumIn())
-	for i := range in {
-		in[i] = kind.In(i)
-	}
-	failure := reflect.TypeFor[error]()
-	return reflect.MakeFunc(reflect.FuncOf(in, []reflect.Type{kind.Out(0), failure}, kind.IsVariadic()), func(arguments []reflect.Value) []reflect.Value {
-		if _, err := budget.step(); err != nil {
-			return []reflect.Value{reflect.Zero(kind.Out(0)), reflect.ValueOf(err)}
-		}
-		call := value.Call
-		if kind.IsVariadic() {
-			call = value.CallSlice
-		}
-		results := call(arguments)
-		if len(results) == 1 {
-			results = append(results, reflect.Zero(failure))
-		}
-		return results
-	}).Interface()
-}
-
-func bounded(text string) (string, error) {
-	if len(text) > maxOutput {
-		return "", errTooLong
-	}
-	return text, nil
 }
 
 // textOf is how a value stands in a Secret: text as it is, anything else as JSON.
@@ -150,11 +113,7 @@ func fromJSON(v any) (any, error) {
 }
 
 func replace(old, replacement string, v any) (string, error) {
-	text := textOf(v)
-	if len(text)+strings.Count(text, old)*(len(replacement)-len(old)) > maxOutput {
-		return "", errTooLong
-	}
-	return strings.ReplaceAll(text, old, replacement), nil
+	return limit.Replace(old, replacement, textOf(v))
 }
 
 func join(separator string, v any) (string, error) {
@@ -173,8 +132,8 @@ func join(separator string, v any) (string, error) {
 	for _, text := range texts {
 		size += len(text)
 	}
-	if size > maxOutput {
-		return "", errTooLong
+	if err := limit.Check(size); err != nil {
+		return "", err
 	}
 	return strings.Join(texts, separator), nil
 }
@@ -195,7 +154,7 @@ func indent(spaces int, text string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return bounded(pad + indented)
+	return pad + indented, nil
 }
 
 func nindent(spaces int, text string) (string, error) {
@@ -203,16 +162,9 @@ func nindent(spaces int, text string) (string, error) {
 	return "\n" + indented, err
 }
 
-func printed(values []any, print func(...any) string) (string, error) {
-	if len(values) > maxArguments {
-		return "", fmt.Errorf("more than %d arguments", maxArguments)
-	}
-	return bounded(print(values...))
-}
-
 func printf(format string, values ...any) (string, error) {
 	if wide.MatchString(format) {
 		return "", errors.New("a printf width or precision cannot be \"*\" or a number above 999")
 	}
-	return printed(values, func(v ...any) string { return fmt.Sprintf(format, v...) })
+	return limit.Printf(format, values...)
 }

@@ -19,8 +19,10 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// maxCertificates bounds a chain or a trust store.
-const maxCertificates = 512
+const (
+	maxCertificates = 512      // in a chain or a trust store
+	maxKeyBytes     = 10 << 10 // enough for 16384-bit RSA; validating a larger key could run far past the deadline
+)
 
 // keystores makes and opens what Java and Windows read. The same arguments make the same bytes: what has to look random
 // in a keystore is drawn from its secret contents, for a Secret that changed at every look would never be at rest.
@@ -104,6 +106,9 @@ func certificatesOf(text string) ([]*x509.Certificate, error) {
 // privateKey reads a PEM key of PKCS#1, SEC 1 or PKCS#8.
 func privateKey(text string) (any, error) {
 	for _, block := range blocks(text, "PRIVATE KEY") {
+		if len(block.Bytes) > maxKeyBytes {
+			continue
+		}
 		if key, err := x509.ParsePKCS8PrivateKey(block.Bytes); err == nil {
 			return key, nil
 		}
@@ -130,7 +135,7 @@ func makePKCS12(password, certificates, key string) (string, error) {
 	if err != nil {
 		return "", errors.New("cannot encode the key and certificates as PKCS#12")
 	}
-	return bounded(string(out))
+	return string(out), nil
 }
 
 func makePKCS12Trust(password, certificates string) (string, error) {
@@ -142,7 +147,7 @@ func makePKCS12Trust(password, certificates string) (string, error) {
 	if err != nil {
 		return "", errors.New("cannot encode the certificates as PKCS#12")
 	}
-	return bounded(string(out))
+	return string(out), nil
 }
 
 // makeJKS makes a keystore with the entry "certificate", or without a key a trust store.
@@ -185,7 +190,7 @@ func makeJKS(password, certificates, key string) (string, error) {
 	if err := store.Store(&out, []byte(password)); err != nil {
 		return "", errors.New("cannot encode the key and certificates as JKS")
 	}
-	return bounded(out.String())
+	return out.String(), nil
 }
 
 // pemOnly keeps the PEM blocks of a type.
@@ -200,7 +205,7 @@ func pemOnly(text, kind string) (string, error) {
 			return "", errors.New("the value contains a PEM block that cannot be encoded")
 		}
 	}
-	return bounded(out.String())
+	return out.String(), nil
 }
 
 func pemLeaf(v any) (string, error) {

@@ -42,7 +42,7 @@ func (h *hasher) htpasswd(user, password string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return bounded(user + ":" + hash)
+	return user + ":" + hash, nil
 }
 
 func (h *hasher) hash(user, password string) (string, error) {

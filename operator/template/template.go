@@ -12,20 +12,16 @@ import (
 	"strconv"
 	"strings"
 	texttemplate "text/template"
-	"text/template/parse"
 	"time"
+
+	"github.com/strongroom/strongroom/internal/templatelimit"
 )
 
 const (
-	maxOutput = 1 << 20         // bytes of all rendered keys: what a Secret may hold
-	maxSource = 256 << 10       // bytes of all templates
-	maxTurns  = 10_000          // turns of all loops
-	maxTime   = 2 * time.Second // of one Render, looked at before each action, call of a function and turn of a loop
-	maxMade   = 8 << 20         // bytes of all lists and maps that the templates make
-	maxCalls  = 2000            // of other templates; one that calls itself in a loop takes their square to unwind
-	tickName  = "__turn"        // the call that every loop body starts with
-	callName  = "__call"        // the call that every template starts with
-	stepName  = "__step"        // the call that every action starts with
+	maxOutput = 1 << 20   // bytes of all rendered keys: what a Secret may hold
+	maxSource = 256 << 10 // bytes of all templates
+	maxError  = 4 << 10   // bytes of an error that is worth redacting
+	limit     = templatelimit.Limit(maxOutput)
 )
 
 // Error says which template fails, and why.
@@ -130,82 +126,18 @@ func render(base *texttemplate.Template, key, text string, data map[string]any, 
 		}
 		// Clones share their trees' nodes, which guard changes.
 		each.Tree = each.Tree.Copy()
-		guard(each.Root, callNode(tickName), callNode(stepName))
-		each.Root.Nodes = append([]parse.Node{callNode(callName)}, each.Root.Nodes...) // a template may call itself
+		if err := guard(each.Root); err != nil {
+			return nil, err
+		}
 	}
+	budget.nesting = 0 // an earlier key may have failed inside a call
+	// These are added after parsing, so that a template cannot call them itself.
+	parsed.Funcs(texttemplate.FuncMap{tickName: budget.turn, callName: budget.call, stepName: budget.step, nestName: budget.nest})
 	out := &output{budget: budget, bytes: []byte{}}
 	if err := parsed.Execute(out, data); err != nil {
 		return nil, err
 	}
 	return out.bytes, nil
-}
-
-// guard makes every loop count its turns, and every action look at the time: one without a loop may be long, and templates
-// that call each other may run it thousands of times.
-func guard(list *parse.ListNode, tick, step parse.Node) {
-	if list == nil {
-		return
-	}
-	guarded := make([]parse.Node, 0, 2*len(list.Nodes))
-	for _, node := range list.Nodes {
-		switch n := node.(type) {
-		case *parse.RangeNode:
-			guard(n.List, tick, step)
-			guard(n.ElseList, tick, step)
-			n.List.Nodes = append([]parse.Node{tick}, n.List.Nodes...)
-		case *parse.IfNode:
-			guard(n.List, tick, step)
-			guard(n.ElseList, tick, step)
-		case *parse.WithNode:
-			guard(n.List, tick, step)
-			guard(n.ElseList, tick, step)
-		}
-		if node.Type() != parse.NodeText {
-			guarded = append(guarded, step)
-		}
-		guarded = append(guarded, node)
-	}
-	list.Nodes = guarded
-}
-
-// callNode is a call of one of the functions that count.
-func callNode(name string) parse.Node {
-	trees, err := parse.Parse("count", "{{"+name+"}}", "", "", map[string]any{name: func() {}})
-	if err != nil {
-		panic(err) // the text is a constant
-	}
-	return trees["count"].Root.Nodes[0]
-}
-
-// budget is what one Render may use.
-type budget struct {
-	deadline time.Time
-	turns    int
-	calls    int
-	written  int
-	made     int
-}
-
-// step fails when the time is up.
-func (b *budget) step() (string, error) {
-	if time.Now().After(b.deadline) {
-		return "", fmt.Errorf("rendering takes longer than %s", maxTime)
-	}
-	return "", nil
-}
-
-func (b *budget) turn() (string, error) {
-	if b.turns++; b.turns > maxTurns {
-		return "", fmt.Errorf("loops exceed %d iterations", maxTurns)
-	}
-	return b.step()
-}
-
-func (b *budget) call() (string, error) {
-	if b.calls++; b.calls > maxCalls {
-		return "", fmt.Errorf("templates call other templates more than %d times", maxCalls)
-	}
-	return b.step()
 }
 
 // output collects what a template writes, up to the budget.
@@ -215,14 +147,13 @@ type output struct {
 }
 
 func (o *output) Write(p []byte) (int, error) {
-	if o.budget.written += len(p); o.budget.written > maxOutput {
-		return 0, errTooLong
+	o.budget.written += len(p)
+	if err := limit.Check(o.budget.written); err != nil {
+		return 0, err
 	}
 	o.bytes = append(o.bytes, p...)
 	return len(p), nil
 }
-
-var errTooLong = fmt.Errorf("the result is longer than %d KiB, which is the size limit of a Secret", maxOutput>>10)
 
 var (
 	position = regexp.MustCompile(`^template: [^:]*:(\d+)(?::\d+)?: `)
@@ -246,8 +177,8 @@ func explain(key string, err error, secrets map[string]any) *Error {
 		where, text = match[1], text[len(match[0]):]
 	}
 	switch {
-	case errors.Is(err, errTooLong):
-		problem.Text = errTooLong.Error()
+	case errors.Is(err, templatelimit.ErrTooLong):
+		problem.Text = fmt.Sprintf("the result is longer than %d KiB, which is the size limit of a Secret", maxOutput>>10)
 		return problem
 	case missing.MatchString(text):
 		name := missing.FindStringSubmatch(text)[1]
@@ -257,15 +188,37 @@ func explain(key string, err error, secrets map[string]any) *Error {
 		return problem
 	}
 	text = quoted.ReplaceAllString(text, "$1 this value")
-	for _, value := range leaves(secrets) {
-		text = strings.ReplaceAll(text, value, "[redacted]")
-	}
-	text = counter.ReplaceAllString(text, "")
+	text = counter.ReplaceAllString(redact(text, secrets), "")
 	if where != "" && !strings.HasPrefix(where, "__") {
 		text = where + ": " + text
 	}
 	problem.Text = text
 	return problem
+}
+
+// redact hides the values of secrets in one pass. Repeated passes would let values that occur in "[redacted]" multiply it.
+func redact(text string, secrets map[string]any) string {
+	if len(text) > maxError {
+		return "the error message is too long to show: check the types of the arguments"
+	}
+	hidden := make([]bool, len(text))
+	for _, value := range leaves(secrets) {
+		for i := 0; i+len(value) <= len(text); i++ {
+			if strings.HasPrefix(text[i:], value) {
+				copy(hidden[i:], slices.Repeat([]bool{true}, len(value)))
+			}
+		}
+	}
+	var out strings.Builder
+	for i := range len(text) {
+		switch {
+		case !hidden[i]:
+			out.WriteByte(text[i])
+		case i == 0 || !hidden[i-1]:
+			out.WriteString("[redacted]")
+		}
+	}
+	return out.String()
 }
 
 // list names at most ten keys.

@@ -69,7 +69,7 @@ func TestErrorsNameKeyAndLine(t *testing.T) {
 		{"{{ range .PASS.x }}{{ end }}", "can't evaluate field x in type"},
 		{`{{ define "x" }}{{ template "x" }}{{ end }}{{ template "x" }}`, "templates call other templates more than 2000 times"},
 		{`{{ template "key" }}`, "templates call other templates more than 2000 times"},
-		{`{{ if true }}{{ range .DB.ports }}{{ template "key" $ }}{{ end }}{{ end }}`, "templates call other templates more than 2000 times"},
+		{`{{ if true }}{{ range .DB.ports }}{{ template "key" $ }}{{ end }}{{ end }}`, "nested too deeply"},
 		{`{{ define "x" }}{{ range 200 }}{{ range 200 }}{{ end }}{{ end }}{{ end }}{{ template "x" }}`, "loops exceed 10000 iterations"},
 		{`{{ template "nowhere" }}`, `template "nowhere" not defined`},
 		{`{{ repeat 2000000 .USER }}`, "the result is longer than 1024 KiB"},

@@ -6,25 +6,37 @@ import (
 	"encoding/hex"
 	"errors"
 	"regexp"
+	"regexp/syntax"
 	"strings"
 	texttemplate "text/template"
+
+	"github.com/strongroom/strongroom/internal/templatelimit"
 )
 
 // texts is what a template may do with text, under the names that Helm's users know.
-func texts() texttemplate.FuncMap {
+func texts(budget *budget) texttemplate.FuncMap {
 	match := func(pattern string, v any) (bool, error) {
-		expression, err := compiled(pattern)
-		return err == nil && expression.MatchString(textOf(v)), err
+		text := textOf(v)
+		expression, err := searchable(pattern, text, budget)
+		return err == nil && expression.MatchString(text), err
 	}
 	find := func(pattern string, v any) (string, error) {
+		text := textOf(v)
+		expression, err := searchable(pattern, text, budget)
+		if err != nil {
+			return "", err
+		}
+		return expression.FindString(text), nil
+	}
+	regexReplace := func(pattern string, v any, replacement string) (string, error) {
 		expression, err := compiled(pattern)
 		if err != nil {
 			return "", err
 		}
-		return expression.FindString(textOf(v)), nil
+		return limit.ReplaceRegexp(expression, textOf(v), replacement, budget.deadline)
 	}
 	return texttemplate.FuncMap{
-		"b32enc": func(v any) (string, error) { return bounded(base32.StdEncoding.EncodeToString([]byte(textOf(v)))) },
+		"b32enc": func(v any) string { return base32.StdEncoding.EncodeToString([]byte(textOf(v))) },
 		"b32dec": func(v any) (string, error) {
 			decoded, err := base32.StdEncoding.DecodeString(textOf(v))
 			if err != nil {
@@ -36,24 +48,13 @@ func texts() texttemplate.FuncMap {
 			sum := sha256.Sum256([]byte(textOf(v)))
 			return hex.EncodeToString(sum[:])
 		},
-		"trimAll": func(cut string, v any) string { return strings.Trim(textOf(v), cut) },
-		"nospace": func(v any) string { return strings.Join(strings.Fields(textOf(v)), "") },
-		"title":   title,
-		"trunc":   trunc,
-		"substr":  substr,
-		"repeat":  repeat,
-		"cat": func(v ...any) (string, error) {
-			parts := make([]string, len(v))
-			size := 0
-			for i, each := range v {
-				parts[i] = textOf(each)
-				size += len(parts[i]) + 1
-			}
-			if size > maxOutput {
-				return "", errTooLong
-			}
-			return strings.Join(parts, " "), nil
-		},
+		"trimAll":    trimAll,
+		"nospace":    func(v any) string { return strings.Join(strings.Fields(textOf(v)), "") },
+		"title":      title,
+		"trunc":      trunc,
+		"substr":     substr,
+		"repeat":     repeat,
+		"cat":        func(v ...any) (string, error) { return join(" ", v) },
 		"regexMatch": match, "mustRegexMatch": match, "regexFind": find, "mustRegexFind": find,
 		"regexReplaceAll": regexReplace, "mustRegexReplaceAll": regexReplace,
 	}
@@ -63,35 +64,39 @@ func compiled(pattern string) (*regexp.Regexp, error) {
 	if len(pattern) > 1024 {
 		return nil, errors.New("the regular expression is longer than 1024 bytes")
 	}
-	expression, err := regexp.Compile(pattern)
-	if err != nil {
+	expression, err := templatelimit.CompileRegexp(pattern)
+	if errors.As(err, new(*syntax.Error)) { // it quotes the pattern, which may come from a secret
 		return nil, errors.New("not a valid regular expression")
 	}
-	return expression, nil
+	return expression, err
 }
 
-func regexReplace(pattern string, v any, replacement string) (string, error) {
+// searchable compiles a pattern whose first match in text can be found before the deadline.
+func searchable(pattern, text string, budget *budget) (*regexp.Regexp, error) {
 	expression, err := compiled(pattern)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
-	text := textOf(v)
-	// Each match may become the replacement with every group in it.
-	if matches := len(expression.FindAllStringIndex(text, -1)); (matches+1)*(len(replacement)+1) > maxOutput ||
-		strings.Count(replacement, "$")*len(text) > maxOutput {
-		return "", errTooLong
-	}
-	return bounded(expression.ReplaceAllString(text, replacement))
+	return expression, templatelimit.CheckSearch(expression, text, false, budget.deadline)
 }
 
-func title(v any) (string, error) {
+// trimAll is strings.Trim in linear time, even if cut is long.
+func trimAll(cut string, v any) string {
+	runes := map[rune]bool{}
+	for _, r := range cut {
+		runes[r] = true
+	}
+	return strings.TrimFunc(textOf(v), func(r rune) bool { return runes[r] })
+}
+
+func title(v any) string {
 	words := strings.SplitAfter(textOf(v), " ")
 	for i, word := range words {
 		if word != "" {
 			words[i] = strings.ToUpper(word[:1]) + word[1:]
 		}
 	}
-	return bounded(strings.Join(words, ""))
+	return strings.Join(words, "")
 }
 
 // trunc keeps the first n runes, or with a negative n the last.
@@ -118,7 +123,7 @@ func substr(start, end int, v any) string {
 func repeat(n int, v any) (string, error) {
 	text := textOf(v)
 	if n < 0 || len(text) > 0 && n > maxOutput/len(text) {
-		return "", errTooLong
+		return "", templatelimit.ErrTooLong
 	}
 	return strings.Repeat(text, n), nil
 }

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/templatelimit"
 	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/operator/template"
 )
@@ -175,7 +176,7 @@ func (r *Rules) filter(includes, excludes []string) error {
 func Patterns(texts []string) ([]*regexp.Regexp, error) {
 	var patterns []*regexp.Regexp
 	for _, text := range texts {
-		pattern, err := regexp.Compile(text)
+		pattern, err := templatelimit.CompileRegexp(text)
 		if err != nil {
 			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "%q in includes or excludes is not a valid regular expression: %v", text, err)
 		}

@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -209,22 +208,23 @@ func shape(spec v1beta1.VaultPushSecretSpec, data map[string][]byte) (map[string
 	if err != nil {
 		return nil, err
 	}
-	rules := make([]*regexp.Regexp, len(spec.Rewrite))
-	for i, rule := range spec.Rewrite {
-		if rules[i], err = regexp.Compile(rule.Pattern); err != nil {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "rewrite.pattern %q is not a valid regular expression: %v", rule.Pattern, err)
-		}
+	rewriter, err := transform.NewRewriter(spec.Rewrite)
+	if err != nil {
+		return nil, err
 	}
 	want, from := make(map[string]string, len(data)), make(map[string]string, len(data))
 	for _, key := range slices.Sorted(maps.Keys(data)) {
 		if !transform.Passes(key, includes, excludes) {
 			continue
 		}
-		name := key
-		for i, rule := range rules {
-			if name = rule.ReplaceAllString(name, spec.Rewrite[i].Replacement); name == "" || len(name) > 512 {
-				return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "key %q is empty or longer than 512 characters after a rewrite rule is applied", key)
+		name, err := rewriter.Rename(key, func(name string) error {
+			if name == "" || len(name) > 512 {
+				return condition.Problemf(v1beta1.ReasonInvalidSpec, "key %q is empty or longer than 512 characters after a rewrite rule is applied", key)
 			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
 		}
 		if other, taken := from[name]; taken {
 			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "keys %q and %q are both renamed to %q: correct the rewrite rules", other, key, name)

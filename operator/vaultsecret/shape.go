@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -39,11 +38,9 @@ func rename(part v1beta1.VaultSecretPart, secret *source.Secret) (map[string]any
 	if err != nil {
 		return nil, err
 	}
-	rules := make([]*regexp.Regexp, len(part.Rewrite))
-	for i, rule := range part.Rewrite {
-		if rules[i], err = regexp.Compile(rule.Pattern); err != nil {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "rewrite.pattern %q is not a valid regular expression: %v", rule.Pattern, err)
-		}
+	rewriter, err := transform.NewRewriter(part.Rewrite)
+	if err != nil {
+		return nil, err
 	}
 	renamed := make(map[string]any, len(secret.Data))
 	from := make(map[string]string, len(secret.Data))
@@ -51,11 +48,14 @@ func rename(part v1beta1.VaultSecretPart, secret *source.Secret) (map[string]any
 		if !transform.Passes(key, includes, excludes) {
 			continue
 		}
-		name := key
-		for i, rule := range rules {
-			if name = rule.ReplaceAllString(name, part.Rewrite[i].Replacement); len(name) > 253 {
-				return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "key %q of %s is longer than 253 characters after a rewrite rule is applied", key, secret.Name)
+		name, err := rewriter.Rename(key, func(name string) error {
+			if len(name) > 253 {
+				return condition.Problemf(v1beta1.ReasonInvalidSpec, "key %q of %s is longer than 253 characters after a rewrite rule is applied", key, secret.Name)
 			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
 		}
 		if other, taken := from[name]; taken {
 			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "keys %q and %q of %s are both renamed to %q: correct the rewrite rules", other, key, secret.Name, name)

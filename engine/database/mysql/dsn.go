@@ -83,6 +83,9 @@ func parseDSN(c *mysql.Config, s dbms.Settings) (err error) {
 	if c.DBName, err = url.PathUnescape(d.database); err != nil {
 		return errMalformed
 	}
+	if err := (dbms.Values{Name: s.Username, Password: s.Password}).CheckPlaceholders(d.user, d.password, c.DBName); err != nil {
+		return err
+	}
 	fill := strings.NewReplacer("{{username}}", s.Username, passwordPlaceholder, string(s.Password))
 	c.User, c.Passwd = fill.Replace(d.user), fill.Replace(d.password)
 	c.DBName = strings.ReplaceAll(c.DBName, "{{username}}", s.Username)

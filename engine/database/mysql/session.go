@@ -118,6 +118,9 @@ func (c *session) dialect(ctx context.Context) (dialect, error) {
 // run runs the statements in texts, in a transaction for those that take part in one.
 // It continues after an error for which skip, if not nil, returns true.
 func (c *session) run(ctx context.Context, texts []string, skip func(error) bool) error {
+	if err := c.values.CheckPlaceholders(texts...); err != nil {
+		return refusal("%v", err) // without NotStarted: this session may have run other statements
+	}
 	d, err := c.dialect(ctx)
 	if err != nil {
 		return err

@@ -134,6 +134,9 @@ func options(s dbms.Settings) (map[string]string, error) {
 		if !known(name) && !parameter.MatchString(name) {
 			return nil, errors.New("connection_url: an option has an invalid name")
 		}
+		if err := (dbms.Values{Name: username, Password: dbms.Secret(password)}).CheckPlaceholders(value); err != nil {
+			return nil, fmt.Errorf("connection_url: %w", err)
+		}
 		if name == "user" || name == "dbname" {
 			value = strings.ReplaceAll(value, "{{username}}", username)
 		}

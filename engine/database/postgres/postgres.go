@@ -73,6 +73,9 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 
 // run calls before, if it is not nil, in the transaction of the statements.
 func (s *Server) run(ctx context.Context, begin string, statements []string, v dbms.Values, before func(*pgconn.PgConn) error) error {
+	if err := v.CheckPlaceholders(statements...); err != nil {
+		return err
+	}
 	sent := string(v.Password)
 	if s.hash && sent != "" {
 		var err error

@@ -9,9 +9,13 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/identity"
+	"github.com/strongroom/strongroom/internal/templatelimit"
 )
 
-const maxTemplateSize = 32 << 10 // bytes
+const (
+	maxTemplateSize = 32 << 10 // bytes
+	maxClaimsSize   = 4 << 20  // bytes, from all templates of one token
+)
 
 // Template defines the claims that a token has in addition to the standard ones
 // (https://developer.hashicorp.com/vault/docs/secrets/identity/identity-token). Parameters are replaced with placeholder strings,
@@ -135,27 +139,40 @@ func (t *Template) ClaimNames() []string {
 }
 
 // Fill evaluates the template for the caller c, and adds the results to claims. A parameter for which c has no value expands to an
-// empty value, as in Vault.
-func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time) {
-	for name, node := range t.claims {
-		claims[name] = fill(node, c, now)
+// empty value, as in Vault. Fill fails if claims become too large.
+func (t *Template) Fill(claims map[string]any, c *identity.Caller, now time.Time) error {
+	size := templatelimit.SizeOf(claims).Memory()
+	evaluate := func(param paramFunc) any {
+		if size > maxClaimsSize {
+			return nil
+		}
+		value := param(c, now)
+		size += templatelimit.SizeOf(value).Memory()
+		return value
 	}
+	for name, node := range t.claims {
+		claims[name] = fill(node, evaluate)
+	}
+	if size > maxClaimsSize {
+		return engine.Invalidf("the claims are larger than %d MiB: use fewer parameters in the template of the role or scope", maxClaimsSize>>20)
+	}
+	return nil
 }
 
-func fill(node any, c *identity.Caller, now time.Time) any {
+func fill(node any, evaluate func(paramFunc) any) any {
 	switch n := node.(type) {
 	case paramFunc:
-		return n(c, now)
+		return evaluate(n)
 	case []any:
 		out := make([]any, 0, len(n))
 		for _, item := range n {
-			out = append(out, fill(item, c, now))
+			out = append(out, fill(item, evaluate))
 		}
 		return out
 	case map[string]any:
 		out := make(map[string]any, len(n))
 		for k, item := range n {
-			out[k] = fill(item, c, now)
+			out[k] = fill(item, evaluate)
 		}
 		return out
 	}

@@ -38,7 +38,9 @@ func TestTemplate(t *testing.T) {
 				continue
 			}
 			claims := map[string]any{}
-			parsed.Fill(claims, ada(), now)
+			if err := parsed.Fill(claims, ada(), now); err != nil {
+				t.Fatal(err)
+			}
 			if got, _ := json.Marshal(claims); string(got) != c.want {
 				t.Errorf("%s: %s, want %s", text, got, c.want)
 			}
@@ -76,9 +78,28 @@ func FuzzParseTemplate(f *testing.F) {
 			return
 		}
 		claims := map[string]any{"sub": "ada"}
-		parsed.Fill(claims, ada(), time.Unix(1, 0))
+		if err := parsed.Fill(claims, ada(), time.Unix(1, 0)); err != nil {
+			t.Fatal(err)
+		}
 		if _, err := json.Marshal(claims); err != nil || claims["sub"] != "ada" {
 			t.Errorf("%q: %v, %v", text, claims, err)
 		}
 	})
+}
+
+func TestClaimsAreBounded(t *testing.T) {
+	caller := ada()
+	for range 2000 {
+		caller.Groups = append(caller.Groups, &identity.Group{Name: strings.Repeat("g", 500)})
+	}
+	claims := map[string]any{}
+	for i, name := range []string{"a", "b", "c", "d"} { // as the scopes of one token
+		parsed, err := ParseTemplate(`{"` + name + `": {{identity.entity.groups.names}}}`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := parsed.Fill(claims, caller, time.Now()); (err != nil) != (i == 3) {
+			t.Errorf("template %d: %v", i, err)
+		}
+	}
 }

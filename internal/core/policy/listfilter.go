@@ -7,12 +7,15 @@ import (
 	"strings"
 	"text/template"
 	"text/template/parse"
+
+	"github.com/strongroom/strongroom/internal/templatelimit"
 )
 
 const (
 	listFilterKey = "list_scan_response_keys_filter_path"
-	maxFilterText = 1024    // bytes
-	maxFilterPath = 1 << 14 // bytes of a result of replace, since a chain of them grows exponentially
+	maxFilterText = 1024 // bytes
+
+	maxFilterPath templatelimit.Limit = 16 << 10
 )
 
 // ListFilter maps a listed key to the path that decides whether the caller sees it
@@ -22,12 +25,12 @@ type ListFilter struct {
 	template *template.Template
 }
 
-// parseListFilter accepts text, .path, .key and a few functions. Loops and Go's built-in functions could use any time and memory.
+// parseListFilter accepts text, .path, .key and a few functions. Loops could take any amount of time.
 func parseListFilter(text string) (ListFilter, error) {
 	if len(text) > maxFilterText {
 		return ListFilter{}, fmt.Errorf("it is over %d bytes long", maxFilterText)
 	}
-	functions := template.FuncMap{"replace": boundedReplace, "lowercase": strings.ToLower, "uppercase": strings.ToUpper}
+	functions := listFilterFunctions()
 	trees, err := parse.Parse("filter", text, "", "", functions)
 	if err != nil {
 		return ListFilter{}, errors.New(strings.TrimPrefix(err.Error(), "template: filter:1: "))
@@ -37,7 +40,7 @@ func parseListFilter(text string) (ListFilter, error) {
 		return ListFilter{}, errors.New("conditions, loops and nested templates are not supported")
 	}
 	f := ListFilter{text: text}
-	if f.template, err = template.New("filter").Funcs(functions).Option("missingkey=error").AddParseTree("filter", tree); err != nil {
+	if f.template, err = template.New("filter").Funcs(maxFilterPath.Funcs(functions, nil)).Option("missingkey=error").AddParseTree("filter", tree); err != nil {
 		return ListFilter{}, err
 	}
 	first, err := f.Path("folder/", "first")
@@ -50,18 +53,14 @@ func parseListFilter(text string) (ListFilter, error) {
 	return f, nil
 }
 
-func boundedReplace(old, with, text string) (string, error) {
-	if len(text)+strings.Count(text, old)*len(with) > maxFilterPath {
-		return "", errors.New("the result is too long")
-	}
-	return strings.ReplaceAll(text, old, with), nil
+func listFilterFunctions() template.FuncMap {
+	return template.FuncMap{"replace": maxFilterPath.Replace, "lowercase": strings.ToLower, "uppercase": strings.ToUpper}
 }
 
 // Path returns the path of a key in folder, which ends in a slash.
 func (f ListFilter) Path(folder, key string) (string, error) {
-	var out strings.Builder
-	err := f.template.Execute(&out, map[string]string{"path": folder, "key": key})
-	return strings.TrimPrefix(out.String(), "/"), err
+	path, err := maxFilterPath.Execute(f.template, map[string]string{"path": folder, "key": key})
+	return strings.TrimPrefix(path, "/"), err
 }
 
 func (f ListFilter) equal(other ListFilter) bool { return f.text == other.text }

@@ -25,7 +25,7 @@ func FuzzListFilter(f *testing.F) {
 	f.Add(`{{ .path | replace "/metadata/" "/data/" }}{{ lowercase .key }}`, "app")
 	f.Fuzz(func(t *testing.T, text, key string) {
 		if filter, err := parseListFilter(text); err == nil {
-			if path, _ := filter.Path("a/", key); len(path) > maxFilterText*(maxFilterPath+len(key)) {
+			if path, _ := filter.Path("a/", key); len(path) > int(maxFilterPath) {
 				t.Errorf("the path has %d bytes", len(path))
 			}
 		}

@@ -166,9 +166,13 @@ type filled struct {
 	empty, special bool   // one of the values is
 }
 
+// maxValues is how many bytes of values one path can have. Values beyond that are treated like a wildcard.
+const maxValues = 4096
+
 // fill returns false if a value is missing.
 func fill(pieces []piece, values Values) (f filled, found bool) {
 	var b strings.Builder
+	room := maxValues
 	for i, p := range pieces {
 		if p.parts == nil {
 			b.WriteString(p.text)
@@ -183,6 +187,10 @@ func fill(pieces []piece, values Values) (f filled, found bool) {
 		v, ok := values(p.parts)
 		if !ok {
 			return filled{}, false
+		}
+		if room -= len(v); room < 0 {
+			f.path, f.special = b.String()+v[:room+len(v)]+"*", true
+			return f, true
 		}
 		f.empty, f.special = f.empty || v == "", f.special || strings.ContainsFunc(v, special)
 		b.WriteString(v)

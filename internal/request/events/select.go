@@ -2,7 +2,6 @@ package events
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -10,6 +9,8 @@ import (
 	"github.com/hashicorp/go-bexpr"
 	"github.com/hashicorp/go-bexpr/grammar"
 	"github.com/ryanuber/go-glob"
+
+	"github.com/strongroom/strongroom/internal/templatelimit"
 )
 
 // The limits of what a subscriber may ask.
@@ -112,7 +113,7 @@ func checkMatch(n *grammar.MatchExpression) error {
 	case op == grammar.MatchIsNil || op == grammar.MatchIsNotNil:
 		return fmt.Errorf("the filter checks whether %s is nil, but a string is never nil: use the operator 'is empty' instead", name)
 	case op == grammar.MatchMatches || op == grammar.MatchNotMatches:
-		if _, err := regexp.Compile(n.Value.Raw); err != nil {
+		if _, err := templatelimit.CompileRegexp(n.Value.Raw); err != nil {
 			return fmt.Errorf("cannot parse the filter's regular expression for the field %s: %w", name, err)
 		}
 	}

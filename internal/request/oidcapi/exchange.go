@@ -216,7 +216,9 @@ func scopeClaims(ctx context.Context, req *engine.Request, names []string, user 
 		if err != nil {
 			return nil, err
 		}
-		template.Fill(claims, user, now)
+		if err := template.Fill(claims, user, now); err != nil {
+			return nil, err
+		}
 	}
 	return claims, nil
 }

@@ -166,7 +166,9 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	}
 	now := time.Now()
 	claims := map[string]any{}
-	template.Fill(claims, caller, now)
+	if err := template.Fill(claims, caller, now); err != nil {
+		return nil, err
+	}
 	setStandardClaims(claims, issuer, caller.Entity.ID, r.ClientID, c.Namespace, now, r.TTL)
 	token, err := k.Sign(claims)
 	if err != nil {

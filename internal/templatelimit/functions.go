@@ -1,0 +1,118 @@
+package templatelimit
+
+import (
+	"fmt"
+	"maps"
+	"reflect"
+	"strconv"
+	"strings"
+	"text/template"
+)
+
+const (
+	// argumentFactor is how many strings of the maximum length fit into the arguments of one call.
+	argumentFactor = 4
+	// printfFactor allows for the error of printf's estimate, which does not know which verb prints which argument.
+	printfFactor = 8
+)
+
+// Funcs returns functions, and those built-in functions of text/template that create strings. Each fails if its
+// arguments or its result are too large. That bounds any function whose result is at most a constant multiple of its
+// arguments. Other functions must also check before they allocate, as Replace does.
+//
+// If charge is not nil, it receives the approximate memory of each result, and can fail the call.
+func (l Limit) Funcs(functions template.FuncMap, charge func(bytes int) error) template.FuncMap {
+	all := template.FuncMap{
+		"print": fmt.Sprint, "println": fmt.Sprintln, "printf": l.Printf,
+		"html": template.HTMLEscaper, "js": template.JSEscaper, "urlquery": template.URLQueryEscaper,
+	}
+	maps.Copy(all, functions)
+	for name, function := range all {
+		all[name] = Wrap(function, l.checkArguments, func(result any) error {
+			if s, ok := result.(string); ok && len(s) > int(l) {
+				return l.exceeded()
+			}
+			if charge == nil {
+				return nil
+			}
+			return charge(SizeOf(result).Memory())
+		})
+	}
+	return all
+}
+
+func (l Limit) checkArguments(arguments []reflect.Value) error {
+	var total Size
+	for _, argument := range arguments {
+		total.add(argument, 0)
+	}
+	if total.Bytes > argumentFactor*int(l) || total.Nodes > min(int(l), maxNodes) {
+		return fmt.Errorf("the strings, lists and maps in the arguments are larger than %d KiB, or nested too deeply", argumentFactor*l>>10)
+	}
+	return nil
+}
+
+// Wrap returns a template function that runs before, function and after, and stops at the first error. after may be nil.
+func Wrap(function any, before func(arguments []reflect.Value) error, after func(result any) error) any {
+	value, errorType := reflect.ValueOf(function), reflect.TypeFor[error]()
+	signature, call := value.Type(), value.Call
+	if signature.IsVariadic() {
+		call = value.CallSlice
+	}
+	in := make([]reflect.Type, signature.NumIn())
+	for i := range in {
+		in[i] = signature.In(i)
+	}
+	fail := func(err error) []reflect.Value {
+		return []reflect.Value{reflect.Zero(signature.Out(0)), reflect.ValueOf(err)}
+	}
+	wrapped := reflect.FuncOf(in, []reflect.Type{signature.Out(0), errorType}, signature.IsVariadic())
+	return reflect.MakeFunc(wrapped, func(arguments []reflect.Value) []reflect.Value {
+		if err := before(arguments); err != nil {
+			return fail(err)
+		}
+		results := call(arguments)
+		if len(results) == 1 {
+			results = append(results, reflect.Zero(errorType))
+		}
+		if after != nil && results[1].IsNil() {
+			if err := after(results[0].Interface()); err != nil {
+				return fail(err)
+			}
+		}
+		return results
+	}).Interface()
+}
+
+// Printf is fmt.Sprintf, but first estimates the length. A width applies to each element of a list, and an index such as
+// %[1]s repeats an argument, so the size of the arguments does not bound the result.
+func (l Limit) Printf(format string, arguments ...any) (string, error) {
+	const maxWidth = 1 << 24 // fmt ignores larger ones
+	largest, star := Size{Nodes: 1}, 0
+	for _, argument := range arguments {
+		size := SizeOf(argument)
+		largest = Size{max(largest.Bytes, size.Bytes), max(largest.Nodes, size.Nodes)}
+		if v := reflect.ValueOf(argument); v.CanInt() && -maxWidth < v.Int() && v.Int() < maxWidth {
+			star = max(star, int(v.Int()), int(-v.Int()))
+		} else if v.CanUint() && v.Uint() < maxWidth {
+			star = max(star, int(v.Uint()))
+		}
+	}
+	length, indexed := 0, false
+	for _, directive := range strings.Split(format, "%")[1:] {
+		flags := directive[:len(directive)-len(strings.TrimLeft(directive, "+-# .*[]0123456789"))]
+		width := strings.Count(flags, "*") * star
+		for digits := range strings.FieldsFuncSeq(flags, func(r rune) bool { return r < '0' || r > '9' }) {
+			n, _ := strconv.Atoi(digits) // the largest int, if it is out of range
+			width += min(n, maxWidth)
+		}
+		length += min(width, maxWidth) * largest.Nodes
+		if indexed = indexed || strings.Contains(flags, "["); indexed {
+			length += largest.Memory()
+		}
+		if length > printfFactor*int(l) {
+			return "", l.exceeded()
+		}
+	}
+	return fmt.Sprintf(format, arguments...), nil
+}

@@ -1,0 +1,121 @@
+package templatelimit
+
+import (
+	"errors"
+	"io"
+	"regexp"
+	"regexp/syntax"
+	"strings"
+	"time"
+	"unicode/utf8"
+)
+
+const (
+	maxInstructions = 10_000
+	maxGroupSlots   = 500_000   // instructions times groups: each thread of a search has its own copy of the groups
+	quickSteps      = 5_000_000 // a search that cannot take more steps needs no deadline
+)
+
+var errSlowSearch = errors.New("the regular expression takes too long on this input: simplify it")
+
+// CompileRegexp is regexp.Compile, but refuses a pattern whose counted repetitions expand to a large program.
+func CompileRegexp(pattern string) (*regexp.Regexp, error) {
+	tree, err := syntax.Parse(pattern, syntax.Perl)
+	if err != nil {
+		return nil, err
+	}
+	if n := instructions(tree); n > maxInstructions || n*tree.MaxCap() > maxGroupSlots {
+		return nil, errors.New("the regular expression is too large: use fewer groups, or smaller counts in {n,m}")
+	}
+	return regexp.Compile(pattern)
+}
+
+// instructions estimates the size of the compiled program.
+func instructions(tree *syntax.Regexp) int {
+	n := 1
+	if tree.Op == syntax.OpLiteral {
+		n = len(tree.Rune)
+	}
+	for _, sub := range tree.Sub {
+		n += instructions(sub)
+	}
+	if tree.Op == syntax.OpRepeat {
+		n *= max(tree.Min, tree.Max, 1)
+	}
+	return n
+}
+
+// CheckSearch fails unless a search of s for the first match, or for all matches, ends before the deadline. Package regexp
+// cannot interrupt the search of a string, and finding all matches can take quadratic time. So a search that might be
+// slow is first tried on a reader that ends at the deadline.
+func CheckSearch(re *regexp.Regexp, s string, all bool, deadline time.Time) error {
+	tree, err := syntax.Parse(re.String(), syntax.Perl)
+	if err != nil {
+		return err
+	}
+	steps := float64(instructions(tree)) * float64(len(s))
+	if all {
+		steps *= float64(len(s))
+	}
+	if steps > quickSteps {
+		match := re.FindReaderSubmatchIndex(&deadlineReader{Reader: strings.NewReader(s), deadline: deadline})
+		if all && match != nil {
+			if err := searchRest(tree, s, match[1], deadline); err != nil {
+				return err
+			}
+		}
+	}
+	if time.Now().After(deadline) {
+		return errSlowSearch
+	}
+	return nil
+}
+
+// searchRest finds the matches after position. Each search starts one rune early, so that ^ and \b see their context.
+func searchRest(tree *syntax.Regexp, s string, position int, deadline time.Time) error {
+	re, err := regexp.Compile(`(?s:.)(?:` + tree.String() + `)`)
+	if err != nil {
+		return err
+	}
+	for time.Now().Before(deadline) {
+		_, width := utf8.DecodeLastRuneInString(s[:position])
+		start := position - width
+		match := re.FindReaderSubmatchIndex(&deadlineReader{Reader: strings.NewReader(s[start:]), deadline: deadline})
+		if match == nil || position == len(s) {
+			break
+		}
+		_, width = utf8.DecodeRuneInString(s[position:])
+		position = max(start+match[1], position+width)
+	}
+	return nil
+}
+
+type deadlineReader struct {
+	*strings.Reader
+	deadline time.Time
+}
+
+func (r *deadlineReader) ReadRune() (rune, int, error) {
+	if r.Len()%32 < utf8.UTFMax && time.Now().After(r.deadline) {
+		return 0, 0, io.EOF
+	}
+	return r.Reader.ReadRune()
+}
+
+// ReplaceRegexp is re.ReplaceAllString, with a limit on the length and the time.
+func (l Limit) ReplaceRegexp(re *regexp.Regexp, s, replacement string, deadline time.Time) (string, error) {
+	if err := CheckSearch(re, s, true, deadline); err != nil {
+		return "", err
+	}
+	// Each match may become the replacement, with the whole match for each reference to a group.
+	length, references := 0, strings.Count(replacement, "$")
+	re.ReplaceAllStringFunc(s, func(match string) string {
+		length += len(replacement) + references*len(match)
+		return ""
+	})
+	if length > argumentFactor*int(l) {
+		return "", l.exceeded()
+	}
+	s = re.ReplaceAllString(s, replacement)
+	return s, l.Check(len(s))
+}

@@ -1,0 +1,130 @@
+package template
+
+import (
+	"errors"
+	"fmt"
+	"text/template/parse"
+	"time"
+)
+
+const (
+	maxTurns     = 10_000          // iterations of all loops
+	maxTime      = 2 * time.Second // of one Render; checked before each action, function call and iteration
+	maxMade      = 8 << 20         // bytes of all lists and maps that the templates copy
+	maxAllocated = 64 << 20        // bytes of all function results, since variables can keep each of them
+	maxCalls     = 2000            // of other templates
+	// maxNesting bounds the stack. It counts the blocks around an action, in its template and in the callers.
+	maxNesting = 12_000
+	// rangeNesting is what a loop counts as. After an error, nested loops take the square of their number to unwind.
+	rangeNesting = 24
+
+	tickName = "__turn" // the call that every loop body starts with
+	callName = "__call" // the call that every template starts with
+	stepName = "__step" // the call before every action
+	nestName = "__nest" // the calls around every call of a template
+)
+
+var errTooDeep = errors.New("blocks and calls of templates are nested too deeply")
+
+// budget is what one Render may use.
+type budget struct {
+	deadline  time.Time
+	turns     int
+	calls     int
+	nesting   int
+	written   int
+	made      int
+	allocated int
+}
+
+// step fails when the time is up.
+func (b *budget) step() (string, error) {
+	if time.Now().After(b.deadline) {
+		return "", fmt.Errorf("rendering takes longer than %s", maxTime)
+	}
+	return "", nil
+}
+
+func (b *budget) turn() (string, error) {
+	if b.turns++; b.turns > maxTurns {
+		return "", fmt.Errorf("loops exceed %d iterations", maxTurns)
+	}
+	return b.step()
+}
+
+func (b *budget) call() (string, error) {
+	if b.calls++; b.calls > maxCalls {
+		return "", fmt.Errorf("templates call other templates more than %d times", maxCalls)
+	}
+	return b.step()
+}
+
+func (b *budget) nest(levels int) (string, error) {
+	if b.nesting += levels; b.nesting > maxNesting {
+		return "", errTooDeep
+	}
+	return "", nil
+}
+
+func (b *budget) allocate(bytes int) error {
+	if b.allocated += bytes; b.allocated > maxAllocated {
+		return fmt.Errorf("the strings, lists and maps that functions return exceed %d MiB in total: print values directly instead of collecting them in a variable", maxAllocated>>20)
+	}
+	return nil
+}
+
+// guard makes a template report its calls, iterations and actions to the budget.
+func guard(root *parse.ListNode) error {
+	err := guardList(root, 0, action(tickName), action(stepName))
+	root.Nodes = append([]parse.Node{action(callName)}, root.Nodes...)
+	return err
+}
+
+func guardList(list *parse.ListNode, nesting int, tick, step parse.Node) error {
+	if list == nil {
+		return nil
+	}
+	if nesting > maxNesting {
+		return errTooDeep
+	}
+	guarded := make([]parse.Node, 0, 2*len(list.Nodes))
+	for _, node := range list.Nodes {
+		var branch parse.BranchNode
+		inner := nesting + 1
+		switch n := node.(type) {
+		case *parse.TextNode:
+			guarded = append(guarded, node)
+			continue
+		case *parse.TemplateNode:
+			guarded = append(guarded, action(fmt.Sprint(nestName, " ", nesting)), node, action(fmt.Sprint(nestName, " ", -nesting)))
+			continue
+		case *parse.RangeNode:
+			branch, inner = n.BranchNode, nesting+rangeNesting
+		case *parse.IfNode:
+			branch = n.BranchNode
+		case *parse.WithNode:
+			branch = n.BranchNode
+		}
+		for _, body := range []*parse.ListNode{branch.List, branch.ElseList} {
+			if err := guardList(body, inner, tick, step); err != nil {
+				return err
+			}
+		}
+		if node.Type() == parse.NodeRange {
+			branch.List.Nodes = append([]parse.Node{tick}, branch.List.Nodes...)
+		}
+		guarded = append(guarded, step, node)
+	}
+	list.Nodes = guarded
+	return nil
+}
+
+// action parses a call of one of the budget's functions.
+func action(call string) parse.Node {
+	tree := parse.New("count")
+	tree.Mode = parse.SkipFuncCheck
+	if _, err := tree.Parse("{{"+call+"}}", "", "", map[string]*parse.Tree{}); err != nil {
+		panic(err) // no user supplies the call
+	}
+	return tree.Root.Nodes[0]
+}
