@@ -169,7 +169,7 @@ func (s *Snapshots) packRecord(engineType string, record json.RawMessage) ([]byt
 
 // initialKeyPrefixes returns the prefixes of the keys that exist in a new, unused cluster.
 func initialKeyPrefixes() []string {
-	return []string{"ns/root/mounts", "ns/root/audit/", "ns/root/token/key", "ns/root/token/id/", "ns/root/token/accessor/", "ns/root/token/tidy", "ns/root/token/broken/", "ns/root/policy/default", "ns/root/policy/response-wrapping"}
+	return []string{"ns/root/mounts", "ns/root/audit/", "ns/root/token/key", "ns/root/token/id/", "ns/root/token/accessor/", "ns/root/token/custom/", "ns/root/token/tidy", "ns/root/token/broken/", "ns/root/policy/default", "ns/root/policy/response-wrapping"}
 }
 
 // checkEmpty returns an error if the cluster has data that an import would replace.

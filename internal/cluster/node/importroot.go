@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strings"
 
 	"github.com/strongroom/strongroom/internal/cluster/active"
 	"github.com/strongroom/strongroom/internal/cluster/member"
@@ -21,19 +22,13 @@ func isPermanentRootToken(ctx context.Context, store storage.Store, rawToken str
 	if err != nil {
 		return false, err
 	}
-	t, err := tokens.Lookup(ctx, storage.Begin(store), rawToken, anyMount{})
+	// The token's auth mount was checked when the request was authorized.
+	t, err := tokens.Lookup(ctx, storage.Begin(store), rawToken, token.AnyMount{})
 	if errors.Is(err, token.ErrInvalid) { // the token had a use limit, and this request used it up
 		return false, nil
 	}
 	return err == nil && t.Root() && t.Expires == 0 && t.Uses == 0, err
 }
-
-// anyMount makes a token lookup skip the check that the token's auth mount exists. This is safe because that check already ran when
-// the request was authorized.
-type anyMount struct{}
-
-// Has implements token.Mounts.
-func (anyMount) Has(string) bool { return true }
 
 // addRootToken writes the exported records to w, together with the records of the root token rawToken. The output has the format that
 // Store.Restore reads. A single restore can therefore store the export and the token atomically, so a crash cannot lock out the
@@ -41,7 +36,7 @@ func (anyMount) Has(string) bool { return true }
 func addRootToken(ctx context.Context, m *member.Member, export migrate.Records, rawToken string, w io.Writer) error {
 	added := storage.NewMem()
 	err := export(func(key string, value []byte) error {
-		if key != mount.Key(namespace.RootID) && key != token.HashKey(namespace.RootID) {
+		if key != mount.Key(namespace.RootID) && key != token.HashKey(namespace.RootID) && !strings.HasPrefix(key, token.CustomPrefix(namespace.RootID)) {
 			return nil
 		}
 		return added.Apply(ctx, storage.Batch{Writes: []storage.Write{{Key: key, Value: value}}})

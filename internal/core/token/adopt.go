@@ -1,6 +1,8 @@
 package token
 
 import (
+	"strings"
+
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -11,6 +13,9 @@ func (s *Store) IDOf(raw string) string { return s.hash(raw) }
 // is the token that made it, and "" for an orphan; over is the store of that.
 func (s *Store) Adopt(tx *storage.Tx, raw string, t *Token, parent string, over *Store) error {
 	t.ID = s.hash(raw)
+	if !strings.Contains(raw, ".") { // a custom token: its index entry makes the import fail if this cluster has one with that value
+		t.Hash = t.ID
+	}
 	if parent != "" {
 		t.Parent = over.from(s.ns, over.hash(parent))
 	}

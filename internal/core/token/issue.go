@@ -23,7 +23,8 @@ type Spec struct {
 	Path         string // of the request: "auth/kubernetes/login"
 	Mount        engine.Mount
 	NeverExpires bool   // for root tokens only
-	Raw          string // a token of the caller's choice; "" makes one
+	Raw          string // the value of a new store's root token; "" generates one
+	Custom       string // the value that a client chose, which an earlier token may have had
 	EntityID     string // whom it stands for; a child stands for whom its parent does
 	wraps        bool   // see Wrap
 }
@@ -68,12 +69,7 @@ func (s *Store) Issue(ctx context.Context, tx *storage.Tx, spec Spec) (t *Token,
 		raw, err = s.issueBatch(t)
 		return t, raw, warnings, err
 	}
-	if raw = spec.Raw; raw == "" {
-		raw = Prefix + random(24)
-	}
-	raw += s.suffix
-	t.ID = s.hash(raw)
-	if err := s.vacant(ctx, tx, t.ID, spec.Raw != ""); err != nil {
+	if raw, err = s.assignID(ctx, tx, t, &spec); err != nil {
 		return nil, "", nil, err
 	}
 	if err := s.hold(ctx, tx, t, &spec); err != nil {

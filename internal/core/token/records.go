@@ -37,6 +37,12 @@ func (s *Records) far(id string) (*Records, string) {
 // Mounts says which mounts, by UUID, exist.
 type Mounts interface{ Has(uuid string) bool }
 
+// AnyMount makes a lookup skip the check that a token's auth mount exists.
+type AnyMount struct{}
+
+// Has implements Mounts.
+func (AnyMount) Has(string) bool { return true }
+
 // ByID returns the token record of id, or ErrInvalid. Revoking a parent, or
 // disabling an auth method, ends what came of it at once: a token is invalid if
 // it or an ancestor is gone, is over, or was issued by a mount that is gone.
@@ -168,6 +174,9 @@ func (s *Records) Revoke(tx *storage.Tx, t *Token) {
 	tx.Delete(key)
 	tx.OnApplied(func(uint64) { s.cache.Drop(key) }) // nobody will ask for it again
 	tx.Delete(s.accessorKey(t.Accessor))
+	if t.Hash != "" {
+		tx.Delete(s.customKey(t.Hash))
+	}
 	if t.Expires != 0 {
 		tx.Delete(s.dueKey(t.Expires, t.ID))
 		tx.Delete(s.leases.TokenKey(t.Path, t.ID))

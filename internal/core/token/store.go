@@ -93,7 +93,7 @@ func canonical(raw string) string {
 	return shortForm(raw)
 }
 
-// hash is the ID of a token: HMAC-SHA256, so that not even a guessable token
+// hash is what a token is looked up by: HMAC-SHA256, so that not even a guessable token
 // of a development server can be found from a disk.
 func (s *Store) hash(raw string) string { return s.hasher.of(canonical(raw)) }
 
@@ -102,20 +102,20 @@ func (s *Store) Lookup(ctx context.Context, tx *storage.Tx, raw string, mounts M
 	if raw == "" || len(raw) > maxRaw {
 		return nil, ErrInvalid
 	}
-	if body, ok := strings.CutPrefix(canonical(raw), BatchPrefix); ok {
-		t, err := s.openBatch(raw, body)
-		if err == ErrInvalid {
-			t, err = s.openOld(ctx, tx, raw, body)
-		}
-		if err != nil {
-			return nil, err
-		}
-		if t.over(time.Now()) {
-			return nil, ErrInvalid
-		}
-		return s.whole(ctx, tx, t, mounts)
+	var t *Token
+	var err error
+	if body, ok := strings.CutPrefix(canonical(raw), BatchPrefix); !ok {
+		t, err = s.byHash(ctx, tx, s.hash(raw))
+	} else if t, err = s.openBatch(raw, body); err == ErrInvalid {
+		t, err = s.openOld(ctx, tx, raw, body)
 	}
-	return s.ByID(ctx, tx, s.hash(raw), mounts)
+	if err != nil {
+		return nil, err
+	}
+	if t == nil || t.over(time.Now()) {
+		return nil, ErrInvalid
+	}
+	return s.whole(ctx, tx, t, mounts)
 }
 
 const alphabet = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"

@@ -22,7 +22,8 @@ const Prefix = "hvs."
 
 // Token is the stored record. Times are Unix seconds, durations seconds.
 type Token struct {
-	ID             string            `json:"id"` // keyed hash of the token
+	ID             string            `json:"id"`             // keyed hash of the token; random for a custom token
+	Hash           string            `json:"hash,omitempty"` // keyed hash of a custom token; see custom.go
 	Accessor       string            `json:"accessor"`
 	Parent         string            `json:"parent,omitempty"` // ID, with ".<ns>" behind it where that is of another namespace; none: an orphan
 	Policies       []string          `json:"policies"`

@@ -235,11 +235,21 @@ func heap() int64 {
 // No token takes the place of another, whether its ID was chosen or met by chance.
 func TestNoTokenTwice(t *testing.T) {
 	s, store := open(t)
-	spec := Spec{Raw: "chosen", Mount: engine.Mount{UUID: "m", DefaultTTL: time.Hour, MaxTTL: 24 * time.Hour}}
+	spec := Spec{Custom: "chosen", Mount: engine.Mount{UUID: "m", DefaultTTL: time.Hour, MaxTTL: 24 * time.Hour}}
 	s.issue(t, store, spec)
 	if _, _, _, err := s.Issue(t.Context(), storage.Begin(store), spec); engine.KindOf(err) != engine.Invalid || !strings.Contains(err.Error(), "already exists") {
 		t.Errorf("a chosen ID: %v", err)
 	}
+	spec.Custom = "raced"
+	loser := storage.Begin(store)
+	if _, _, _, err := s.Issue(t.Context(), loser, spec); err != nil {
+		t.Fatal(err)
+	}
+	s.issue(t, store, spec)
+	if err := loser.Commit(t.Context()); !errors.Is(err, storage.ErrConflict) {
+		t.Errorf("two concurrent tokens with one ID: %v", err)
+	}
+	spec.Custom = ""
 	for _, spec.Raw = range []string{"", "another"} {
 		tx, meanwhile := storage.Begin(store), storage.Begin(store)
 		made, _, _, err := s.Issue(t.Context(), tx, spec)

@@ -10,19 +10,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// vacant has the commit fail if a token of that ID is there. Only where it was chosen
-// is that likely enough to be worth a read and an error of its own.
-func (s *Records) vacant(ctx context.Context, tx *storage.Tx, id string, chosen bool) error {
-	if !chosen {
-		return tx.Expect(s.recordKey(id), 0)
-	}
-	version, err := tx.Version(ctx, s.recordKey(id))
-	if err == nil && version != 0 {
-		err = engine.Invalidf("a token with this id already exists: choose a different id, or omit it")
-	}
-	return err
-}
-
 // maxDepth is the most ancestors a token can have.
 const maxDepth = 64
 
@@ -57,6 +44,9 @@ func (s *Records) put(tx *storage.Tx, t *Token) error {
 		return err
 	}
 	tx.Put(s.accessorKey(t.Accessor), []byte(t.ID))
+	if t.Hash != "" {
+		tx.Put(s.customKey(t.Hash), []byte(t.ID))
+	}
 	if t.Expires != 0 {
 		tx.Put(s.dueKey(t.Expires, t.ID), nil)
 		tx.Put(s.leases.TokenKey(t.Path, t.ID), nil)

@@ -67,6 +67,9 @@ func (h *destination) checkNamespaceAvailable(id, path string) error {
 func describeKey(key string) string {
 	if rest, ok := strings.CutPrefix(key, "ns/"); ok {
 		_, rest, _ = strings.Cut(rest, "/")
+		if strings.HasPrefix(rest, "token/custom/") {
+			return "a token with the same custom id as an imported token"
+		}
 		for prefix, what := range map[string]string{"policy/": "policy", "password-policy/": "password policy", "token/role/": "token role"} {
 			if name, ok := strings.CutPrefix(rest, prefix); ok {
 				return fmt.Sprintf("the %s %q", what, name)

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/request/gateway"
+	"github.com/strongroom/strongroom/internal/request/migrate"
 	"github.com/strongroom/strongroom/test/helpers/poll"
 	"github.com/strongroom/strongroom/test/helpers/vaultdata"
 )
@@ -68,6 +69,23 @@ func (v *vaultClients) post(token, cert, path, body string) (*gateway.Response, 
 		req.Peer = []*x509.Certificate{peer}
 	}
 	return v.s.Serve(v.t.Context(), req)
+}
+
+func TestImportedTokenIDCanBeReused(t *testing.T) {
+	c, body := vaultdata.Load(t, "tokens"), `{"id":"chosen-id"}`
+	c.Run(t, func(t *testing.T, s *activetest.Server) {
+		s.Must(s.Root, engine.Update, "auth/token/create", body)
+		if _, err := s.Session.Import(t.Context(), c.Open(t), migrate.Options{}); err == nil || !strings.Contains(err.Error(), "already has a token") {
+			t.Fatalf("importing a token whose ID is in use: %v", err)
+		}
+		s.Must("chosen-id", engine.Update, "auth/token/revoke-self", "")
+		c.Import(t, s)
+		s.Must("chosen-id", engine.List, "cubbyhole", "")
+		s.Fails(engine.Invalid, "already exists", s.Root, engine.Update, "auth/token/create", body)
+		s.Must("chosen-id", engine.Update, "auth/token/revoke-self", "")
+		s.Must(s.Root, engine.Update, "auth/token/create", body)
+		s.Fails(engine.NotFound, "", "chosen-id", engine.List, "cubbyhole", "")
+	})
 }
 
 func tokenBody(token string) string { return fmt.Sprintf(`{"token":%q}`, token) }

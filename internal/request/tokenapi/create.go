@@ -93,7 +93,7 @@ var notInDisplayName = regexp.MustCompile(`[^a-zA-Z0-9-]`)
 // spec returns the token that in describes. The token is bound to the addresses of its maker, so that a bound token
 // cannot make an unbound one.
 func (in *creation) spec(c *call.Call, m engine.Mount) token.Spec {
-	spec := token.Spec{Parent: c.Token, Parents: c.Home.Tokens, Path: "auth/token/create", Mount: m, Raw: in.ID}
+	spec := token.Spec{Parent: c.Token, Parents: c.Home.Tokens, Path: "auth/token/create", Mount: m, Custom: in.ID}
 	spec.Grant = engine.Grant{Policies: in.Policies, NoDefaultPolicy: in.NoDefaultPolicy, Metadata: in.Meta, TTL: cmp.Or(in.TTL, in.Lease),
 		ExplicitMaxTTL: in.ExplicitMaxTTL, Period: in.Period, NumUses: int(in.NumUses), BoundCIDRs: c.Token.BoundCIDRs, NotRenewable: !in.Renewable}
 	if spec.DisplayName = "token"; in.DisplayName != "" {
@@ -169,9 +169,9 @@ func mayCreate(c *call.Call, req *engine.Request, in *creation, spec *token.Spec
 		return engine.Invalidf("batch tokens cannot create more tokens")
 	case c.Token.MaxUses > 0:
 		return engine.Invalidf("a token with num_uses cannot create tokens, because its child tokens would bypass the use limit: use a token without num_uses")
-	case spec.Raw != "" && !c.Token.Root():
+	case spec.Custom != "" && !c.Token.Root():
 		return engine.Invalidf("only a root token may choose the id of a new token: leave id out")
-	case strings.ContainsAny(spec.Raw, "\r\n\t ."):
+	case strings.ContainsAny(spec.Custom, "\r\n\t ."):
 		return engine.Invalidf("a token id must not contain whitespace or '.'")
 	case in.NoParent && !sudo && role == nil: // a role decides whose child the token is
 		return engine.Invalidf("no_parent needs sudo on %s: instead of no_parent, use auth/token/create-orphan or a token role with orphan=true", path)

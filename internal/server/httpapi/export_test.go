@@ -85,6 +85,23 @@ func TestExport(t *testing.T) {
 	}
 }
 
+// If the export has a token with the same custom ID as the caller's, they become one token, and one revocation is enough.
+func TestImportOfAnExportWithTheCallersTokenID(t *testing.T) {
+	t.Parallel()
+	old, fresh := cluster(t, 1)[0], cluster(t, 1)[0]
+	for _, p := range []*peer{old, fresh} {
+		shares, root := p.initialize()
+		p.unseal(shares)
+		p.want(200, "", "POST", "auth/token/create-orphan", root, `{"id":"admin"}`)
+	}
+	_, _, export := old.send("POST", "sys/storage/export", "admin", strings.NewReader(`{"unencrypted":true}`))
+	if code, text := fresh.importExport("admin", "false", export); code != 200 {
+		t.Fatalf("%d %s", code, text)
+	}
+	fresh.want(204, "", "POST", "auth/token/revoke-self", "admin", "")
+	fresh.want(403, "", "GET", "auth/token/lookup-self", "admin", "")
+}
+
 // withoutRequestID removes the request ID from the start of a response.
 func withoutRequestID(response string) string {
 	_, rest, _ := strings.Cut(response, `"lease_id"`)

@@ -23,7 +23,7 @@ func isRoutine(key string) bool {
 			key == "core/key-usage" || key == "core/leader" || key == anchorKey || key == writerKey || key == InstallationKey
 	}
 	_, rest, _ = strings.Cut(rest, "/")
-	return hasAnyPrefix(rest, "token/id/", "token/accessor/", "token/child/", "token/broken/", "token/empty/", "token/wrap/", "token/tidy",
+	return hasAnyPrefix(rest, "token/id/", "token/accessor/", "token/custom/", "token/child/", "token/broken/", "token/empty/", "token/wrap/", "token/tidy",
 		"lease/", "quota/held/", "quota/freed/", "mfa/login/", "oidc/code/", "oidc/access/")
 }
 

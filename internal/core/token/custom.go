@@ -1,0 +1,71 @@
+package token
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// A custom token has a value that its creator chose, so the same value can return after a revocation. Children, batch tokens,
+// leases, cubbyholes, quotas and the cleanup queues all refer to a token by Token.ID. A custom token therefore gets a random ID,
+// and an index maps its hash to that ID. Nothing that refers to an earlier token can then reach a later one.
+
+// CustomPrefix returns the storage prefix of the index of custom tokens in namespace ns.
+func CustomPrefix(ns string) string { return prefixOf(ns) + "custom/" }
+
+func (k keys) customKey(hash string) string { return CustomPrefix(k.ns) + hash }
+
+// byHash returns the record of the token with this hash, even if the token is no longer valid. It returns nil if there is none.
+func (s *Records) byHash(ctx context.Context, tx *storage.Tx, hash string) (*Token, error) {
+	if t, err := s.stored(ctx, tx, hash); err != nil || t != nil {
+		return t, err
+	}
+	e, err := tx.Get(ctx, s.customKey(hash))
+	if err != nil || !e.Exists() {
+		return nil, err
+	}
+	return s.stored(ctx, tx, string(e.Value))
+}
+
+// assignID sets the ID of the new service token t, and returns the token's value.
+func (s *Store) assignID(ctx context.Context, tx *storage.Tx, t *Token, spec *Spec) (raw string, err error) {
+	switch {
+	case spec.Custom != "":
+		raw = spec.Custom + s.suffix
+		t.ID, t.Hash = random(43), s.hash(raw)
+		return raw, s.releaseValue(ctx, tx, t.Hash)
+	case spec.Raw != "":
+		raw = spec.Raw + s.suffix
+		t.ID = s.hash(raw)
+		e, err := tx.Get(ctx, s.customKey(t.ID))
+		if err != nil {
+			return "", err
+		}
+		if e.Exists() { // an import carries this token into an export that has it too: one value must not have two records
+			t.ID, t.Hash = string(e.Value), t.ID
+		}
+	default:
+		raw = Prefix + random(24) + s.suffix
+		t.ID = s.hash(raw)
+	}
+	return raw, tx.Expect(s.recordKey(t.ID), 0)
+}
+
+// releaseValue fails if a valid token has this hash. It revokes an invalid one that the background cleanup has not reached yet.
+func (s *Records) releaseValue(ctx context.Context, tx *storage.Tx, hash string) error {
+	old, err := s.byHash(ctx, tx, hash)
+	if err != nil || old == nil {
+		return err
+	}
+	// Only root tokens create custom tokens, so all ancestors come from auth/token/, which cannot be disabled.
+	switch _, err := s.ByID(ctx, tx, old.ID, AnyMount{}); err {
+	case nil:
+		return engine.Invalidf("a token with this id already exists: choose a different id, or omit it")
+	case ErrInvalid:
+		s.Revoke(tx, old)
+		return nil
+	default:
+		return err
+	}
+}
