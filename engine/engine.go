@@ -86,7 +86,7 @@ type Route struct {
 	Answers Answers // what is answered, by operation
 	Public  bool    // served without a token, such as a login
 	Sudo    bool    // the caller's policy must grant sudo besides
-	Self    bool    // any live token may ask; the handler judges what it may see. With Public, one may ask without: what is sent is still checked
+	Self    bool    // any valid token may ask, unless a rule denies it; the handler judges what it may see. With Public, one may ask without: what is sent is still checked
 	// Login returns the normalized name of the user whose credential the request checks, so that failures (BadLogin)
 	// count toward their lockout. "" counts for nobody. Only Public and Self routes have it.
 	Login func(req *Request) string

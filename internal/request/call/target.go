@@ -19,21 +19,20 @@ type Target struct {
 // Open reports whether the request needs no grant.
 func (t Target) Open() bool { return t.Route != nil && (t.Route.Public || t.Route.Self) }
 
-// Routes below sys/ that need no grant, but that a rule with the capability deny closes.
+// Routes below sys/ that no deny rule closes, as in Vault, besides Preflight. Clients call them to find a mount, and they
+// show only what the token's other rules grant.
 const (
-	OpenAPI = "internal/specs/openapi"
-	Search  = "internal/ui/search"
-	Usable  = "internal/ui/usable"
+	UIMounts     = "internal/ui/mounts"
+	UINamespaces = "internal/ui/namespaces"
 )
 
-// Deniable reports whether the request is open, unless a rule denies it. That applies to the routes above, and to those
-// outside sys/ with which users manage their own credentials. OIDC's authorize checks the policies itself.
+// Deniable reports whether the request is open to every token, unless a rule denies it. OIDC's authorize checks the policies itself.
 func (t Target) Deniable() bool {
 	if t.Route == nil || !t.Route.Self {
 		return false
 	}
 	if strings.HasPrefix(t.Path, "sys/") {
-		return t.Route.Path == OpenAPI || t.Route.Path == Search || t.Route.Path == Usable
+		return t.Route.Path != UIMounts && t.Route.Path != Preflight && t.Route.Path != UINamespaces
 	}
 	return t.Route.Path != OIDCAuthorize
 }

@@ -31,7 +31,7 @@ func (a *admission) help(ctx context.Context, req *Request, rec *recording) (*Re
 			return nil, storage.ErrNotLeader
 		}
 		if err = a.limits.check(ctx, v, nil); err == nil {
-			err = a.places.enter(ctx, v)
+			err = a.identify(ctx, v)
 		}
 	} else {
 		err = a.limits.turnAway(ctx, v, err)
@@ -51,7 +51,7 @@ func (a *admission) help(ctx context.Context, req *Request, rec *recording) (*Re
 	}
 	text, document := "", any(nil)
 	if rest == "" {
-		text = describeMount(m.Entry.Path, m.Entry.Description, m.Router.Routes())
+		text = describeMount(m.Entry.Path, visibleDescription(v), m.Router.Routes())
 	} else {
 		route, _, ok := m.Router.Match(engine.Read, rest)
 		if !ok {
@@ -70,6 +70,14 @@ func (a *admission) help(ctx context.Context, req *Request, rec *recording) (*Re
 		return nil, err
 	}
 	return &Response{Response: engine.Response{Raw: &engine.Raw{Status: 200, ContentType: "application/json", Body: body}}}, nil
+}
+
+// visibleDescription returns the administrator's description of v's mount, if sys/internal/ui/mounts would show it to the caller.
+func visibleDescription(v *visit) string {
+	if e := v.Mount.Entry; v.ACL.AllowsUnder(v.Prefix+e.Path) || e.Config.ListingVisibility == "unauth" {
+		return e.Description
+	}
+	return ""
 }
 
 func describeMount(path, description string, routes []engine.Route) string {

@@ -20,7 +20,7 @@ func (r specRoutes) routes() []engine.Route {
 		{Name: "generic_mount_paths", Type: engine.Bool, Help: "Replace each mount's path with a path parameter."},
 		{Name: "context", Help: "Kept for compatibility."},
 	}
-	return []engine.Route{{Path: call.OpenAPI, Help: "Return an OpenAPI document for the mounts in this namespace.", Fields: fields,
+	return []engine.Route{{Path: "internal/specs/openapi", Help: "Return an OpenAPI document for the mounts in this namespace.", Fields: fields,
 		Answers: engine.Answers{engine.Read: engine.Bare{Data: map[string]any{}}, engine.Update: engine.Bare{Data: map[string]any{}}},
 		Self:    true, AnyNode: true, Read: call.Handle(r.openAPI), Write: call.Handle(r.openAPI)}}
 }

@@ -15,10 +15,10 @@ import (
 // the mounts in which its policies grant it something.
 func uiRoutes() []engine.Route {
 	return []engine.Route{
-		{Path: "internal/ui/mounts", Help: "List the mounts that the calling token can use, and the mounts that listing_visibility makes public.", Public: true, Self: true, AnyNode: true,
+		{Path: call.UIMounts, Help: "List the mounts that the calling token can use, and the mounts that listing_visibility makes public.", Public: true, Self: true, AnyNode: true,
 			Answers: engine.Answers{engine.Read: uiMounts{}}, Read: call.Handle(listUIMounts)},
 		{Path: call.Preflight, Help: "Read the mount that contains a path.", Answers: engine.Answers{engine.Read: uiMount{}}, Self: true, AnyNode: true, Read: call.Handle(readUIMount)},
-		{Path: "internal/ui/namespaces", Help: "List the namespaces that the calling token can use.", Answers: engine.Answers{engine.Read: engine.Keys{}}, Self: true, AnyNode: true, Read: call.Handle(uiNamespaces)},
+		{Path: call.UINamespaces, Help: "List the namespaces that the calling token can use.", Answers: engine.Answers{engine.Read: engine.Keys{}}, Self: true, AnyNode: true, Read: call.Handle(uiNamespaces)},
 		{Path: "internal/ui/resultant-acl", Help: "Read the combined permissions of the calling token's policies.", Answers: engine.Answers{engine.Read: resultantACL{}}, Self: true, AnyNode: true, Read: call.Handle(readResultantACL)},
 		{Path: "internal/ui/feature-flags", Help: "Kept for compatibility.", Public: true, AnyNode: true, Answers: engine.Answers{engine.Read: uiFeatureFlags{}}, Read: uiFeatures},
 		{Path: "replication/status", Help: "Kept for compatibility: there is no replication between clusters.", Public: true, AnyNode: true,
