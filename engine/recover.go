@@ -30,6 +30,9 @@ type Source struct {
 	*Request
 	Copy         bool // the path differs from the target's
 	KeepExisting bool // a live value is not replaced
+	// Unreadable means that the caller may not read the target. The result must then not depend on whether the values are
+	// equal, because that would confirm a guess.
+	Unreadable bool
 
 	// Compared, if set, receives the JSON forms that Compare was given. live is nil if there is no live value.
 	Compared func(live, old []byte)
@@ -43,6 +46,8 @@ type Recovered struct {
 
 	// AlreadyRecovered means that an earlier recovery wrote the live value. The server sets it, and only in a dry run.
 	AlreadyRecovered bool `json:"already_recovered,omitempty"`
+	// NotCompared means that there is a live value, which may equal the snapshot's: see Source.Unreadable.
+	NotCompared bool `json:"not_compared,omitempty"`
 }
 
 // Outcome says what a recover did.
@@ -81,12 +86,12 @@ func (s Source) Compare(exists bool, live, old any) (Recovered, error) {
 	switch {
 	case !exists:
 		return Recovered{Outcome: Created}, nil
-	case subtle.ConstantTimeCompare(a, b) == 1:
+	case !s.Unreadable && subtle.ConstantTimeCompare(a, b) == 1:
 		return Recovered{Outcome: Unchanged}, nil
 	case s.KeepExisting:
-		return Recovered{Outcome: Skipped}, nil
+		return Recovered{Outcome: Skipped, NotCompared: s.Unreadable}, nil
 	}
-	return Recovered{Outcome: Updated}, nil
+	return Recovered{Outcome: Updated, NotCompared: s.Unreadable}, nil
 }
 
 // CopyEntry recovers a record that stands alone: it writes the snapshot's entry at sourceKey to key.

@@ -84,7 +84,7 @@ func (p *recoveredPath) record(secret *api.Secret, err error) error {
 
 func (o *recoverOptions) summary(counts map[string]int) string {
 	parts := []string{fmt.Sprintf("%d created, %d updated, %d unchanged", counts["created"], counts["updated"], counts["unchanged"])}
-	for _, kind := range [][2]string{{"skipped", "skipped because the live value differs (add -overwrite to replace it)"}, {"deleted", "deleted in the snapshot too"}, {"failed", "failed"}} {
+	for _, kind := range [][2]string{{"skipped", "skipped because a live value exists (add -overwrite to replace it)"}, {"deleted", "deleted in the snapshot too"}, {"failed", "failed"}} {
 		if n := counts[kind[0]]; n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", n, kind[1]))
 		}

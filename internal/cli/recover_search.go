@@ -215,6 +215,9 @@ func (s snapshotSearch) plan(ctx context.Context) (paths []string, recovered str
 			paths = append(paths, path)
 		case err != nil:
 			return nil, "", err
+		case secret.Data["outcome"] == "updated" && secret.Data["not_compared"] == true: // the newest snapshot may have the mistake too
+			return nil, "", fmt.Errorf("your token cannot read %s, so the server does not reveal which snapshot has a different value. "+
+				"Grant read on that path, or load a snapshot and pass -snapshot-id", printable(path))
 		case secret.Data["outcome"] == "created" || secret.Data["outcome"] == "updated":
 			paths = append(paths, path)
 			if secret.Data["already_recovered"] == true {

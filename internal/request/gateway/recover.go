@@ -123,6 +123,7 @@ func (v snapshotVisit) admitRecover(recovery engine.Recovery) error {
 			return nil, err
 		}
 		from := engine.Source{Request: old, Copy: v.copies(), KeepExisting: options.Bool("keep_existing")}
+		from.Unreadable = !targetOf(v.visit, engine.Read).AllowsPlain(v.ACL, v.Prefix)
 		if options.Bool("dry_run") {
 			return v.dryRun(ctx, recovery, from)
 		}

@@ -96,8 +96,8 @@ func TestRecoverCommand(t *testing.T) {
 	s.write("recover.hcl", s.ok("recover -output-policy -recursive "+id+"secret/team").stdout)
 	s.ok("policy write recover recover.hcl")
 	user := s.with("VAULT_TOKEN=" + s.ok("token create -field=token -policy=recover").stdout)
-	const report = `\Askipped  secret/data/team/changed\ndeleted  secret/data/team/deleted\ncreated  secret/data/team/gone\ncreated  secret/data/team/sub/gone\n`
-	user.ok("recover -recursive -dry-run "+id+"secret/team", report+`Dry run, nothing was written: 2 created, 0 updated, 1 unchanged, 1 skipped`)
+	const report = `\Askipped  secret/data/team/changed\ndeleted  secret/data/team/deleted\ncreated  secret/data/team/gone\nskipped  secret/data/team/same\ncreated  secret/data/team/sub/gone\n`
+	user.ok("recover -recursive -dry-run "+id+"secret/team", report+`Dry run, nothing was written: 2 created, 0 updated, 0 unchanged, 2 skipped`) // it cannot read them
 	user.ok("recover -recursive "+id+"secret/team/", report+`2 created`)
 	s.ok("kv get -field=v secret/team/changed", `\Anew\z`)
 	s.ok("kv metadata put -cas-required secret/team/changed")

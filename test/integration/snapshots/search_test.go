@@ -72,7 +72,11 @@ func TestRecoverSearchesTheSchedules(t *testing.T) {
 				t.Error("the output has a value")
 			}
 			s.ok("kv get -field=key secret/app", `\Avalue-wrong\z`)
-			s.write("recover.hcl", s.ok("recover -output-policy secret/app").stdout)
+			policy := s.ok("recover -output-policy secret/app").stdout
+			s.write("recover.hcl", strings.Replace(policy, `"read", "recover"`, `"recover"`, 1))
+			s.ok("policy write recover recover.hcl")
+			s.with("VAULT_TOKEN="+s.ok("token create -field=token -policy=recover").stdout).exits(2, "recover secret/app", "cannot read secret/data/app")
+			s.write("recover.hcl", policy)
 			s.ok("policy write recover recover.hcl")
 			s.with("VAULT_TOKEN="+s.ok("token create -field=token -policy=recover").stdout).ok("recover secret/app", `^Success!`)
 			s.ok("kv get -field=key secret/app", `\Avalue-right\z`)
