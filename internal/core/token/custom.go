@@ -17,7 +17,7 @@ func CustomPrefix(ns string) string { return prefixOf(ns) + "custom/" }
 func (k keys) customKey(hash string) string { return CustomPrefix(k.ns) + hash }
 
 // byHash returns the record of the token with this hash, even if the token is no longer valid. It returns nil if there is none.
-func (s *Records) byHash(ctx context.Context, tx *storage.Tx, hash string) (*Token, error) {
+func (s *Store) byHash(ctx context.Context, tx *storage.Tx, hash string) (*Token, error) {
 	if t, err := s.stored(ctx, tx, hash); err != nil || t != nil {
 		return t, err
 	}
@@ -53,7 +53,7 @@ func (s *Store) assignID(ctx context.Context, tx *storage.Tx, t *Token, spec *Sp
 }
 
 // releaseValue fails if a valid token has this hash. It revokes an invalid one that the background cleanup has not reached yet.
-func (s *Records) releaseValue(ctx context.Context, tx *storage.Tx, hash string) error {
+func (s *Store) releaseValue(ctx context.Context, tx *storage.Tx, hash string) error {
 	old, err := s.byHash(ctx, tx, hash)
 	if err != nil || old == nil {
 		return err
