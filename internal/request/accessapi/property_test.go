@@ -210,6 +210,9 @@ func (s *randomServer) checkWhoAndExplain(p probe) {
 			s.T.Fatalf("%s, %+v: explain reports %+v", name, p, got)
 		}
 		resp, err := s.Do(token, engine.Read, "sys/access/explain-self", encode(query))
+		if err != nil && !s.explain(fields{"token": token, "path": "sys/access/explain-self", "capability": "read"}).Allowed {
+			continue // a deny rule closes it
+		}
 		if got := err == nil && resp.Data.(accessreport.Explanation).Allowed; got != allowed {
 			s.T.Fatalf("%s, %+v: explain-self reports %+v, %v", name, p, resp, err)
 		}
