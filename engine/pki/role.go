@@ -118,11 +118,13 @@ func (r *role) allows(name string) bool {
 	if r.Localhost && r.Subdomains && strings.HasSuffix(host, ".localhost") { // always loopback (RFC 6761), unlike names below localdomain
 		return true
 	}
+	name, host = engine.FoldCase(name), engine.FoldCase(host)
 	for _, d := range r.Domains {
-		bare := strings.EqualFold(name, d) || email && strings.EqualFold(host, d)
-		below := len(host) > len(d)+1 && strings.EqualFold(host[len(host)-len(d)-1:], "."+d)
+		d = engine.FoldCase(d)
+		bare := name == d || email && host == d
+		below := len(host) > len(d)+1 && strings.HasSuffix(host, "."+d)
 		if d != "" && (r.BareDomains && bare || r.Subdomains && below ||
-			r.GlobDomains && strings.Contains(d, "*") && glob.Glob(strings.ToLower(d), strings.ToLower(name))) {
+			r.GlobDomains && strings.Contains(d, "*") && glob.Glob(d, name)) {
 			return true
 		}
 	}

@@ -237,7 +237,8 @@ func (r *role) allowsHost(name string, caller engine.Caller) bool {
 		return true
 	}
 	return slices.ContainsFunc(expandList(r.Domains, r.DomainsTemplate, caller), func(domain string) bool {
-		return r.BareDomains && strings.EqualFold(name, domain) || r.Subdomains && strings.HasSuffix(strings.ToLower(name), "."+strings.ToLower(domain))
+		name, domain := engine.FoldCase(name), engine.FoldCase(domain)
+		return r.BareDomains && name == domain || r.Subdomains && strings.HasSuffix(name, "."+domain)
 	})
 }
 
