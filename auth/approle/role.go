@@ -97,17 +97,11 @@ func (m *Method) saveRole(ctx context.Context, req *engine.Request, old, r *role
 			return nil, err
 		}
 		if old != nil {
-			req.Storage.Delete(roleIDFolder + hash(key, "", old.RoleID))
+			unindexRoleID(req, key, old.RoleID)
 		}
-		at := roleIDFolder + hash(key, "", r.RoleID)
-		owner, err := req.Storage.Get(ctx, at)
-		if err != nil {
+		if err := m.indexRoleID(ctx, req, key, name, r.RoleID); err != nil {
 			return nil, err
 		}
-		if owner.Exists() {
-			return nil, engine.Invalidf("this role_id is already in use by another role; choose a different role_id")
-		}
-		req.Storage.Put(at, []byte(name))
 	}
 	var before auth.Token
 	if old != nil {
@@ -156,7 +150,7 @@ func (m *Method) deleteRole(ctx context.Context, req *engine.Request) (*engine.R
 		return nil, err
 	}
 	req.Storage.Delete(roleFolder + name)
-	req.Storage.Delete(roleIDFolder + hash(key, "", r.RoleID))
+	unindexRoleID(req, key, r.RoleID)
 	req.Due.Add(time.Now().Unix(), dueRole+r.UID)
 	return nil, nil
 }
