@@ -44,7 +44,7 @@ func TestTeamCannotImitateAnother(t *testing.T) {
 	f.github.Edit(func(d *githubtest.Data) {
 		d.Users[2].Teams = []githubtest.Team{{Org: githubtest.OrgID, Name: "\u212aube", Slug: "ube"}, {Org: githubtest.OrgID, Name: "Büro", Slug: "buro"}}
 	})
-	if got := f.grants(githubtest.Bob).Grant.Groups; !slices.Equal(got, []string{"Büro", "buro", "ube"}) {
+	if got := f.grants(githubtest.Bob).Grant.Groups; !slices.Equal(got, []string{"Büro", "buro", "ube", "\u212aube"}) {
 		t.Errorf("groups %q", got)
 	}
 }

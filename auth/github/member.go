@@ -4,8 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
-	"unicode"
 
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
@@ -86,12 +84,5 @@ func (a *apiClient) teams(ctx context.Context, org int64) ([]string, error) {
 		return false, nil
 	})
 	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" || imitatesASCII(name) }), err
-}
-
-// imitatesASCII reports whether name becomes ASCII only when it is trimmed and lowercased, as with the Kelvin sign.
-// A member who creates such a team must not match the group alias of another team.
-func imitatesASCII(name string) bool {
-	beyondASCII := func(r rune) bool { return r > unicode.MaxASCII }
-	return strings.ContainsFunc(name, beyondASCII) && !strings.ContainsFunc(strings.ToLower(strings.TrimSpace(name)), beyondASCII)
+	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "" }), err
 }

@@ -74,10 +74,15 @@ func WithIdentity(names []string, caller *identity.Caller) []string {
 func Fill(ps []*policy.Policy, caller *identity.Caller) []*policy.Policy {
 	var filled []*policy.Policy
 	for _, p := range ps {
-		filled = append(filled, p.Fill(caller.Value))
-		if folded := caller.Folded(); folded != nil {
-			filled = append(filled, p.Fill(folded))
+		f := p.Fill(caller.Value)
+		if values := caller.Lowercased(); f != nil && values != nil {
+			f.Lowercased = p.Fill(values)
+			own := "identity/entity/name/" + strings.ToLower(caller.Entity.Name) // the same entity in either spelling
+			if i := slices.IndexFunc(f.Lowercased.Rules, func(r policy.Rule) bool { return r.Path == own }); i >= 0 {
+				f.Rules = append(f.Rules, f.Lowercased.Rules[i])
+			}
 		}
+		filled = append(filled, f)
 	}
 	return filled
 }

@@ -24,7 +24,9 @@ func (s *Entities) Adopt(ctx context.Context, tx *storage.Tx, e *Entity) error {
 	}
 	tx.Put(s.nameKey(e.Name), []byte(e.ID))
 	for _, a := range e.Aliases {
-		s.pointAlias(tx, a, e.ID)
+		if err := s.indexAlias(ctx, tx, a, e.ID); err != nil {
+			return err
+		}
 	}
 	for _, g := range e.Groups {
 		tx.Put(s.members.key(g, e.ID), nil)
@@ -48,7 +50,9 @@ func (s *Groups) Adopt(ctx context.Context, tx *storage.Tx, g *Group) error {
 	slices.Sort(g.Children)
 	tx.Put(s.nameKey(g.Name), []byte(g.ID))
 	if g.Alias != nil {
-		s.pointAlias(tx, *g.Alias, g.ID)
+		if err := s.indexAlias(ctx, tx, *g.Alias, g.ID); err != nil {
+			return err
+		}
 	}
 	return storage.PutJSON(tx, s.idKey(g.ID), g)
 }
@@ -73,7 +77,7 @@ func (x index) free(ctx context.Context, tx *storage.Tx, name, id, what string) 
 // freeAlias refuses an alias whose logins would reach another than id. Names that differ only in case are the same here.
 // An invalid name does no harm: Bind refuses its logins.
 func (x index) freeAlias(ctx context.Context, tx *storage.Tx, a Alias, id, what string) error {
-	other, err := x.pointer(ctx, tx, x.loginKey(a.Accessor, a.Name))
+	other, err := x.aliasOwner(ctx, tx, a.Accessor, a.Name)
 	if err == nil && other != "" && other != id {
 		err = engine.Invalidf("the %s %s already has the alias %q", what, other, a.Name)
 	}

@@ -13,8 +13,8 @@ import (
 
 // checkAlias refuses what cannot be a name in an auth method.
 func checkAlias(name string) error {
-	if Fold(name) == "" || len(name) > 4*maxName || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
-		return engine.Invalidf("an alias name must be a string of 1 to %d bytes", 4*maxName)
+	if name == "" || len(name) > 4*maxName || !utf8.ValidString(name) || strings.ContainsFunc(name, unicode.IsControl) {
+		return engine.Invalidf("an alias name must be a string of 1 to %d bytes, without control characters", 4*maxName)
 	}
 	return nil
 }
@@ -55,7 +55,9 @@ func (s *Entities) PutAlias(ctx context.Context, tx *storage.Tx, owner string, a
 	}
 	if before != nil {
 		old, _ := before.Find(a.ID)
-		s.dropAlias(tx, old)
+		if err := s.unindexAlias(ctx, tx, old, before.ID); err != nil {
+			return err
+		}
 		next := before.Clone()
 		next.Aliases = slices.DeleteFunc(next.Aliases, func(x Alias) bool { return x.ID == a.ID })
 		if err := s.save(tx, next); err != nil {
@@ -80,7 +82,9 @@ func (s *Entities) PutAlias(ctx context.Context, tx *storage.Tx, owner string, a
 	next := e.Clone()
 	a.Updated = now()
 	next.Aliases = append(next.Aliases, a)
-	s.pointAlias(tx, a, e.ID)
+	if err := s.indexAlias(ctx, tx, a, e.ID); err != nil {
+		return err
+	}
 	return s.save(tx, next)
 }
 
@@ -91,7 +95,9 @@ func (s *Entities) DeleteAlias(ctx context.Context, tx *storage.Tx, id string) e
 		return err
 	}
 	a, _ := e.Find(id)
-	s.dropAlias(tx, a)
+	if err := s.unindexAlias(ctx, tx, a, e.ID); err != nil {
+		return err
+	}
 	next := e.Clone()
 	next.Aliases = slices.DeleteFunc(next.Aliases, func(x Alias) bool { return x.ID == id })
 	return s.save(tx, next)

@@ -3,6 +3,7 @@ package identity
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
@@ -71,7 +72,7 @@ func (c *Caller) Value(parts []string) (string, bool) {
 			return "", false
 		}
 		i := slices.IndexFunc(c.Groups, func(g *Group) bool {
-			return parts[1] == "ids" && g.ID == parts[2] || parts[1] == "names" && Fold(g.Name) == Fold(parts[2])
+			return parts[1] == "ids" && g.ID == parts[2] || parts[1] == "names" && sameName(g.Name, parts[2])
 		})
 		if i < 0 {
 			return "", false
@@ -82,10 +83,10 @@ func (c *Caller) Value(parts []string) (string, bool) {
 	return "", false
 }
 
-// Folded is Value with the entity's name in the other of its two spellings, in which
-// paths below identity/ are judged; nil if they are the same.
-func (c *Caller) Folded() func(parts []string) (string, bool) {
-	name := Fold(c.Entity.Name)
+// Lowercased is Value with the entity's name in lower case, for routes that ignore the case of a name in their path.
+// It returns nil if the name is in lower case already.
+func (c *Caller) Lowercased() func(parts []string) (string, bool) {
+	name := strings.ToLower(c.Entity.Name)
 	if name == c.Entity.Name {
 		return nil
 	}

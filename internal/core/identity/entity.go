@@ -45,7 +45,7 @@ func (s *Entities) entity(ctx context.Context, tx *storage.Tx, id string) (*Enti
 // EntityByName returns the entity of that name; nil for none.
 func (s *Entities) EntityByName(ctx context.Context, tx *storage.Tx, name string) (*Entity, error) {
 	e, err := s.pointed(ctx, tx, s.nameKey(name))
-	if err != nil || e == nil || Fold(e.Name) != Fold(name) { // an earlier release leaves the key of a name with a slash behind
+	if err != nil || e == nil || !sameName(e.Name, name) { // see checkNameFree
 		return nil, err
 	}
 	return e, nil
@@ -59,7 +59,19 @@ func (s *Entities) EntityByAlias(ctx context.Context, tx *storage.Tx, id string)
 // EntityByLogin returns the entity that is called name in the mount with that
 // accessor; nil for none.
 func (s *Entities) EntityByLogin(ctx context.Context, tx *storage.Tx, accessor, name string) (*Entity, error) {
-	return s.pointed(ctx, tx, s.loginKey(accessor, name))
+	id, err := s.aliasOwner(ctx, tx, accessor, name)
+	if err != nil {
+		return nil, err
+	}
+	return s.Entity(ctx, tx, id)
+}
+
+func (s *Entities) aliases(ctx context.Context, tx *storage.Tx, id string) ([]Alias, error) {
+	e, err := s.Entity(ctx, tx, id)
+	if e == nil {
+		return nil, err
+	}
+	return e.Aliases, err
 }
 
 func (s *Entities) pointed(ctx context.Context, tx *storage.Tx, key string) (*Entity, error) {
@@ -87,12 +99,12 @@ func (s *Entities) PutEntity(ctx context.Context, tx *storage.Tx, old, e *Entity
 		return err
 	}
 	if old == nil || Fold(old.Name) != Fold(e.Name) {
-		other, err := s.EntityByName(ctx, tx, e.Name)
+		other, err := s.pointed(ctx, tx, s.nameKey(e.Name))
+		if other != nil {
+			err = checkNameFree("entity", e.Name, other.Name)
+		}
 		if err != nil {
 			return err
-		}
-		if other != nil {
-			return engine.Invalidf("entity name is already in use")
 		}
 		if old != nil {
 			tx.Delete(s.nameKey(old.Name))
@@ -112,9 +124,11 @@ func (s *Entities) save(tx *storage.Tx, e *Entity) error {
 }
 
 // DeleteEntity deletes e with its aliases and memberships.
-func (s *Entities) DeleteEntity(tx *storage.Tx, e *Entity) {
+func (s *Entities) DeleteEntity(ctx context.Context, tx *storage.Tx, e *Entity) error {
 	for _, a := range e.Aliases {
-		s.dropAlias(tx, a)
+		if err := s.unindexAlias(ctx, tx, a, e.ID); err != nil {
+			return err
+		}
 	}
 	for _, g := range e.Groups {
 		tx.Delete(s.members.key(g, e.ID))
@@ -127,6 +141,7 @@ func (s *Entities) DeleteEntity(tx *storage.Tx, e *Entity) {
 	}
 	tx.Delete(s.nameKey(e.Name))
 	tx.Delete(s.idKey(e.ID))
+	return nil
 }
 
 // Merge makes the entities with the IDs from part of to: their aliases and
@@ -150,8 +165,10 @@ func (s *Entities) Merge(ctx context.Context, tx *storage.Tx, to *Entity, from, 
 		if e == nil || e.ID != id {
 			return engine.Invalidf("an entity ID in from_entity_ids is invalid")
 		}
-		s.DeleteEntity(tx, e)
-		if err := s.absorb(tx, next, e, keep); err != nil {
+		if err := s.DeleteEntity(ctx, tx, e); err != nil {
+			return err
+		}
+		if err := s.absorb(ctx, tx, next, e, keep); err != nil {
 			return err
 		}
 	}
@@ -159,7 +176,7 @@ func (s *Entities) Merge(ctx context.Context, tx *storage.Tx, to *Entity, from, 
 }
 
 // absorb puts into next what e has, which is deleted already.
-func (s *Entities) absorb(tx *storage.Tx, next, e *Entity, keep []string) error {
+func (s *Entities) absorb(ctx context.Context, tx *storage.Tx, next, e *Entity, keep []string) error {
 	for _, a := range e.Aliases {
 		if i := slices.IndexFunc(next.Aliases, func(x Alias) bool { return x.Accessor == a.Accessor }); i >= 0 {
 			mine := next.Aliases[i]
@@ -169,12 +186,16 @@ func (s *Entities) absorb(tx *storage.Tx, next, e *Entity, keep []string) error 
 			case slices.Contains(keep, mine.ID):
 				continue
 			}
-			s.dropAlias(tx, mine)
+			if err := s.unindexAlias(ctx, tx, mine, next.ID); err != nil {
+				return err
+			}
 			next.Aliases = slices.Delete(next.Aliases, i, i+1)
 		}
 		a.MergedFrom = append(slices.Clone(a.MergedFrom), e.ID)
 		next.Aliases = append(next.Aliases, a)
-		s.pointAlias(tx, a, next.ID)
+		if err := s.indexAlias(ctx, tx, a, next.ID); err != nil {
+			return err
+		}
 	}
 	for _, g := range e.Groups {
 		if !slices.Contains(next.Groups, g) {

@@ -48,7 +48,7 @@ func (s *Groups) group(ctx context.Context, tx *storage.Tx, id string) (*Group, 
 // GroupByName returns the group of that name; nil for none.
 func (s *Groups) GroupByName(ctx context.Context, tx *storage.Tx, name string) (*Group, error) {
 	g, err := s.pointedGroup(ctx, tx, s.nameKey(name))
-	if err != nil || g == nil || Fold(g.Name) != Fold(name) { // see EntityByName
+	if err != nil || g == nil || !sameName(g.Name, name) { // see checkNameFree
 		return nil, err
 	}
 	return g, nil
@@ -62,7 +62,19 @@ func (s *Groups) GroupByAlias(ctx context.Context, tx *storage.Tx, id string) (*
 // GroupByLogin returns the group that is called name in the mount with that
 // accessor; nil for none.
 func (s *Groups) GroupByLogin(ctx context.Context, tx *storage.Tx, accessor, name string) (*Group, error) {
-	return s.pointedGroup(ctx, tx, s.loginKey(accessor, name))
+	id, err := s.aliasOwner(ctx, tx, accessor, name)
+	if err != nil {
+		return nil, err
+	}
+	return s.Group(ctx, tx, id)
+}
+
+func (s *Groups) aliases(ctx context.Context, tx *storage.Tx, id string) ([]Alias, error) {
+	g, err := s.Group(ctx, tx, id)
+	if g == nil || g.Alias == nil {
+		return nil, err
+	}
+	return []Alias{*g.Alias}, err
 }
 
 func (s *Groups) pointedGroup(ctx context.Context, tx *storage.Tx, key string) (*Group, error) {
@@ -89,12 +101,12 @@ func (s *Groups) PutGroup(ctx context.Context, tx *storage.Tx, old, g *Group) er
 		return err
 	}
 	if old == nil || Fold(old.Name) != Fold(g.Name) {
-		other, err := s.GroupByName(ctx, tx, g.Name)
+		other, err := s.pointedGroup(ctx, tx, s.nameKey(g.Name))
+		if other != nil {
+			err = checkNameFree("group", g.Name, other.Name)
+		}
 		if err != nil {
 			return err
-		}
-		if other != nil {
-			return engine.Invalidf("group name is already in use")
 		}
 		if old != nil {
 			tx.Delete(s.nameKey(old.Name))
@@ -219,7 +231,9 @@ func (s *Groups) DeleteGroup(ctx context.Context, tx *storage.Tx, g *Group) erro
 		}
 	}
 	if g.Alias != nil {
-		s.dropAlias(tx, *g.Alias)
+		if err := s.unindexAlias(ctx, tx, *g.Alias, g.ID); err != nil {
+			return err
+		}
 	}
 	tx.Delete(s.nameKey(g.Name))
 	tx.Delete(s.idKey(g.ID))
@@ -246,15 +260,19 @@ func (s *Groups) PutGroupAlias(ctx context.Context, tx *storage.Tx, owner string
 		return err
 	}
 	if g.Alias != nil {
-		s.dropAlias(tx, *g.Alias)
+		if err := s.unindexAlias(ctx, tx, *g.Alias, g.ID); err != nil {
+			return err
+		}
 	}
-	if taken, err := s.GroupByLogin(ctx, tx, a.Accessor, a.Name); err != nil {
+	if taken, err := s.aliasOwner(ctx, tx, a.Accessor, a.Name); err != nil {
 		return err
-	} else if taken != nil {
+	} else if taken != "" && taken != g.ID { // g's record still has the alias that a replaces
 		return engine.Invalidf("group alias name %q is already in use in this mount", a.Name)
 	}
 	a.Updated = now()
-	s.pointAlias(tx, a, g.ID)
+	if err := s.indexAlias(ctx, tx, a, g.ID); err != nil {
+		return err
+	}
 	return s.relate(ctx, tx, g.ID, func(next *Group) { next.Alias = &a })
 }
 
@@ -264,7 +282,9 @@ func (s *Groups) DeleteGroupAlias(ctx context.Context, tx *storage.Tx, id string
 	if err != nil || g == nil {
 		return err
 	}
-	s.dropAlias(tx, *g.Alias)
+	if err := s.unindexAlias(ctx, tx, *g.Alias, g.ID); err != nil {
+		return err
+	}
 	return s.relate(ctx, tx, g.ID, func(next *Group) { next.Alias = nil })
 }
 

@@ -46,7 +46,7 @@ type Entity struct {
 type Alias struct {
 	ID         string            `json:"id"`
 	Accessor   string            `json:"accessor"` // of the mount
-	Name       string            `json:"name"`     // unique in its mount whatever its case
+	Name       string            `json:"name"`     // unique in its mount, by SameAlias
 	Metadata   map[string]string `json:"metadata,omitempty"`
 	Custom     map[string]string `json:"custom,omitempty"`
 	Created    int64             `json:"created"`
@@ -118,17 +118,17 @@ func (s *Store) In(ns string) *Store {
 func open(ns string, entities *storage.Cache[*Entity], groups *storage.Cache[*Group], names *storage.Cache[string]) *Store {
 	below := "ns/" + ns + "/identity/"
 	members := memberKeys(below + "group/member/")
-	return &Store{
-		Entities: &Entities{index{below + "entity/", names}, entities, members},
-		Groups:   &Groups{index{below + "group/", names}, groups, ns},
-		members:  members,
-	}
+	e, g := &Entities{records: entities, members: members}, &Groups{records: groups, ns: ns}
+	e.index, g.index = index{below + "entity/", names, e.aliases}, index{below + "group/", names, g.aliases}
+	return &Store{Entities: e, Groups: g, members: members}
 }
 
-// Fold brings a name to the form that it is compared in: without outer blanks and
-// in lower case. Two names that fold alike are one name, or whoever may choose
-// the spelling at a login could be another caller at will.
+// Fold trims and lowercases a name. That is the form of policy names, and of entity and group names in storage keys.
+// It must not decide whether two logins are the same: see SameAlias.
 func Fold(name string) string { return strings.ToLower(strings.TrimSpace(name)) }
+
+// sameName reports whether two names refer to the same entity or group.
+func sameName(a, b string) bool { return strings.ToLower(a) == strings.ToLower(b) }
 
 const maxName = 512 // bytes
 

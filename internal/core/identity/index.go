@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -15,6 +16,8 @@ import (
 type index struct {
 	prefix string                 // "ns/root/identity/entity/"
 	names  *storage.Cache[string] // of keys whose value is an ID
+	// aliasesOf returns the aliases in the record with that ID.
+	aliasesOf func(ctx context.Context, tx *storage.Tx, id string) ([]Alias, error)
 }
 
 func (x index) idKey(id string) string    { return x.prefix + "id/" + id }
@@ -28,18 +31,23 @@ func (x index) nameKey(name string) string {
 	return x.prefix + "name/" + Fold(name)
 }
 
+// checkNameFree refuses a name whose key belongs to the record that is called holder.
+func checkNameFree(kind, name, holder string) error {
+	switch {
+	case Fold(holder) != Fold(name): // an earlier release leaves the key of a name with a slash behind
+		return nil
+	case sameName(holder, name):
+		return engine.Invalidf("%s name is already in use", kind)
+	}
+	return engine.Invalidf("%s name is already in use, as %q: names must differ in more than case and surrounding spaces", kind, holder)
+}
+
 // externalKey holds the ID of the entity with that external ID.
 func (x index) externalKey(id string) string { return x.prefix + "external/" + digest(id) }
 
 func digest(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return base64.RawURLEncoding.EncodeToString(sum[:])
-}
-
-// loginKey is where the owner of a name in a mount stands. Names are hashed: they
-// come from outside, of any length and with any character.
-func (x index) loginKey(accessor, name string) string {
-	return x.prefix + "login/" + accessor + "/" + digest(Fold(name))
 }
 
 // pointer reads a key whose value is an ID; "" if there is none.
@@ -61,16 +69,4 @@ func (x index) listNames(ctx context.Context, tx *storage.Tx, name func(id strin
 	}
 	slices.SortFunc(names, func(a, b string) int { return strings.Compare(Fold(a), Fold(b)) })
 	return slices.DeleteFunc(names, func(n string) bool { return n == "" }), err // deleted since the listing
-}
-
-// dropAlias deletes the keys of a.
-func (x index) dropAlias(tx *storage.Tx, a Alias) {
-	tx.Delete(x.aliasKey(a.ID))
-	tx.Delete(x.loginKey(a.Accessor, a.Name))
-}
-
-// pointAlias writes the keys of a, which belongs to owner.
-func (x index) pointAlias(tx *storage.Tx, a Alias, owner string) {
-	tx.Put(x.aliasKey(a.ID), []byte(owner))
-	tx.Put(x.loginKey(a.Accessor, a.Name), []byte(owner))
 }

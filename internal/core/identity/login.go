@@ -4,7 +4,10 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
+	"unicode/utf8"
 
+	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -29,7 +32,7 @@ func (s *Store) Bind(ctx context.Context, tx *storage.Tx, l Login) (*Entity, err
 		return nil, err
 	}
 	if old == nil {
-		return s.found(ctx, tx, l)
+		return s.createEntity(ctx, tx, l)
 	}
 	if old.Disabled {
 		return nil, ErrDisabled
@@ -52,13 +55,18 @@ func (s *Store) Bind(ctx context.Context, tx *storage.Tx, l Login) (*Entity, err
 	return next, s.save(tx, next)
 }
 
-// found makes the entity of who logs in for the first time.
-func (s *Store) found(ctx context.Context, tx *storage.Tx, l Login) (*Entity, error) {
+// createEntity creates the entity and alias for a first login.
+func (s *Store) createEntity(ctx context.Context, tx *storage.Tx, l Login) (*Entity, error) {
+	if strings.ContainsRune(l.Name, utf8.RuneError) { // JSON decoders replace all invalid text with it, so it may stand for several names
+		return nil, engine.Invalidf("the login name %q contains invalid Unicode or the replacement character U+FFFD: correct the name at its source", l.Name)
+	}
 	e := NewEntity("")
 	a := NewAlias(l.Accessor, l.Name)
 	a.Metadata, a.Custom, a.Updated = l.Metadata, l.Custom, a.Created
 	e.Aliases = []Alias{a}
-	s.Entities.pointAlias(tx, a, e.ID)
+	if err := s.Entities.indexAlias(ctx, tx, a, e.ID); err != nil {
+		return nil, err
+	}
 	groups, err := s.external(ctx, tx, e, l)
 	if err != nil {
 		return nil, err

@@ -110,7 +110,7 @@ func (b *bench) step() error {
 		user := b.users[b.r.IntN(len(b.users))]
 		return b.tx(func(ctx context.Context, tx *storage.Tx) error {
 			e, err := s.Bind(ctx, tx, Login{Accessor: "a", Name: user})
-			had := w.names[Fold(user)]
+			had := w.names[strings.ToLower(user)]
 			switch {
 			case had != "" && w.disabled[had]:
 				if err != ErrDisabled {
@@ -122,7 +122,7 @@ func (b *bench) step() error {
 			case had != "" && e.ID != had:
 				return fmt.Errorf("%q is %s, want %s", user, e.ID, had)
 			case had == "":
-				w.names[Fold(user)], w.policies[e.ID] = e.ID, nil
+				w.names[strings.ToLower(user)], w.policies[e.ID] = e.ID, nil
 			}
 			return nil
 		})
@@ -195,7 +195,9 @@ func (b *bench) step() error {
 			if err != nil {
 				return err
 			}
-			s.DeleteEntity(tx, e)
+			if err := s.DeleteEntity(ctx, tx, e); err != nil {
+				return err
+			}
 			return nil
 		})
 	}
@@ -347,7 +349,9 @@ func (b *bench) clear() {
 			if err != nil {
 				return err
 			}
-			b.s.DeleteEntity(tx, e)
+			if err := b.s.DeleteEntity(ctx, tx, e); err != nil {
+				return err
+			}
 		}
 		return nil
 	})

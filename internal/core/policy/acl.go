@@ -18,6 +18,7 @@ type ACL struct {
 	none  bool        // a policy has DeniesAll
 	base  *ACL        // what With laid these rules over; nil
 	limit *ACL        // the same with the policies' Limits as rules, which must allow a request too; nil
+	lower *ACL        // the same with the policies' Lowercased rules too; nil
 	rules []*compiled // its own, of highest priority first
 
 	// Two rules can match one path, and the one with the longer literal part
@@ -65,6 +66,29 @@ func Compile(policies ...*Policy) *ACL { return overlay(nil, policies) }
 // if all had been compiled together, and costs no more than these are long. a is
 // of Compile, and shared.
 func (a *ACL) With(policies ...*Policy) *ACL {
+	with, all := a.join(policies), slices.Clip(policies)
+	for _, p := range policies {
+		if p != nil && p.Lowercased != nil {
+			all = append(all, p.Lowercased)
+		}
+	}
+	if with != a && len(all) > len(policies) {
+		with.lower = a.join(all)
+	}
+	return with
+}
+
+// Lowercased returns the ACL for the second check of a route that ignores the case of a name, in which that name is in lower
+// case. Its templates match the entity's name in lower case too. It must never be the only check: elsewhere, "home/backup"
+// does not belong to the entity "Backup".
+func (a *ACL) Lowercased() *ACL {
+	if a == nil || a.lower == nil {
+		return a
+	}
+	return a.lower
+}
+
+func (a *ACL) join(policies []*Policy) *ACL {
 	if a.root || a.none || !slices.ContainsFunc(policies, func(p *Policy) bool {
 		return p != nil && (len(p.Rules)+len(p.Limits) > 0 || p.Name == rootName || p.DeniesAll)
 	}) {

@@ -18,6 +18,8 @@ type Policy struct {
 	DeniesAll bool
 	// Limits are rules that only restrict: a request must be allowed both with them and without them. Only Fill sets them.
 	Limits []Rule
+	// Lowercased is the same filled policy with the entity's name in lower case, or nil. See ACL.Lowercased.
+	Lowercased *Policy
 }
 
 // Rule is what a policy says of one path.

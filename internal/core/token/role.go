@@ -47,11 +47,15 @@ func (r *Role) Complete(before string) error {
 	} else if r.Type == "default" {
 		r.Type = "default-service"
 	}
-	for _, list := range []*[]string{&r.AllowedPolicies, &r.AllowedPoliciesGlob, &r.DisallowedPolicies, &r.DisallowedPoliciesGlob, &r.AllowedEntityAliases} {
+	for _, list := range []*[]string{&r.AllowedPolicies, &r.AllowedPoliciesGlob, &r.DisallowedPolicies, &r.DisallowedPoliciesGlob} {
 		*list = slices.Clone(*list)  // the role before is shared
-		for i, name := range *list { // as a token carries its policies, and an alias is compared
+		for i, name := range *list { // as a token carries its policies
 			(*list)[i] = strings.ToLower(name)
 		}
+	}
+	r.AllowedEntityAliases = slices.Clone(r.AllowedEntityAliases)
+	for i, name := range r.AllowedEntityAliases {
+		r.AllowedEntityAliases[i] = engine.FoldCase(name)
 	}
 	return r.Validate()
 }
@@ -122,10 +126,9 @@ func (r *Role) disallows(policy string) bool {
 	return matches(r.DisallowedPolicies, r.DisallowedPoliciesGlob, policy)
 }
 
-// AllowsAlias says whether a token may be made for the entity with that alias.
+// AllowsAlias reports whether a token may be created for the entity with that alias.
 func (r *Role) AllowsAlias(name string) bool {
-	name = strings.ToLower(strings.TrimSpace(name))
-	return matches(r.AllowedEntityAliases, r.AllowedEntityAliases, name)
+	return matches(r.AllowedEntityAliases, r.AllowedEntityAliases, engine.FoldCase(name))
 }
 
 func matches(names, globs []string, policy string) bool {

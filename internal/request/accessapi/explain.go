@@ -158,7 +158,7 @@ func (e *explainer) explainDenial() {
 	rule := e.set.acl.Deciding(op, path)
 	if e.suffices(rule) { // then the path's other spelling is denied
 		path = e.prefix + e.target.Canonical
-		rule = e.set.acl.Deciding(op, path)
+		rule = e.set.acl.Lowercased().Deciding(op, path)
 	}
 	switch {
 	case rule == nil:

@@ -47,7 +47,7 @@ func (h *holder) policySets() [][]string {
 
 // subjects returns who can log in by the role h and get the alias, or false if nobody can.
 func (h *holder) subjects(alias engine.Alias) ([]string, bool) {
-	if h.role.Alias != "" && alias.Name != "" && identity.Fold(alias.Name) != identity.Fold(h.role.Alias) {
+	if h.role.Alias != "" && alias.Name != "" && !identity.SameAlias(alias.Name, h.role.Alias) {
 		return nil, false
 	}
 	if h.role.Subjects == nil {

@@ -40,7 +40,7 @@ func (t Target) Deniable() bool {
 
 // DeniedBy reports whether a rule of acl closes a Deniable request. prefix is as for Decide.
 func (t Target) DeniedBy(acl *policy.ACL, prefix string) bool {
-	return t.Deniable() && (acl.Denies(t.Operation, prefix+t.Path) || acl.Denies(t.Operation, prefix+t.Canonical))
+	return t.Deniable() && (acl.Denies(t.Operation, prefix+t.Path) || t.canonicalACL(acl).Denies(t.Operation, prefix+t.Canonical))
 }
 
 // NeedsSudo reports whether the request also needs the capability sudo.
@@ -48,12 +48,14 @@ func (t Target) NeedsSudo() bool { return t.Route != nil && t.Route.Sudo }
 
 // Decide checks the request against acl. prefix is the path from the namespace of acl to that of the request.
 func (t Target) Decide(acl *policy.ACL, prefix string, params func() map[string]policy.Param) policy.Decision {
-	return t.decide(func(path string) policy.Decision { return acl.Decide(t.Operation, prefix+path, params) })
+	return t.decide(acl, func(acl *policy.ACL, path string) policy.Decision {
+		return acl.Decide(t.Operation, prefix+path, params)
+	})
 }
 
 // Grants is Decide for a request whose parameters meet the constraints of acl.
 func (t Target) Grants(acl *policy.ACL, prefix string) policy.Decision {
-	return t.decide(func(path string) policy.Decision { return acl.Grants(t.Operation, prefix+path) })
+	return t.decide(acl, func(acl *policy.ACL, path string) policy.Decision { return acl.Grants(t.Operation, prefix+path) })
 }
 
 // AllowsPlain reports whether acl allows the request without parameters and without response wrapping.
@@ -68,16 +70,26 @@ func (t Target) ListFilters(acl *policy.ACL, prefix string) []policy.ListFilter 
 		return nil
 	}
 	filters := acl.ListFilters(prefix + t.Path)
-	if t.Canonical != t.Path {
-		filters = slices.Concat(filters, acl.ListFilters(prefix+t.Canonical))
+	if second := t.canonicalACL(acl); t.Canonical != t.Path || second != acl {
+		filters = slices.Concat(filters, second.ListFilters(prefix+t.Canonical))
 	}
 	return filters
 }
 
-func (t Target) decide(check func(path string) policy.Decision) policy.Decision {
-	d := check(t.Path)
-	if d.Allowed && t.Canonical != t.Path {
-		d = d.And(check(t.Canonical))
+// canonicalACL returns the ACL that t.Canonical is checked against.
+func (t Target) canonicalACL(acl *policy.ACL) *policy.ACL {
+	if lower := acl.Lowercased(); lower != acl && t.Route != nil && slices.ContainsFunc(t.Route.Fields, func(f engine.Field) bool {
+		return f.Type == engine.Name && (strings.Contains(t.Route.Path, "{"+f.Name+"}") || strings.Contains(t.Route.Path, "{"+f.Name+"...}"))
+	}) {
+		return lower
+	}
+	return acl
+}
+
+func (t Target) decide(acl *policy.ACL, check func(acl *policy.ACL, path string) policy.Decision) policy.Decision {
+	d := check(acl, t.Path)
+	if second := t.canonicalACL(acl); d.Allowed && (t.Canonical != t.Path || second != acl) {
+		d = d.And(check(second, t.Canonical))
 	}
 	if t.NeedsSudo() && !d.Sudo {
 		return policy.Decision{}

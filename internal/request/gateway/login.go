@@ -86,7 +86,7 @@ func (l *logins) grant(ctx context.Context, v *visit, out *Response) error {
 // bind returns the ID of the login's entity. It uses the transaction that makes the
 // login's token. The ID is "" if the method does not say who logged in.
 func bind(ctx context.Context, v *visit, grant *engine.Grant) (string, error) {
-	if identity.Fold(grant.Alias) == "" {
+	if grant.Alias == "" {
 		return "", nil
 	}
 	e, err := v.Realm.Identities.Bind(ctx, v.Tx, identity.Login{Accessor: v.Mount.Entry.Accessor, Name: grant.Alias, Metadata: grant.MetadataOfAlias(), Custom: grant.CustomMetadata, Groups: grant.Groups})

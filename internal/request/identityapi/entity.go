@@ -61,9 +61,6 @@ func present(ctx context.Context, c *call.Call, id string) (*identity.Entity, er
 }
 
 func entityByName(ctx context.Context, c *call.Call, req *engine.Request) (*identity.Entity, error) {
-	if _, err := pathName(req, "entity/name/"); err != nil {
-		return nil, err
-	}
 	return c.Identities.EntityByName(ctx, c.Tx, req.Data.String("name"))
 }
 
@@ -91,10 +88,7 @@ func writeEntity(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 }
 
 func writeEntityByName(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	name, err := pathName(req, "entity/name/")
-	if err != nil {
-		return nil, err
-	}
+	name := pathName(req, "entity/name/")
 	e, err := entityByName(ctx, c, req)
 	if err != nil {
 		return nil, err
@@ -191,7 +185,9 @@ func removeEntities(ctx context.Context, c *call.Call, entities ...*identity.Ent
 	}
 	for _, e := range entities {
 		c.Person(e).Reset(methods...)
-		c.Identities.DeleteEntity(c.Tx, e)
+		if err := c.Identities.DeleteEntity(ctx, c.Tx, e); err != nil {
+			return err
+		}
 	}
 	return nil
 }

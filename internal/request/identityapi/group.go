@@ -41,9 +41,6 @@ func groupByID(ctx context.Context, c *call.Call, req *engine.Request) (*identit
 }
 
 func groupByName(ctx context.Context, c *call.Call, req *engine.Request) (*identity.Group, error) {
-	if _, err := pathName(req, "group/name/"); err != nil {
-		return nil, err
-	}
 	return c.Identities.GroupByName(ctx, c.Tx, req.Data.String("name"))
 }
 
@@ -66,10 +63,7 @@ func writeGroup(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 }
 
 func writeGroupByName(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	name, err := pathName(req, "group/name/")
-	if err != nil {
-		return nil, err
-	}
+	name := pathName(req, "group/name/")
 	g, err := groupByName(ctx, c, req)
 	if err != nil {
 		return nil, err

@@ -76,13 +76,7 @@ var (
 
 // pathName returns the name at the end of the path as the caller wrote it. The route's parameter has it in
 // lower case, because policies are checked against that.
-func pathName(req *engine.Request, prefix string) (string, error) {
-	name := req.Path[len(prefix):]
-	if identity.Fold(name) != req.Data.String("name") {
-		return "", engine.Invalidf("the name in the path must not begin or end with whitespace")
-	}
-	return name, nil
-}
+func pathName(req *engine.Request, prefix string) string { return req.Path[len(prefix):] }
 
 func instant(ns int64) string { return time.Unix(0, ns).UTC().Format(time.RFC3339Nano) }
 

@@ -113,7 +113,7 @@ func TestIdentityAPI(t *testing.T) {
 			t.Errorf("%s: %v", path, got)
 		}
 	}
-	s.Fails(engine.Invalid, "whitespace", s.Root, engine.Read, "identity/entity/name/ bob smith", "") // one spelling a path, for policies
+	s.Fails(engine.NotFound, "", s.Root, engine.Read, "identity/entity/name/ bob smith", "")
 	s.Fails(engine.Invalid, "no entity has this ID", s.Root, engine.Update, "identity/entity/id/none", `{"name":"x"}`)
 	s.Fails(engine.Invalid, "end with a slash", s.Root, engine.Update, "identity/entity", `{"name":"a/"}`)
 	s.Fails(engine.Invalid, "metadata", s.Root, engine.Update, "identity/entity", `{"metadata":{"a":"`+strings.Repeat("x", 513)+`"}}`)
@@ -218,6 +218,6 @@ path "identity/entity/name/boss" { capabilities = ["deny"] }`)
 	for _, name := range []string{"boss", "Boss", "BOSS"} {
 		s.Fails(engine.Denied, "permission denied", tok, engine.Read, "identity/entity/name/"+name, "")
 	}
-	s.Fails(engine.Invalid, "whitespace", tok, engine.Read, "identity/entity/name/boss ", "")
+	s.Fails(engine.NotFound, "", tok, engine.Read, "identity/entity/name/boss ", "")
 	s.Must(tok, engine.Update, "identity/entity/name/other", "{}")
 }

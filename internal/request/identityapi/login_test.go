@@ -62,8 +62,8 @@ func TestLoginBindsAnEntity(t *testing.T) {
 	if self := activetest.Data(t, s.Must(first.Auth.ClientToken, engine.Read, "auth/token/lookup-self", "")); self["entity_id"] != id {
 		t.Errorf("lookup-self: %v", self)
 	}
-	// Whatever the spelling, and in the other method it is somebody else.
-	for _, user := range []string{"Ada", "ada", " ADA "} {
+	// Whatever the case, and in the other method it is somebody else.
+	for _, user := range []string{"Ada", "ada", "ADA"} {
 		if got := signIn(s, user, "").Auth.EntityID; got != id {
 			t.Errorf("%q is entity %s, want %s", user, got, id)
 		}
@@ -159,7 +159,7 @@ func TestEffectivePolicies(t *testing.T) {
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+id, `{"disabled":true}`)
 	want("disabled", "")
 	s.Fails(engine.Denied, "is disabled", tok, engine.Read, "auth/token/lookup-self", "")
-	s.Fails(engine.Denied, "is disabled", "", engine.Update, "auth/sso/login", `{"user":"ADA "}`)
+	s.Fails(engine.Denied, "is disabled", "", engine.Update, "auth/sso/login", `{"user":"ADA"}`)
 	s.Must(s.Root, engine.Update, "auth/token/lookup", `{"token":"`+tok+`"}`) // who has it can still be seen
 	s.Must(s.Root, engine.Update, "identity/entity/id/"+id, `{"disabled":false}`)
 	want("enabled again", "own")

@@ -160,6 +160,7 @@ func (r *release) replay(t *testing.T, recorded string) {
 	}
 	t.Run("clients", r.clients)
 	t.Run("certificates", r.certificates)
+	t.Run("aliases", r.aliases)
 	t.Run("snapshot verify", r.verifySnapshot)
 }
 
