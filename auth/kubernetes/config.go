@@ -31,7 +31,7 @@ type config struct {
 	Issuer           string      `json:"issuer" help:"Deprecated: the issuer that tokens must have if disable_iss_validation is false."`
 	DisableIssuer    bool        `json:"disable_iss_validation" default:"true" help:"Deprecated: do not check the token's issuer. The API server already checks the issuer."`
 	DisableLocal     bool        `json:"disable_local_ca_jwt" help:"Do not use the ca.crt and service account token of this server's pod."`
-	AliasAnnotations bool        `json:"use_annotations_as_alias_metadata" help:"Without effect: the service account's annotations are not stored as alias metadata."`
+	AliasAnnotations bool        `json:"use_annotations_as_alias_metadata" help:"At each login, copy the service account's annotations vault.hashicorp.com/alias-metadata-KEY to the alias metadata. Logins fail unless the token that creates TokenReviews can also get service accounts."`
 	// Local is shown where it is set: clients that compare what they wrote know nothing of it.
 	Local bool `json:"local_token_verification,omitempty" param:",omitempty" help:"Verify tokens with the cluster's public keys, without a TokenReview. This avoids calls to a busy or distant API server, but a deleted service account can log in until its token expires."`
 
@@ -107,9 +107,6 @@ func (c *config) warnings(own auth.Secret) []string {
 	var out []string
 	if strings.HasPrefix(c.Host, "http://") {
 		out = append(out, "kubernetes_host is not https: tokens cross the network in the clear.")
-	}
-	if c.AliasAnnotations {
-		out = append(out, "use_annotations_as_alias_metadata is stored, but has no effect yet.")
 	}
 	if c.ReviewerJWT != "" && !outlives(own, c.ReviewerJWT) {
 		if cl, err := parseClaims(string(c.ReviewerJWT)); err == nil && cl.Expiry != nil {

@@ -99,9 +99,9 @@ func TestConfigWarnings(t *testing.T) {
 	f := mountMethod(t)
 	expires := time.Now().Add(48 * time.Hour).UTC()
 	token := newSigner(t).token(t, "vault", "vault", object{"exp": expires.Unix()})
-	resp := f.must(t, engine.Update, "config", object{"kubernetes_host": "http://h", "token_reviewer_jwt": token, "use_annotations_as_alias_metadata": true})
+	resp := f.must(t, engine.Update, "config", object{"kubernetes_host": "http://h", "token_reviewer_jwt": token})
 	text := strings.Join(resp.Warnings, "\n")
-	for _, want := range []string{"not https", "no effect yet", "expires at " + expires.Format(time.RFC3339)} {
+	for _, want := range []string{"not https", "expires at " + expires.Format(time.RFC3339)} {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %q in the warnings:\n%s", want, text)
 		}

@@ -14,7 +14,7 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 			r.Set("disable_iss_validation", false)
 		}
 		if !r.IsBlank("use_annotations_as_alias_metadata") {
-			into.ReportLoss("config", "use_annotations_as_alias_metadata has no effect here: check the policy templates that use service account annotations")
+			into.Note("config", "use_annotations_as_alias_metadata is set, so logins fail unless this server can get service accounts. In the Helm chart, set server.authDelegator.readServiceAccounts=true")
 		}
 		return r.Rename("host", "kubernetes_host", "ca_cert", "kubernetes_ca_cert")
 	}); err != nil {

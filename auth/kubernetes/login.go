@@ -71,6 +71,15 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 		"service_account_uid":         who.UID,
 		"service_account_secret_name": "",
 	}
+	if conf.AliasAnnotations {
+		annotations, err := m.readAnnotations(ctx, conf, version, jwt, who)
+		if err != nil {
+			return nil, err
+		}
+		if g.AliasMetadata, err = withAnnotations(g.Metadata, annotations); err != nil {
+			return nil, err
+		}
+	}
 	return &engine.Response{Grant: g}, nil
 }
 

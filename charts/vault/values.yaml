@@ -398,6 +398,9 @@ server:
     # Also lets the service account read namespaces. Roles of the Kubernetes auth method need this if they set
     # bound_service_account_namespace_selector.
     readNamespaces: false
+    # Also lets the service account read service accounts. The Kubernetes auth method needs this if its config sets
+    # use_annotations_as_alias_metadata.
+    readServiceAccounts: false
 
   # Init containers and sidecars, as in a pod spec.
   extraInitContainers: null

@@ -182,6 +182,7 @@ server:
   authDelegator:
     enabled: true
     readNamespaces: false
+    readServiceAccounts: false
   dataStorage:
     accessMode: ReadWriteOnce
     annotations: {}

@@ -16,33 +16,35 @@ subjects:
   - kind: ServiceAccount
     name: {{ include "vault.serviceAccount.name" . }}
     namespace: {{ include "vault.namespace" . }}
-{{- if .Values.server.authDelegator.readNamespaces }}
+{{- range $resource, $enabled := dict "namespaces" .Values.server.authDelegator.readNamespaces "serviceaccounts" .Values.server.authDelegator.readServiceAccounts }}
+{{- if $enabled }}
 ---
-# Lets the servers read the labels of namespaces, for roles with a namespace selector.
+# Lets the Kubernetes auth method read {{ $resource }}.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ include "vault.fullname" . }}-server-namespaces
+  name: {{ include "vault.fullname" $ }}-server-{{ $resource }}
   labels:
-    {{- include "vault.labels" . | nindent 4 }}
+    {{- include "vault.labels" $ | nindent 4 }}
 rules:
   - apiGroups: [""]
-    resources: [namespaces]
+    resources: [{{ $resource }}]
     verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ include "vault.fullname" . }}-server-namespaces
+  name: {{ include "vault.fullname" $ }}-server-{{ $resource }}
   labels:
-    {{- include "vault.labels" . | nindent 4 }}
+    {{- include "vault.labels" $ | nindent 4 }}
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
-  name: {{ include "vault.fullname" . }}-server-namespaces
+  name: {{ include "vault.fullname" $ }}-server-{{ $resource }}
 subjects:
   - kind: ServiceAccount
-    name: {{ include "vault.serviceAccount.name" . }}
-    namespace: {{ include "vault.namespace" . }}
+    name: {{ include "vault.serviceAccount.name" $ }}
+    namespace: {{ include "vault.namespace" $ }}
+{{- end }}
 {{- end }}
 {{- end }}

@@ -152,6 +152,10 @@ func TestVaultAccess(t *testing.T) {
 		{name: "its binding", set: []string{"server.authDelegator.readNamespaces=true"}, file: binding, kind: "ClusterRoleBinding", named: "vault-server-namespaces", want: map[string]string{
 			".roleRef.name": "vault-server-namespaces", ".subjects[0].name": "vault", ".subjects[0].namespace": "vault",
 		}},
+		{name: "no service accounts by default", file: binding, named: "vault-server-serviceaccounts", none: true},
+		{name: "a role to read service accounts", set: []string{"server.authDelegator.readServiceAccounts=true"}, file: binding, kind: "ClusterRole", want: map[string]string{
+			".metadata.name": "vault-server-serviceaccounts", ".rules[*].resources[*]": "serviceaccounts", ".rules[*].verbs[*]": "get",
+		}},
 		{name: "off", set: []string{"server.authDelegator.enabled=false"}, file: binding, none: true},
 		{name: "global off", set: []string{"global.enabled=false"}, file: binding, none: true},
 		{name: "nobody to bind", set: []string{"server.serviceAccount.create=false"}, file: binding, none: true},

@@ -1,0 +1,25 @@
+package kube
+
+import (
+	"context"
+	"net/http"
+	"net/url"
+)
+
+// ServiceAccountAnnotations returns the UID and annotations of a service account. If bearer is "", the client sends its own token.
+func (c *Client) ServiceAccountAnnotations(ctx context.Context, bearer, namespace, name string) (uid string, annotations map[string]string, err error) {
+	var out struct {
+		Kind     string `json:"kind"`
+		Metadata struct {
+			UID         string            `json:"uid"`
+			Annotations map[string]string `json:"annotations"`
+		} `json:"metadata"`
+	}
+	err = c.ask(ctx, question{method: http.MethodGet, path: "/api/v1/namespaces/" + url.PathEscape(namespace) + "/serviceaccounts/" + url.PathEscape(name),
+		bearer: bearer, limit: maxPage, what: "read service accounts",
+		role: "give that token's service account a ClusterRole with the verb get on serviceaccounts"}, &out)
+	if err == nil && out.Kind != "ServiceAccount" {
+		err = ErrNotKube
+	}
+	return out.Metadata.UID, out.Metadata.Annotations, err
+}
