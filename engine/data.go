@@ -59,6 +59,7 @@ func (f Field) IsZeroWord(raw json.RawMessage) bool {
 type Data struct {
 	values []parameter // at most one for each field: too few for a map to pay
 	fields []Field
+	nulls  []string // see ResetNulls
 	// FreeForm is Route.FreeForm for one request: a handler sets it if it has used parameters that no field declares.
 	FreeForm bool
 }

@@ -85,6 +85,9 @@ func (m *Mounted) once(op engine.Operation, path string, raw []byte, query map[s
 		return nil, engine.ErrUnsupported
 	}
 	data, _, err := engine.Decode(route.Fields, raw, query, params)
+	if err == nil && op == engine.Patch {
+		err = data.ResetNulls(raw)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -18,27 +18,7 @@ func mergePatch(target, patch []byte) ([]byte, error) {
 	if err != nil {
 		return nil, engine.Invalidf("the patch must be a JSON object")
 	}
-	return encodeJSON(merge(t, p))
-}
-
-// merge is MergePatch of RFC 7396, section 2.
-func merge(target, patch any) any {
-	changes, ok := patch.(map[string]any)
-	if !ok {
-		return patch
-	}
-	object, ok := target.(map[string]any)
-	if !ok {
-		object = make(map[string]any, len(changes))
-	}
-	for name, value := range changes {
-		if value == nil {
-			delete(object, name)
-		} else {
-			object[name] = merge(object[name], value)
-		}
-	}
-	return object
+	return encodeJSON(engine.MergePatch(t, p))
 }
 
 // subkeys is data with null for every value that is not an object with members,

@@ -77,32 +77,12 @@ func patchMetadata(ctx context.Context, req *engine.Request) (*engine.Response, 
 	if !s.found {
 		return nil, engine.ErrNotFound
 	}
-	var patch map[string]json.RawMessage
-	if len(req.Body) > 0 {
-		if err := json.Unmarshal(req.Body, &patch); err != nil {
-			return nil, engine.Invalidf("failed to parse JSON input")
-		}
-	}
-	isNull := func(name string) bool { return string(patch[name]) == "null" }
-	if isNull("max_versions") {
-		s.maxVersions = 0
-	}
-	if isNull("cas_required") {
-		s.casRequired = false
-	}
-	if isNull("delete_version_after") {
-		s.deleteAfter = 0
-	}
-	for _, name := range []string{"rotate_after", "expires_at"} {
-		if isNull(name) {
-			req.Data = req.Data.With(name, "")
-		}
-	}
-	if isNull("custom_metadata") {
+	if req.Data.IsNull("custom_metadata") {
 		s.custom = nil
-	}
-	if req.Data.Has("custom_metadata") {
-		if err := s.patchCustom(patch["custom_metadata"], req.Data.Map("custom_metadata")); err != nil {
+	} else if req.Data.Has("custom_metadata") {
+		var body map[string]json.RawMessage
+		_ = json.Unmarshal(req.Body, &body) // engine.Decode has validated it
+		if err := s.patchCustom(req.Data.Map("custom_metadata"), nullKeys(body["custom_metadata"])); err != nil {
 			return nil, err
 		}
 	}
@@ -146,22 +126,37 @@ func (s *secret) configure(ctx context.Context, req *engine.Request, operation s
 	return &engine.Response{Warnings: warnings}, nil
 }
 
-// patchCustom merges values into the custom metadata and removes the keys that
-// are null in raw, their object as it came.
-func (s *secret) patchCustom(raw json.RawMessage, values map[string]string) error {
+// nullKeys returns the keys that are null in a map parameter. Like engine.StringMap, it accepts an object, an object in a string,
+// and a list of objects.
+func nullKeys(raw json.RawMessage) (keys []string) {
+	var text string
+	if json.Unmarshal(raw, &text) == nil {
+		raw = json.RawMessage(text)
+	}
+	objects := make([]map[string]json.RawMessage, 1)
+	if json.Unmarshal(raw, &objects[0]) != nil && json.Unmarshal(raw, &objects) != nil {
+		return nil // key=value pairs
+	}
+	for _, object := range objects {
+		for key, value := range object {
+			if string(value) == "null" {
+				keys = append(keys, key)
+			}
+		}
+	}
+	return keys
+}
+
+// patchCustom removes keys from the custom metadata, and merges values into it.
+func (s *secret) patchCustom(values map[string]string, remove []string) error {
 	merged := map[string]string{}
 	if len(s.custom) > 0 {
 		if err := json.Unmarshal(s.custom, &merged); err != nil {
 			return errCorrupt
 		}
 	}
-	var object map[string]*json.RawMessage
-	if err := json.Unmarshal(raw, &object); err == nil {
-		for k, v := range object {
-			if v == nil {
-				delete(merged, k)
-			}
-		}
+	for _, key := range remove {
+		delete(merged, key)
 	}
 	for k, v := range values {
 		merged[k] = v

@@ -189,6 +189,7 @@ func TestKVPut(t *testing.T) {
 }
 
 func TestKVPatch(t *testing.T) {
+	nested := answer{200, `{"data":{"data":{"a":1,"b":{"c":2,"d":3}},"metadata":{"version":2}}}`}
 	text := "= Secret Path =\nsecret/data/app\n\n" + metadataTable + "version            3\n"
 	runGolden(t, []goldenCase{{
 		args:    []string{"kv", "patch", "-remove-data=user", "secret/app", "password=new"},
@@ -210,6 +211,27 @@ func TestKVPatch(t *testing.T) {
 			`GET secret/data/app`,
 			`PUT secret/data/app {"data":{"password":"new","ttl":3600},"options":{"cas":2}}`,
 		},
+	}, {
+		name:  "kv patch applies null and nested objects where PATCH is refused",
+		args:  []string{"kv", "patch", "secret/app", "-"},
+		stdin: `{"a":null,"b":{"c":null}}`,
+		answers: kvAnswers(map[string]answer{
+			"PATCH secret/data/app": {405, `{"errors":["unsupported operation"]}`},
+			"GET secret/data/app":   nested,
+			"PUT secret/data/app":   ok(newVersion),
+		}),
+		stdout: text,
+		sent: []string{
+			`PATCH secret/data/app {"data":{"a":null,"b":{"c":null}},"options":{}}`,
+			`GET secret/data/app`,
+			`PUT secret/data/app {"data":{"b":{"d":3}},"options":{"cas":2}}`,
+		},
+	}, {
+		args:    []string{"kv", "patch", "-method=rw", "secret/app", "-"},
+		stdin:   `{"a":null,"b":{"e":4}}`,
+		answers: kvAnswers(map[string]answer{"GET secret/data/app": nested, "PUT secret/data/app": ok(newVersion)}),
+		stdout:  text,
+		sent:    []string{`GET secret/data/app`, `PUT secret/data/app {"data":{"b":{"e":4}},"options":{"cas":2}}`},
 	}, {
 		args:    []string{"kv", "patch", "-method=patch", "secret/app", "a=b"},
 		answers: kvAnswers(map[string]answer{"PATCH secret/data/app": {403, `{"errors":["permission denied"]}`}}),

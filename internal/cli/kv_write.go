@@ -10,6 +10,8 @@ import (
 	"strconv"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/engine"
 )
 
 func kvPutCommand() *command {
@@ -140,13 +142,13 @@ func (p *kvPatch) run(ctx context.Context, c *call, client *api.Client, target k
 }
 
 func (p *kvPatch) send(ctx context.Context, c *call, client *api.Client, path string, data map[string]any) (*api.Secret, error) {
-	if p.method == "rw" {
-		alsoNeeds(c, path, "update")
-		return p.readThenWrite(ctx, client, path, data)
-	}
 	patch := maps.Clone(data)
 	for _, key := range p.remove {
 		patch[key] = nil
+	}
+	if p.method == "rw" {
+		alsoNeeds(c, path, "update")
+		return p.readThenWrite(ctx, client, path, patch)
 	}
 	secret, err := client.Logical().JSONMergePatch(ctx, path, versioned(patch, p.cas))
 	if isStatus(err, http.StatusNotFound) {
@@ -156,7 +158,7 @@ func (p *kvPatch) send(ctx context.Context, c *call, client *api.Client, path st
 		return secret, err
 	}
 	refused := err
-	if secret, err = p.readThenWrite(ctx, client, path, data); err != nil {
+	if secret, err = p.readThenWrite(ctx, client, path, patch); err != nil {
 		return nil, err
 	}
 	if isStatus(refused, http.StatusForbidden) && secret != nil {
@@ -166,9 +168,8 @@ func (p *kvPatch) send(ctx context.Context, c *call, client *api.Client, path st
 	return secret, nil
 }
 
-// readThenWrite does what PATCH does. The version that was read guards the write, so that a write between the
-// two is not lost.
-func (p *kvPatch) readThenWrite(ctx context.Context, client *api.Client, path string, data map[string]any) (*api.Secret, error) {
+// readThenWrite applies the patch on the client. The write uses check-and-set, so that it cannot overwrite a concurrent change.
+func (p *kvPatch) readThenWrite(ctx context.Context, client *api.Client, path string, patch map[string]any) (*api.Secret, error) {
 	current, version, err := readVersion(ctx, client, path, 0)
 	if err != nil || current == nil {
 		return nil, err
@@ -176,11 +177,12 @@ func (p *kvPatch) readThenWrite(ctx context.Context, client *api.Client, path st
 	if p.cas >= 0 {
 		version = p.cas
 	}
-	merged := maps.Clone(current)
-	maps.Copy(merged, data)
-	for _, key := range p.remove {
-		delete(merged, key)
+	if p.method == "rw" { // as in Vault, this method replaces a nested object instead of merging it
+		for key := range patch {
+			delete(current, key)
+		}
 	}
+	merged := engine.MergePatch(current, patch).(map[string]any)
 	return client.Logical().WriteWithContext(ctx, path, versioned(merged, version))
 }
 

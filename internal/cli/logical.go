@@ -164,7 +164,7 @@ func patchCommand() *command {
 		usage: "[options] PATH [DATA K=V...]", min: 1, max: -1, output: fielded,
 		help: `
 Changes the given keys at a path and keeps the other keys (JSON merge patch). The command accepts data in the same
-formats as "{program} write".
+formats as "{program} write". In JSON data, null resets a key to its default.
 
     $ {cmd} pki/roles/example allow_localhost=false`,
 		setup: func(f *flag.FlagSet) action {

@@ -137,6 +137,9 @@ func (v *visit) decode(params map[string]string) error {
 	}
 	var err error
 	v.engReq.Data, v.ignored, err = engine.Decode(v.route.Fields, v.req.Body, v.query(), params)
+	if err == nil && v.req.Operation == engine.Patch {
+		err = v.engReq.Data.ResetNulls(v.req.Body)
+	}
 	return err
 }
 

@@ -30,6 +30,11 @@ func (v *visit) parameters() map[string]policy.Param {
 			out[name] = p
 		}
 	}
+	for _, f := range fields {
+		if v.req.Operation == engine.Patch && string(body[f.Name]) == "null" { // null must not set a default that the policy denies
+			body[f.Name] = f.DefaultJSON()
+		}
+	}
 	for name, value := range body {
 		add(name, value)
 	}

@@ -195,6 +195,9 @@ func patchNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	if err != nil {
 		return nil, err
 	}
+	if req.Data.IsNull("custom_metadata") {
+		rec.CustomMetadata = nil
+	}
 	if err := tree.SetMetadata(ctx, c.Tx, n, merged(rec.CustomMetadata, given)); err != nil {
 		return nil, err
 	}
