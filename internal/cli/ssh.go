@@ -39,7 +39,7 @@ Log in with a one-time password. If sshpass is installed, it enters the password
 			f.BoolVar(&s.noExec, "no-exec", false, "Print the credentials, and do not log in.")
 			f.StringVar(&s.hostKeyChecking, "strict-host-key-checking", "", "Value of ssh's StrictHostKeyChecking option: \"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). Without this flag, ssh's own configuration applies.")
 			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "Value of ssh's UserKnownHostsFile option (VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without this flag, ssh's own configuration applies.")
-			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs host keys (VAULT_SSH_HOST_KEY_MOUNT_POINT). ssh then accepts only host keys that this engine signed or that the system-wide known_hosts file lists. Applies only to -mode=ca.")
+			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs host keys (VAULT_SSH_HOST_KEY_MOUNT_POINT). ssh then accepts only host keys that this engine signed, regardless of known_hosts files and other options.")
 			f.StringVar(&s.hostNames, "host-key-hostnames", "", "Comma-separated host names (VAULT_SSH_HOST_KEY_HOSTNAMES). ssh trusts the CA at -host-key-mount-point only for these hosts. The default is \"*\".")
 			f.StringVar(&s.privateKeyPath, "private-key-path", "", "`File` with your private key. The default is the first of id_rsa, id_ed25519 and id_ecdsa found in ~/.ssh. Applies only to -mode=ca.")
 			f.StringVar(&s.publicKeyPath, "public-key-path", "", "`File` with your public key. The default is the private key's path plus .pub. Applies only to -mode=ca.")
@@ -59,6 +59,9 @@ type sshLogin struct {
 	privateKeyPath, publicKeyPath string
 	principals                    string
 	executable                    string
+
+	dir         string   // temporary files of the session
+	hostOptions []string // the result of hostKeyOptions
 }
 
 // sshTarget is the destination that ssh would connect to.
@@ -86,50 +89,42 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	target, err := resolveSSHTarget(ctx, s.executable, c.args)
+	config, err := readSSHConfig(ctx, s.executable, c.args)
 	if err != nil {
 		return err
 	}
-	return login(ctx, c, client, target)
+	if !s.noExec {
+		if s.dir, err = os.MkdirTemp("", "vault-ssh-"); err != nil {
+			return usagef("Failed to create a temporary directory: %w", err)
+		}
+		defer os.RemoveAll(s.dir)
+		if s.hostOptions, err = s.hostKeyOptions(ctx, client, config, c.args); err != nil {
+			return err
+		}
+	}
+	return login(ctx, c, client, sshTarget{config["user"], config["hostname"], config["port"]})
 }
 
-// resolveSSHTarget runs ssh -G to find the destination in args. Only ssh can parse all of its options, and its configuration
-// may map hosts and users to other names.
-func resolveSSHTarget(ctx context.Context, executable string, args []string) (target sshTarget, err error) {
+// readSSHConfig runs ssh -G, and returns the options that apply to args, by their lower-case names. Only ssh can parse all of its
+// arguments, and its configuration may map hosts and users to other names.
+func readSSHConfig(ctx context.Context, executable string, args []string) (map[string]string, error) {
 	var stdout, stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, executable, append([]string{"-G"}, args...)...)
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	if err := cmd.Run(); err != nil && cmd.ProcessState == nil {
-		return target, usagef("Cannot run ssh: %w. Install OpenSSH's client, or pass its path in -ssh-executable", err)
+		return nil, usagef("Cannot run ssh: %w. Install OpenSSH's client, or pass its path in -ssh-executable", err)
 	} else if err != nil {
-		return target, usagef("ssh rejected the arguments %q: %s", strings.Join(args, " "), strings.TrimSpace(stderr.String()))
+		return nil, usagef("ssh rejected the arguments %q: %s", strings.Join(args, " "), strings.TrimSpace(stderr.String()))
 	}
+	config := map[string]string{}
 	for line := range strings.Lines(stdout.String()) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), " ")
-		switch name {
-		case "user":
-			target.user = value
-		case "hostname":
-			target.host = value
-		case "port":
-			target.port = value
-		}
+		config[name] = value
 	}
-	if target.user == "" || target.host == "" {
-		return target, usagef("ssh -G did not report the user and host for %q: OpenSSH 6.8 or later is required", strings.Join(args, " "))
+	if config["user"] == "" || config["hostname"] == "" {
+		return nil, usagef("ssh -G did not report the user and host for %q: OpenSSH 6.8 or later is required", strings.Join(args, " "))
 	}
-	return target, nil
-}
-
-// hostKeyOptions returns the ssh options that control which host keys are accepted.
-func (s *sshLogin) hostKeyOptions() (options []string) {
-	if s.hostKeyChecking != "" {
-		options = append(options, "-o", "StrictHostKeyChecking="+s.hostKeyChecking)
-	}
-	if s.knownHosts != "" {
-		options = append(options, "-o", "UserKnownHostsFile="+s.knownHosts)
-	}
-	return options
+	return config, nil
 }
 
 // loginWithOTP logs in with a one-time password. sshpass enters it if it is installed; otherwise the user types it.
@@ -157,7 +152,7 @@ func (s *sshLogin) loginWithOTP(ctx context.Context, c *call, client *api.Client
 	if password == "" {
 		return answerf("%s returned no password: check that the role has key_type=otp", path)
 	}
-	options := append(s.hostKeyOptions(), "-o", "PreferredAuthentications=keyboard-interactive,password,publickey")
+	options := append(s.hostOptions, "-o", "PreferredAuthentications=keyboard-interactive,password,publickey")
 	if port := stringField(secret, "port"); port != "" && target.port == "22" {
 		options = append(options, "-o", "Port="+port)
 	}

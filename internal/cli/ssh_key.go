@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
@@ -15,8 +15,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// loginWithCertificate requests a certificate for the user's key, and logs in with it. The certificate is stored in a temporary
-// directory, which is removed when the session ends.
+// loginWithCertificate requests a certificate for the user's key, and logs in with it.
 func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *api.Client, target sshTarget) error {
 	if err := s.findKeys(); err != nil {
 		return err
@@ -40,25 +39,12 @@ func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *ap
 	if certificate == "" {
 		return answerf("%s/sign/%s returned no certificate: check that the role has key_type=ca", s.mount, s.role)
 	}
-	dir, err := os.MkdirTemp("", "vault-ssh-")
-	if err != nil {
-		return usagef("Failed to create a directory for the certificate: %w", err)
-	}
-	defer os.RemoveAll(dir)
-	path := filepath.Join(dir, "key-cert.pub")
+	path := filepath.Join(s.dir, "key-cert.pub")
 	if err := os.WriteFile(path, []byte(certificate), 0o600); err != nil {
 		return usagef("Failed to write the certificate: %w", err)
 	}
 	options := []string{"-o", "IdentitiesOnly=yes", "-o", "CertificateFile=" + quoteSSHPath(path), "-o", "IdentityFile=" + quoteSSHPath(s.privateKeyPath)}
-	if s.hostMount == "" {
-		return runSSH(ctx, c, nil, s.executable, append(append(options, s.hostKeyOptions()...), c.args...))
-	}
-	hosts := filepath.Join(dir, "known_hosts")
-	if err := s.writeKnownHosts(ctx, client, hosts); err != nil {
-		return err
-	}
-	options = append(options, "-o", "StrictHostKeyChecking=yes", "-o", "UserKnownHostsFile="+quoteSSHPath(hosts))
-	return runSSH(ctx, c, nil, s.executable, append(options, c.args...))
+	return runSSH(ctx, c, nil, s.executable, slices.Concat(options, s.hostOptions, c.args))
 }
 
 // findKeys fills in the key paths that the user did not set.
@@ -101,28 +87,6 @@ func (s *sshLogin) signKey(ctx context.Context, client *api.Client, publicKey, p
 		secret, err = client.Logical().WriteWithContext(ctx, path, body)
 	}
 	return secret, err
-}
-
-// writeKnownHosts writes a known_hosts file with one entry: the CA of the engine at -host-key-mount-point.
-func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path string) error {
-	var hosts list
-	if err := hosts.Set(s.hostNames); err != nil || strings.ContainsAny(hosts.String(), " \t\r\n") {
-		return usagef("-host-key-hostnames must be names separated by commas, not %q", s.hostNames)
-	}
-	resp, err := client.Logical().ReadRawWithContext(ctx, s.hostMount+"/public_key")
-	if err != nil {
-		return apiError("Error reading "+s.hostMount+"/public_key", err)
-	}
-	defer resp.Body.Close()
-	caKey, err := io.ReadAll(io.LimitReader(resp.Body, 1<<16))
-	if err != nil {
-		return apiError("Error reading "+s.hostMount+"/public_key", err)
-	}
-	line := "@cert-authority " + hosts.String() + " " + strings.TrimSpace(string(caKey)) + "\n"
-	if err := os.WriteFile(path, []byte(line), 0o600); err != nil {
-		return usagef("Failed to write the known_hosts file: %w", err)
-	}
-	return nil
 }
 
 // quoteSSHPath quotes a path for use as the value of an ssh option, in which % and quotes have a special meaning.

@@ -13,13 +13,16 @@ import (
 	"testing"
 
 	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/test/helpers/socketdir"
 )
 
 // sshCase is a run of `vault ssh`.
 type sshCase struct {
 	what   string
-	args   string // of vault ssh, up to the host
-	then   string // a command for the host
+	args   string   // of vault ssh, up to the host
+	ssh    []string // more arguments for ssh
+	then   string   // a command for the host
 	code   int
 	stdout string
 	stderr string // a part of it
@@ -34,7 +37,7 @@ func TestSSH(t *testing.T) {
 		return must[*api.Secret](t)(root.Logical().Write(path, data))
 	}
 	me := must[*user.User](t)(user.Current()).Username
-	for _, path := range []string{"ssh", "hosts"} {
+	for _, path := range []string{"ssh", "hosts", "other-hosts"} {
 		write("sys/mounts/"+path, map[string]any{"type": "ssh"})
 		write(path+"/config/ca", map[string]any{"key_type": "ed25519"})
 	}
@@ -65,10 +68,12 @@ func TestSSH(t *testing.T) {
 		{what: "a certificate for another user only", args: byKey + trusting + " -valid-principals=other", code: 255, stderr: "Permission denied"},
 		{what: "a one-time password", args: byPassword + "accept-new", then: "echo in", stdout: "in\n"},
 		{what: "a host that is known by now", args: byPassword + "yes", then: "echo in", stdout: "in\n"},
+		{what: "a one-time password and a host CA", args: "-mode=otp -role=otp" + trusting, then: "echo in", stdout: "in\n"},
 		{what: "a role that there is not", args: "-mode=ca -role=none -private-key-path=" + h.path("me"), code: 2, stderr: "unknown role: none"},
 	} {
 		h.login(s, me, c)
 	}
+	h.checkOnlyCAIsTrusted(s, me, byKey, byPassword+"no")
 	h.login(s, "other", sshCase{what: "somebody whom the host does not have", args: byKey + trusting, code: 255, stderr: "Permission denied"})
 	h.login(s, "nobody", sshCase{what: "a user whom the role does not allow", args: byKey, code: 2, stderr: "nobody is not a valid value for valid_principals"})
 
@@ -93,11 +98,34 @@ func TestSSH(t *testing.T) {
 	refused(t, verify(over), 400, "OTP not found")
 }
 
+// checkOnlyCAIsTrusted checks that no other source of trust lets ssh accept a host that -host-key-mount-point did not sign.
+func (h *sshHost) checkOnlyCAIsTrusted(s *server, me string, modes ...string) {
+	h.t.Helper()
+	h.write("listed", "[127.0.0.1]:"+h.port+" "+string(must[[]byte](h.t)(os.ReadFile(h.path("host.pub")))))
+	shared := "-oControlPath=" + filepath.Join(socketdir.New(h.t), "s")
+	h.login(s, me, sshCase{what: "a shared connection", args: modes[0], ssh: []string{shared, "-oControlMaster=yes", "-oControlPersist=5m", "-E" + h.path("shared.log"), "-oGlobalKnownHostsFile=" + h.path("listed")}, then: "true"})
+	defer func() {
+		if out, err := exec.Command("ssh", "-F", "none", shared, "-Oexit", "127.0.0.1").CombinedOutput(); err != nil {
+			h.t.Errorf("close the shared connection: %v\n%s", err, out)
+		}
+	}()
+	for _, mode := range modes {
+		args := mode + " -host-key-mount-point=other-hosts"
+		for _, option := range []string{
+			"-oStrictHostKeyChecking=no", "-oUserKnownHostsFile=" + h.path("listed"), "-oGlobalKnownHostsFile=" + h.path("listed"),
+			"-oKnownHostsCommand=/bin/cat " + h.path("listed"), "-oNoHostAuthenticationForLocalhost=yes", shared,
+		} {
+			h.login(s, me, sshCase{what: mode + " " + option, args: args, ssh: []string{option}, then: "echo in", code: 255, stderr: "Host key verification failed"})
+		}
+		h.login(s, me, sshCase{what: mode + " -S", args: args, ssh: []string{"-S", strings.TrimPrefix(shared, "-oControlPath=")}, then: "echo in", code: 1, stderr: "-S option"})
+	}
+}
+
 // login runs `vault ssh` for a user of the host.
 func (h *sshHost) login(s *server, who string, c sshCase) {
 	h.t.Helper()
 	args := append([]string{"ssh"}, strings.Fields(c.args)...)
-	args = append(args, who+"@127.0.0.1", "-F", "none", "-p", h.port)
+	args = append(append(args, who+"@127.0.0.1", "-F", "none", "-p", h.port), c.ssh...)
 	if c.then != "" {
 		args = append(args, c.then)
 	}
