@@ -80,6 +80,17 @@ func Refused(reason string) Setter {
 	return func(f Field) error { return f.Errorf("%s", reason) }
 }
 
+// RefusedIfTrue is like Refused for a boolean key, but accepts false.
+func RefusedIfTrue(reason string) Setter {
+	return func(f Field) error {
+		var enabled bool
+		if err := Boolean(&enabled)(f); err != nil || !enabled {
+			return err
+		}
+		return Refused(reason)(f)
+	}
+}
+
 // Nested decodes a block's own keys.
 func (d *Decoder) Nested(known Setters) Setter {
 	return func(f Field) error {

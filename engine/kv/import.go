@@ -124,6 +124,12 @@ func importUnconverted(ctx context.Context, from takeover.Source, into takeover.
 	return importPlain(ctx, from, into, func(key string) bool { return strings.HasPrefix(key, prefix) })
 }
 
+// metadataCASField is the field number of OpenBao's metadata_cas_required, in the mount's configuration and in a secret's metadata.
+// Protocol Buffers omits the field if it is false.
+const metadataCASField = 400
+
+const metadataCASLoss = "imported without metadata_cas_required, which is not supported: metadata can be updated without check-and-set"
+
 func importConfig(ctx context.Context, from takeover.Source, into takeover.Target, key string) error {
 	value, err := from.Get(key)
 	if err != nil || value == nil {
@@ -140,6 +146,8 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 			var after int64
 			after, err = f.Nanoseconds()
 			c.DeleteAfter = time.Duration(after)
+		case metadataCASField:
+			into.ReportLoss("config", metadataCASLoss)
 		}
 		return err
 	})
@@ -152,12 +160,13 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 // oldSecret is a secret as the old server stores it.
 type oldSecret struct {
 	record
-	path       string
-	versions   map[uint64]version
-	authors    authors
-	upgraded   bool                  // oldest_version is 1
-	lastAuthor []byte                // last_updated_by
-	versionKey func(n uint64) string // returns the storage key of version n's data
+	path        string
+	versions    map[uint64]version
+	authors     authors
+	upgraded    bool                  // oldest_version is 1
+	metadataCAS bool                  // metadata_cas_required is set
+	lastAuthor  []byte                // last_updated_by
+	versionKey  func(n uint64) string // returns the storage key of version n's data
 }
 
 // parseOldSecret parses a secret's metadata record.
@@ -194,6 +203,8 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 			custom[name] = value
 		case 11: // last_updated_by in Vault; in OpenBao this field is a number, which is ignored
 			s.lastAuthor, err = readAuthor(f.Bytes)
+		case metadataCASField:
+			s.metadataCAS = true
 		}
 		return err
 	})
@@ -258,6 +269,9 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 	if err := checkPath(s.path); err != nil {
 		into.ReportLoss("data/"+s.path, err.Error())
 		return s.skipVersions(from)
+	}
+	if s.metadataCAS {
+		into.ReportLoss("metadata/"+s.path, metadataCASLoss)
 	}
 	first := s.current + 1
 	for ; first > 1; first-- {

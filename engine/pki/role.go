@@ -3,6 +3,7 @@ package pki
 import (
 	"encoding/json"
 	"net"
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -29,6 +30,7 @@ type role struct {
 	Localhost       bool     `json:"allow_localhost" default:"true" help:"Allow localhost and localdomain. With allow_subdomains, subdomains of localhost are also allowed."`
 	Hostnames       bool     `json:"enforce_hostnames" default:"true" help:"Require valid host names, including in the domain part of e-mail addresses."`
 	IPs             bool     `json:"allow_ip_sans" default:"true" help:"Allow IP addresses as SANs."`
+	IPRanges        []string `json:"allowed_ip_sans_cidr" param:",omitempty" help:"CIDR ranges that IP SANs must be in. If empty, allow_ip_sans allows any address."`
 	URIs            []string `json:"allowed_uri_sans" help:"Allowed URI SANs. * is a wildcard."`
 	URIsTemplate    bool     `json:"allowed_uri_sans_template" help:"Allow identity templates in allowed_uri_sans."`
 	Others          []string `json:"allowed_other_sans" help:"Allowed other SANs, as OID;UTF8:value. In the value, * is a wildcard. An entry that is just * allows every OID and value."`
@@ -169,8 +171,8 @@ func (r *role) check(n *names) error {
 			return engine.Invalidf("email address %s is outside the limits of the role: see its allowed_domains", s)
 		}
 	}
-	if len(n.ips) > 0 && !r.IPs {
-		return engine.Invalidf("IP address %s is outside the limits of the role: the role has allow_ip_sans=false", joined(n.ips))
+	if err := r.checkIPs(n); err != nil {
+		return err
 	}
 	if n.serial != "" && !matches(r.Serials, n.serial) {
 		return engine.Invalidf("serial_number %s is outside the limits of the role: see its allowed_serial_numbers", n.serial)
@@ -188,6 +190,29 @@ func (r *role) check(n *names) error {
 	for _, o := range n.other {
 		if !r.allowsOther(o) {
 			return engine.Invalidf("other SAN %s is outside the limits of the role: see its allowed_other_sans", o)
+		}
+	}
+	return nil
+}
+
+// checkIPs refuses IP addresses that the role does not allow. The ranges also apply to a common name that is an IP address,
+// because some clients accept it in place of a SAN.
+func (r *role) checkIPs(n *names) error {
+	if len(n.ips) > 0 && !r.IPs {
+		return engine.Invalidf("IP address %s is outside the limits of the role: the role has allow_ip_sans=false", joined(n.ips))
+	}
+	ranges, err := parseRanges("allowed_ip_sans_cidr", r.IPRanges)
+	if err != nil || len(ranges) == 0 {
+		return err
+	}
+	ips := n.ips
+	if ip := net.ParseIP(n.common); ip != nil {
+		ips = append(slices.Clip(ips), ip)
+	}
+	for _, ip := range ips {
+		addr, _ := netip.AddrFromSlice(ip) // no range contains an invalid address
+		if !slices.ContainsFunc(ranges, func(p netip.Prefix) bool { return p.Contains(addr.Unmap()) }) {
+			return engine.Invalidf("IP address %s is outside the limits of the role: see its allowed_ip_sans_cidr", ip)
 		}
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
+	"github.com/strongroom/strongroom/engine/schema"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -22,7 +23,7 @@ func roleRoutes() []engine.Route {
 		{Path: "roles", Help: "List the roles.",
 			Fields: []engine.Field{{Name: "after", Help: "List only the names after this one."}, {Name: "limit", Type: engine.Int, Help: "Maximum number of names to return."}}, Answers: engine.Answers{engine.List: engine.Keys{}}, List: listOf(rolePrefix, nil)},
 		{Path: "roles/{name}", Help: "A role, which defines the certificates that may be issued.", Fields: append([]engine.Field{name, {Name: "backend", Help: "Without effect: accepted because old clients send it."}}, fields...),
-			Answers: engine.Answers{engine.Read: engine.Shown(fields), engine.Update: engine.Shown(fields), engine.Patch: engine.Shown(fields), engine.Delete: engine.Nothing{}},
+			Answers: engine.Answers{engine.Read: roleResponse(fields), engine.Update: roleResponse(fields), engine.Patch: roleResponse(fields), engine.Delete: engine.Nothing{}},
 			Exists: func(ctx context.Context, req *engine.Request) (bool, error) {
 				version, err := req.Storage.Version(ctx, rolePrefix+req.Data.String("name"))
 				return version != 0, err
@@ -33,6 +34,16 @@ func roleRoutes() []engine.Route {
 				return nil, nil
 			}},
 	}
+}
+
+// roleResponse describes a role in a response.
+type roleResponse []engine.Field
+
+// Schema implements schema.Described. Vault has no allowed_ip_sans_cidr, so responses include that field only if it is set.
+func (r roleResponse) Schema() schema.Object {
+	s := engine.Shown(r).Schema()
+	s["required"] = slices.DeleteFunc(s["required"].([]string), func(name string) bool { return name == "allowed_ip_sans_cidr" })
+	return s
 }
 
 // Recoveries implements engine.Recoverer.
@@ -147,6 +158,9 @@ func (r *role) complete() error {
 		if _, err := time.Parse(time.RFC3339, r.NotAfter); err != nil {
 			return engine.Invalidf("unable to parse not_after: it must be of the form YYYY-MM-ddTHH:MM:SSZ")
 		}
+	}
+	if _, err := parseRanges("allowed_ip_sans_cidr", r.IPRanges); err != nil {
+		return err
 	}
 	for _, s := range r.Others {
 		if _, err := parseOther(s); s != "*" && err != nil {

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"encoding/pem"
 	"math"
+	"net"
 	"path"
 	"slices"
 	"strings"
@@ -105,10 +106,17 @@ func convertAutoTidy(r takeover.Record) takeover.Record {
 
 // convertRole converts a stored role to the parameters of the API.
 func convertRole(r takeover.Record) takeover.Record {
-	for _, bound := range []string{"not_before_bound", "not_after_bound"} {
-		if r.Text(bound) == "permit" { // no bound
-			r.Drop(bound)
+	r.Drop("not_before_bound") // a request can never set not_before here
+	if r.Text("not_after_bound") == "permit" {
+		r.Drop("not_after_bound")
+	}
+	var networks []net.IPNet // in any other form, the route validates the value
+	if json.Unmarshal(r["allowed_ip_sans_cidr"], &networks) == nil {
+		var ranges []string
+		for _, network := range networks {
+			ranges = append(ranges, network.String())
 		}
+		r.Set("allowed_ip_sans_cidr", ranges)
 	}
 	if !r.IsBlank("ttl_duration") {
 		r.Drop("ttl")

@@ -174,6 +174,7 @@ func (d *decoder) listener(c *Config, kind string, body *settings.Block) error {
 	d.proxyProtocol(known, &l.Proxy)
 	// Protection that is asked for and not given is worse than a server that does not start.
 	known["chroot_namespace"] = settings.Refused("not supported in this release, so the listener cannot be restricted to a namespace: remove the setting")
+	known["tls_key_exchange_preferences"] = settings.Refused("not supported, so the listener would accept other key exchanges too: remove the setting")
 	d.Ignore(known, notYet, "custom_response_headers", "cors", "redact_addresses", "redact_cluster_name",
 		"redact_version", "disable_replication_status_endpoints", "disable_request_limiter", "agent_api")
 	d.Ignore(known, nothing, "tls_prefer_server_cipher_suites")
@@ -198,7 +199,9 @@ func newListener() Listener {
 
 func (d *decoder) listenerTelemetry(l *Listener) settings.Setters {
 	known := settings.Setters{"unauthenticated_metrics_access": settings.Boolean(&l.UnauthenticatedMetrics)}
-	return d.Ignore(known, notYet, "disallow_metrics", "add_lease_metrics_namespace_labels", "add_mount_point_rollback_metrics")
+	known["metrics_only"] = settings.RefusedIfTrue("not supported, so this listener would serve the whole API: remove the listener, or remove the setting to accept that")
+	known["disallow_metrics"] = settings.RefusedIfTrue("not supported: remove the setting. Without unauthenticated_metrics_access, only a token with access to sys/metrics can read the metrics")
+	return d.Ignore(known, notYet, "add_lease_metrics_namespace_labels", "add_mount_point_rollback_metrics")
 }
 
 func (d *decoder) forwardedFor(known settings.Setters, x *XForwardedFor) {

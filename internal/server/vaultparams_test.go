@@ -15,10 +15,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-const (
-	vaultParametersFile    = "testdata/vault-parameters.txt"
-	harmlessParametersFile = "testdata/harmless-parameters.txt"
-)
+const vaultParametersFile = "testdata/vault-parameters.txt"
 
 var vaultOpenAPI = flag.String("vault-openapi", "", "rewrite "+vaultParametersFile+" from this OpenAPI document of Vault")
 
@@ -33,10 +30,20 @@ func TestVaultParameters(t *testing.T) {
 	if *vaultOpenAPI != "" {
 		writeVaultParameters(t)
 	}
+	checkParameters(t, vaultParametersFile, "testdata/harmless-parameters.txt", 1500)
+}
+
+// The same applies to the parameters that OpenBao added.
+func TestOpenBaoParameters(t *testing.T) {
+	checkParameters(t, "testdata/openbao-parameters.txt", "testdata/openbao-harmless-parameters.txt", 80)
+}
+
+// checkParameters checks the parameters in a file. At least atLeast of them must be on routes that we have.
+func checkParameters(t *testing.T, file, harmlessFile string, atLeast int) {
 	s := startFullServer(t)
 	csr := s.createFixtures()
-	find, harmless, checked := operationFinder(t, s.operations()), readHarmless(t), 0
-	for _, line := range readLines(t, vaultParametersFile) {
+	find, harmless, checked := operationFinder(t, s.operations()), readHarmless(t, harmlessFile), 0
+	for _, line := range readLines(t, file) {
 		words := strings.Fields(line)
 		method, path := words[0], pathParameter.ReplaceAllString(words[1], "x")
 		ours := find(method, path)
@@ -59,12 +66,12 @@ func TestVaultParameters(t *testing.T) {
 			}
 		}
 	}
-	if checked < 1500 {
+	if checked < atLeast {
 		t.Errorf("only %d parameters are on routes that we have", checked)
 	}
 	for _, h := range harmless {
 		if !h.used {
-			t.Errorf("%s: %s %s is not needed", harmlessParametersFile, h.prefix, h.name)
+			t.Errorf("%s: %s %s is not needed", harmlessFile, h.prefix, h.name)
 		}
 	}
 }
@@ -89,6 +96,31 @@ func TestUnsupportedParametersMayBeUnset(t *testing.T) {
 	}
 	s.write("auth/ldap/config", map[string]any{"schema": "openldap"})
 	s.write("kv/x", map[string]any{"alias_metadata": "a user's own key"})
+}
+
+// Of OpenBao's unsupported parameters, exactly the values that restrict nothing are accepted.
+func TestOpenBaoDefaultsAreAccepted(t *testing.T) {
+	s := startFullServer(t)
+	const policy = `path "a" { capabilities = ["read"] }`
+	s.write("pki/roles/x", map[string]any{"not_before": "", "not_before_bound": "forbid", "not_after_bound": "permit", "allowed_ip_sans_cidr": []any{}})
+	s.write("ssh/roles/x", map[string]any{"key_type": "ca", "allow_user_certificates": true, "issuer_ref": "default"})
+	s.write("auth/approle/role/x", map[string]any{"token_strictly_bind_ip": false})
+	s.write("sys/policy/x", map[string]any{"policy": policy, "cas": nil, "cas_required": false, "ttl": 0, "expiration": "0001-01-01T00:00:00Z"})
+	for path, name := range map[string]string{"secret/metadata/x": "metadata_cas", "sys/policy/x": "cas"} {
+		if w := s.sendParams("POST", path, s.root, map[string]any{"policy": policy, name: 0}); w.Code != 400 || !strings.Contains(w.Body.String(), name) {
+			t.Errorf("%s=0: %d %s", name, w.Code, w.Body)
+		}
+	}
+}
+
+func TestOpenBaoPolicyKeysAreRefused(t *testing.T) {
+	s := startFullServer(t)
+	for key, value := range map[string]string{"expiration": `"2030-01-01T00:00:00Z"`, "pagination_limit": "10", "control_group": `{ ttl = "1h" }`} {
+		text := fmt.Sprintf("path \"a\" {\n capabilities = [\"list\"]\n %s = %s\n}", key, value)
+		if w := s.sendParams("POST", "sys/policy/x", s.root, map[string]any{"policy": text}); w.Code != 400 || !strings.Contains(w.Body.String(), key) {
+			t.Errorf("%s: %d %s", key, w.Code, w.Body)
+		}
+	}
 }
 
 // A request for a snapshot that is not loaded must not read or change the live data.
@@ -149,13 +181,13 @@ func (all harmlessParameters) has(path, name string) bool {
 	return false
 }
 
-func readHarmless(t *testing.T) (all harmlessParameters) {
-	for _, line := range readLines(t, harmlessParametersFile) {
+func readHarmless(t *testing.T, harmlessFile string) (all harmlessParameters) {
+	for _, line := range readLines(t, harmlessFile) {
 		entry, reason, _ := strings.Cut(line, ": ")
 		words := strings.Fields(entry)
 		for _, name := range words[1:] {
 			if reason == "" || narrowsAccess.MatchString(name) {
-				t.Errorf("%s: %s has no reason, or narrows access", harmlessParametersFile, name)
+				t.Errorf("%s: %s has no reason, or narrows access", harmlessFile, name)
 			}
 			all = append(all, &harmlessParameter{prefix: words[0], name: name})
 		}

@@ -232,6 +232,14 @@ func TestErrors(t *testing.T) {
 	}
 }
 
+func TestKeyExchangePreferencesAreRefused(t *testing.T) {
+	_, _, err := load(t, `api_proxy {}
+listener "tcp" { tls_disable = true tls_key_exchange_preferences = ["X25519MLKEM768"] }`, nil)
+	if err == nil || !strings.Contains(err.Error(), "tls_key_exchange_preferences") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestInsecureCipherSuiteGetsAWarning(t *testing.T) {
 	_, warnings, err := load(t, `api_proxy {}
 listener "tcp" { address = "127.0.0.1:8100" tls_disable = true tls_cipher_suites = "TLS_RSA_WITH_RC4_128_SHA,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256" }`, nil)

@@ -49,6 +49,7 @@ func (d *decoder) listener(f settings.Field) error {
 	}
 	setters["tls_max_version"], setters["tls_cipher_suites"] = d.TLSVersion(&l.MaxVersion), d.CipherSuites(&l.CipherSuites)
 	setters["tls_client_ca_file"], setters["tls_require_and_verify_client_cert"] = settings.Text(&l.ClientCAFile), settings.Boolean(&l.RequireClientCert)
+	setters["tls_key_exchange_preferences"] = settings.Refused("not supported, so the listener would accept other key exchanges too: remove the setting")
 	maps.Copy(setters, l.Socket.Settings(&d.Decoder))
 	if err := d.Decode(body, setters); err != nil {
 		return err

@@ -11,9 +11,10 @@ import (
 // isInformational reports whether a response field can be left out of the copy without a warning. It returns true for fields that
 // are not settings, and for settings that the new server does not need.
 func isInformational(name string, value any) bool {
-	return name == "schema" && value == "openldap" || slices.Contains([]string{
+	return name == "schema" && value == "openldap" || name == "not_after_bound" && value == "permit" || slices.Contains([]string{
 		"name", "status", "token_reviewer_jwt_set", "running_plugin_version", "next_vault_rotation", "last_vault_rotation",
 		"disable_automated_rotation", "skip_static_role_import_rotation", "min_startup_backoff_duration", "max_startup_backoff_duration",
+		"not_before_bound", // a request can never set not_before on the new server
 	}, name)
 }
 

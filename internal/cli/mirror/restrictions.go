@@ -107,6 +107,13 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 	if data == nil {
 		return false, err
 	}
+	if expiry := asString(data["expiration"]); expiry != "" && expiry != "0001-01-01T00:00:00Z" {
+		r.alert(apiPath, "not copied: the policy expires at "+expiry+", but policies cannot expire on the new server. Delete any earlier copy when that access should end")
+		return false, nil
+	}
+	if asBool(data["cas_required"]) {
+		r.reportLoss(apiPath, "copied without cas_required, which the new server does not support")
+	}
 	rules := r.translateAccessors(asString(data["policy"]))
 	for rule := range strings.SplitSeq(rules, "path ") {
 		if strings.Contains(rule, `"deny"`) && strings.Contains(rule, "identity") && identityID.MatchString(rule) {

@@ -164,6 +164,9 @@ var secretSettings = []string{"cas_required", "custom_metadata", "delete_version
 // copy updates the secret on the new server. It writes the settings and any missing versions, and then deletes or destroys
 // versions to match the old server.
 func (s *versionedSecret) copy(ctx context.Context) error {
+	if asBool(s.srcData["metadata_cas_required"]) {
+		s.reportLoss(s.path+"metadata/"+s.name, "copied without metadata_cas_required, which the new server does not support")
+	}
 	want := map[string]any{}
 	for _, name := range secretSettings {
 		if v := s.srcData[name]; v != nil {

@@ -7,19 +7,23 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// unsupportedParameter is a parameter of Vault that no route here declares, and that is not safe to ignore.
+// unsupportedParameter is a parameter of Vault or OpenBao that no route here declares, and that is not safe to ignore.
 type unsupportedParameter struct {
 	mountTypes []string // nil: all. "TYPE/ROUTE" is one route of a type
 	names      []string
-	accepted   string // a value that asks for what happens anyway; zero values are accepted too
+	accepted   string // a value that asks for what happens anyway; zero values are accepted too, except with onlyNull
 	advice     string
 }
 
+// onlyNull is the accepted value of a parameter for which even 0 is a restriction.
+const onlyNull = "null"
+
 const snapshotAdvice = "send the snapshot ID as a query parameter, as the CLI's -snapshot-id flag does"
 
-// unsupportedParameters lists them. TestVaultParameters in internal/server finds those that are missing.
+// unsupportedParameters lists them. TestVaultParameters and TestOpenBaoParameters in internal/server find those that are missing.
 func unsupportedParameters() []unsupportedParameter {
 	on := func(types ...string) []string { return types }
+	policies := on("system/policy/{name...}", "system/policies/acl/{name...}")
 	return []unsupportedParameter{
 		{on("token"), []string{"alias_metadata"}, "", "set custom_metadata on the entity alias instead"},
 		{nil, []string{"read_snapshot_id", "recover_snapshot_id"}, "", snapshotAdvice},
@@ -39,8 +43,25 @@ func unsupportedParameters() []unsupportedParameter {
 		{on("transit"), []string{"hybrid_key_type_ec", "hybrid_key_type_pqc"}, "", "hybrid keys are not supported"},
 		{on("transit"), []string{"mac_length"}, "", "CMAC keys are not supported"},
 		{on("system"), []string{"entropy_source"}, "platform", "passwords come from the operating system's random number generator"},
-		{on("system/policy/{name...}", "system/policies/acl/{name...}"), []string{"dry_run"}, "", "to preview a policy, use sys/access/dry-run/NAME"},
+		{policies, []string{"dry_run"}, "", "to preview a policy, use sys/access/dry-run/NAME"},
 		{on("system/capabilities-self"), []string{"namespace"}, "root", "send the header X-Vault-Namespace"},
+
+		// Only OpenBao has these.
+		{nil, []string{"token_strictly_bind_ip"}, "", "use token_bound_cidrs"},
+		{on("jwt", "oidc"), []string{"override_allowed_server_names"}, "", "the provider's certificate must be valid for the host in its URL"},
+		{on("jwt", "oidc"), []string{"token_policies_template_claims"}, "", "use claim_mappings and a templated policy, or groups_claim"},
+		{on("kv"), []string{"metadata_cas_required"}, "", "check-and-set applies only to a secret's data"},
+		{on("kv"), []string{"metadata_cas"}, onlyNull, "check-and-set applies only to a secret's data"},
+		{on("pki"), []string{"not_before"}, "", "certificates are valid as soon as they are issued"},
+		{on("pki"), []string{"not_after_bound"}, "permit", "the role's max_ttl and not_after limit the expiry that a request can set"},
+		{on("pki"), []string{"ext_key_usage", "ext_key_usage_oids"}, "", "only a role or sign-verbatim can set extended key usages"},
+		{on("pki"), []string{"revoked_safety_buffer"}, "", "safety_buffer also applies to revoked certificates"},
+		{on("ssh"), []string{"issuer_ref"}, "default", "a mount has one CA, so enable another mount for another CA"},
+		{on("transit/datakey/{plaintext}/{name}", "transit/datakeys/{plaintext}/{name}"), []string{"associated_data"}, "", "only the encrypt and decrypt endpoints accept it"},
+		{policies, []string{"expiration", "ttl"}, "0001-01-01T00:00:00Z", "policies do not expire, so limit the TTL of the tokens that have the policy"},
+		{policies, []string{"cas_required"}, "", "policies have no versions"},
+		{policies, []string{"cas"}, onlyNull, "policies have no versions"},
+		{on("system/namespaces/{path...}"), []string{"seal"}, "", "all namespaces share the cluster's seal"},
 	}
 }
 
@@ -76,6 +97,9 @@ func refuseUnsupported(v *visit) error {
 func isDefault(raw json.RawMessage, accepted string) bool {
 	var value any
 	_ = json.Unmarshal(raw, &value) // Decode has validated it; null leaves raw empty
+	if accepted == onlyNull {
+		return value == nil
+	}
 	switch value := value.(type) {
 	case string:
 		return slices.Contains([]string{"", "0", "0s", "false", accepted}, value)

@@ -35,9 +35,10 @@ func (u *policyUse) recordAssigned(names []string) {
 
 // oldPolicy is an ACL policy as the old server stores it.
 type oldPolicy struct {
-	Raw        string
-	Type       int       // 0 means ACL
-	Expiration time.Time // OpenBao only
+	Raw         string
+	Type        int       // 0 means ACL
+	Expiration  time.Time // OpenBao only
+	CASRequired bool      // OpenBao only
 }
 
 // importPolicies imports a namespace's ACL policies and password policies.
@@ -98,6 +99,9 @@ func (r *importRun) importPolicy(ctx context.Context, tx *storage.Tx, ns *oldNam
 	}
 	if err := r.storePolicy(ctx, tx, acl.Open(ns.id, ns.identities), name, text); err != nil {
 		return err
+	}
+	if p.CASRequired {
+		r.report.AddLoss(apiPath, "imported without cas_required, which is not supported: the policy can be updated without check-and-set")
 	}
 	ns.policies.stored[name] = true
 	if parsed.Templated() {

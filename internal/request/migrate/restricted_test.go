@@ -111,6 +111,15 @@ func TestPolicyHoldersGetNoMore(t *testing.T) {
 	}
 }
 
+func TestPolicyCASIsReported(t *testing.T) {
+	c := loadRestricted(t, patch{"sys/policy/starred", `"Type":0`, `"CASRequired":true`})
+	c.Run(t, func(t *testing.T, s *activetest.Server) {
+		if lost := c.Import(t, s).FormatLosses(100); !strings.Contains(lost, "cas_required") {
+			t.Errorf("the report: %s", lost)
+		}
+	})
+}
+
 func TestExpiringPolicyGrantsNothing(t *testing.T) {
 	for _, year := range []string{"2001", "2999"} {
 		c := loadRestricted(t, patch{"sys/policy/starred", `"Type":0`, `"Expiration":"` + year + `-01-01T00:00:00Z"`})
