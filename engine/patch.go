@@ -42,23 +42,3 @@ func (f Field) DefaultJSON() json.RawMessage {
 	raw, _ := json.Marshal(f.Default) // the Go form of every Type encodes
 	return raw
 }
-
-// MergePatch applies a patch to a decoded JSON value (RFC 7396, section 2). It may modify target.
-func MergePatch(target, patch any) any {
-	changes, ok := patch.(map[string]any)
-	if !ok {
-		return patch
-	}
-	object, ok := target.(map[string]any)
-	if !ok {
-		object = make(map[string]any, len(changes))
-	}
-	for name, value := range changes {
-		if value == nil {
-			delete(object, name)
-		} else {
-			object[name] = MergePatch(object[name], value)
-		}
-	}
-	return object
-}

@@ -24,7 +24,7 @@ func (m *Method) readAnnotations(ctx context.Context, conf *config, version uint
 	}
 	ctx, cancel := context.WithTimeout(ctx, m.timeout)
 	defer cancel()
-	uid, annotations, err := m.clientFor(conf, version).ServiceAccountAnnotations(ctx, string(reviewer), who.Namespace, who.Name)
+	uid, annotations, err := kube.ServiceAccountAnnotations(ctx, m.clientFor(conf, version).Client, string(reviewer), who.Namespace, who.Name)
 	refused, _ := errors.AsType[*kube.StatusError](err)
 	switch {
 	case refused != nil && refused.Status == http.StatusNotFound, err == nil && uid != who.UID: // another UID: a new account has the name

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/kv/mergepatch"
 )
 
 // mergePatch applies a JSON merge patch (RFC 7396) to target. Numbers keep
@@ -18,7 +19,7 @@ func mergePatch(target, patch []byte) ([]byte, error) {
 	if err != nil {
 		return nil, engine.Invalidf("the patch must be a JSON object")
 	}
-	return encodeJSON(engine.MergePatch(t, p))
+	return encodeJSON(mergepatch.Apply(t, p))
 }
 
 // subkeys is data with null for every value that is not an object with members,

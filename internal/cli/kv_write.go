@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/vault/api"
 
-	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/kv/mergepatch"
 )
 
 func kvPutCommand() *command {
@@ -182,7 +182,7 @@ func (p *kvPatch) readThenWrite(ctx context.Context, client *api.Client, path st
 			delete(current, key)
 		}
 	}
-	merged := engine.MergePatch(current, patch).(map[string]any)
+	merged := mergepatch.Apply(current, patch).(map[string]any)
 	return client.Logical().WriteWithContext(ctx, path, versioned(merged, version))
 }
 

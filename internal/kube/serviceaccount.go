@@ -7,7 +7,7 @@ import (
 )
 
 // ServiceAccountAnnotations returns the UID and annotations of a service account. If bearer is "", the client sends its own token.
-func (c *Client) ServiceAccountAnnotations(ctx context.Context, bearer, namespace, name string) (uid string, annotations map[string]string, err error) {
+func ServiceAccountAnnotations(ctx context.Context, c *Client, bearer, namespace, name string) (uid string, annotations map[string]string, err error) {
 	var out struct {
 		Kind     string `json:"kind"`
 		Metadata struct {
