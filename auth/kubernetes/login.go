@@ -61,6 +61,15 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 		return nil, err
 	}
 	g := r.grant(name, who)
+	if conf.AliasAnnotations {
+		annotations, err := m.readAnnotations(ctx, conf, version, jwt, who)
+		if err != nil {
+			return nil, err
+		}
+		if g.AliasMetadata, err = withAnnotations(g.Metadata, annotations); err != nil {
+			return nil, err
+		}
+	}
 	return &engine.Response{Grant: g}, nil
 }
 

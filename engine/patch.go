@@ -1,0 +1,48 @@
+package engine
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+)
+
+// ResetNulls clears each field that is null in the body of a PATCH (RFC 7396). Call it after Decode has accepted the body.
+//
+// An Object field stays unset, because the handler merges it. Such a handler must check IsNull.
+func (d *Data) ResetNulls(body []byte) error {
+	var given map[string]json.RawMessage
+	_ = json.Unmarshal(body, &given) // the body is an object, or empty
+	for _, f := range d.fields {
+		if string(given[f.Name]) != "null" || d.Has(f.Name) { // a path parameter takes precedence
+			continue
+		}
+		d.nulls = append(d.nulls, f.Name)
+		if f.Type == Object {
+			continue
+		}
+		if err := d.set(f, f.Cleared()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// IsNull reports whether a PATCH set the field to null.
+func (d Data) IsNull(name string) bool { return slices.Contains(d.nulls, name) }
+
+// Cleared returns the value that null in a PATCH stands for: the field's default, or else the zero value of its type.
+// A boolean becomes false, as in Vault, so that null cannot turn on allow_localhost. Only a check keeps its default.
+func (f Field) Cleared() json.RawMessage {
+	if f.Type == Bool && !strings.HasPrefix(f.Name, "enforce_") && !strings.HasPrefix(f.Name, "require_") {
+		return json.RawMessage("false")
+	}
+	switch value := f.Default.(type) {
+	case nil:
+		return json.RawMessage([...]string{String: `""`, Name: `""`, Int: "0", Bool: "false", Duration: "0", StringList: "[]", StringMap: "{}", Object: "null", Any: "null"}[f.Type])
+	case time.Duration:
+		return quote(value.String())
+	}
+	raw, _ := json.Marshal(f.Default) // the Go form of every Type encodes
+	return raw
+}
