@@ -2041,6 +2041,8 @@ export interface components {
                     allowed_domains: string[];
                     /** @description Allow identity templates, such as {{identity.entity.name}}, in allowed_domains. */
                     allowed_domains_template: boolean;
+                    /** @description CIDR ranges that IP SANs must be in. If empty, allow_ip_sans allows any address. */
+                    allowed_ip_sans_cidr?: string[];
                     /** @description Allowed other SANs, as OID;UTF8:value. In the value, * is a wildcard. An entry that is just * allows every OID and value. */
                     allowed_other_sans: string[];
                     /** @description Allowed serial numbers in the subject. * is a wildcard. */
@@ -6154,6 +6156,8 @@ export interface components {
                         allowed_domains: string[];
                         /** @description Allow identity templates, such as {{identity.entity.name}}, in allowed_domains. */
                         allowed_domains_template: boolean;
+                        /** @description CIDR ranges that IP SANs must be in. If empty, allow_ip_sans allows any address. */
+                        allowed_ip_sans_cidr?: string[];
                         /** @description Allowed other SANs, as OID;UTF8:value. In the value, * is a wildcard. An entry that is just * allows every OID and value. */
                         allowed_other_sans: string[];
                         /** @description Allowed serial numbers in the subject. * is a wildcard. */
@@ -6244,6 +6248,7 @@ export interface components {
                     allow_wildcard_certificates?: boolean;
                     allowed_domains?: string[];
                     allowed_domains_template?: boolean;
+                    allowed_ip_sans_cidr?: string[];
                     allowed_other_sans?: string[];
                     allowed_serial_numbers?: string[];
                     allowed_uri_sans?: string[];
