@@ -17,9 +17,9 @@ import (
 const (
 	flushDelay      = 5 * time.Second // after the first new read, and after a failure
 	maxSeen         = 200_000         // hashes: about 5 MB
-	maxPendingBytes = 32 << 20
-	pendingOverhead = 128 // bytes of an entry without its name
-	maxBatch        = 256 // secrets in a report or a commit
+	maxPendingBytes = 32 << 20        // about 200,000 secrets; an overflow restarts tracking
+	pendingOverhead = 128             // bytes of an entry without its name
+	maxBatch        = 256             // secrets in a report or a commit
 	maxBatchBytes   = 512 << 10
 )
 
