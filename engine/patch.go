@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
-	"time"
 )
 
 // ResetNulls clears each field that is null in the body of a PATCH (RFC 7396). Call it after Decode has accepted the body.
@@ -31,18 +30,11 @@ func (d *Data) ResetNulls(body []byte) error {
 // IsNull reports whether a PATCH set the field to null.
 func (d Data) IsNull(name string) bool { return slices.Contains(d.nulls, name) }
 
-// Cleared returns the value that null in a PATCH stands for: the field's default, or else the zero value of its type.
-// A boolean becomes false, as in Vault, so that null cannot turn on allow_localhost. Only a check keeps its default.
+// Cleared returns the value that null in a PATCH stands for: the zero value of the field's type, as in Vault. It is not the default,
+// which may grant access, as the defaults of allow_localhost and of an issuer's usage do. Only a check that is on by default stays on.
 func (f Field) Cleared() json.RawMessage {
-	if f.Type == Bool && !strings.HasPrefix(f.Name, "enforce_") && !strings.HasPrefix(f.Name, "require_") {
-		return json.RawMessage("false")
+	if f.Default == true && (strings.HasPrefix(f.Name, "enforce_") || strings.HasPrefix(f.Name, "require_")) {
+		return json.RawMessage("true")
 	}
-	switch value := f.Default.(type) {
-	case nil:
-		return json.RawMessage([...]string{String: `""`, Name: `""`, Int: "0", Bool: "false", Duration: "0", StringList: "[]", StringMap: "{}", Object: "null", Any: "null"}[f.Type])
-	case time.Duration:
-		return quote(value.String())
-	}
-	raw, _ := json.Marshal(f.Default) // the Go form of every Type encodes
-	return raw
+	return json.RawMessage([...]string{String: `""`, Name: `""`, Int: "0", Bool: "false", Duration: "0", StringList: "[]", StringMap: "{}", Object: "null", Any: "null"}[f.Type])
 }
