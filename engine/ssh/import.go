@@ -122,7 +122,7 @@ func convertRole(r takeover.Record) takeover.Record {
 		r.Rename("allowed_user_key_types_lengths", "allowed_user_key_lengths")
 	}
 	for name := range r {
-		if r.IsBlank(name) && name != "not_before_duration" {
+		if r.IsBlank(name) && name != "not_before_duration" && name != "allow_commas_in_identity_templates" { // their zero values are not the defaults
 			r.Drop(name)
 		}
 	}

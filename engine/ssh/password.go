@@ -106,7 +106,7 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 		return nil, err
 	}
 	if requested := req.Data.String("username"); requested != "" && requested != user {
-		if r.Users != wildcard && !slices.Contains(expandList(r.Users, r.UsersTemplate, req.Caller), requested) {
+		if r.Users != wildcard && !slices.Contains(r.expandList(r.Users, r.UsersTemplate, req.Caller), requested) {
 			return nil, engine.Invalidf("username %s is not in the role's allowed_users", requested)
 		}
 		user = requested

@@ -36,6 +36,7 @@ type commonParams struct {
 	DefaultUserTemplate bool   `json:"default_user_template" help:"Allow default_user to contain identity templates, such as {{identity.entity.name}}."`
 	Users               string `json:"allowed_users" help:"Comma-separated usernames that a request may specify. A single * allows any user. An OTP role always allows its default_user."`
 	UsersTemplate       bool   `json:"allowed_users_template" help:"Allow identity templates in allowed_users."`
+	Commas              *bool  `json:"allow_commas_in_identity_templates" param:",omitempty" help:"If false, a template in a user or domain has no value if the value contains a comma. Otherwise, commas separate names in metadata that administrators write."`
 	TTL                 int64  `json:"ttl" param:",seconds" help:"Default lifetime of a certificate or password. 0 uses the mount's default."`
 	MaxTTL              int64  `json:"max_ttl" param:",seconds" help:"Maximum lifetime of a certificate or password. 0 uses the mount's maximum."`
 }
@@ -191,12 +192,12 @@ func splitList(list string) (out []string) {
 
 // expandList returns the entries of a list. If templates is true, it expands identity templates with the caller's values. It
 // drops any entry that cannot be expanded.
-func expandList(list string, templates bool, caller engine.Caller) (out []string) {
+func (u *commonParams) expandList(list string, templates bool, caller engine.Caller) (out []string) {
 	if !templates {
 		return splitList(list)
 	}
 	for _, entry := range splitList(list) {
-		if value, ok := expandTemplates(entry, caller); ok {
+		if value, ok := u.expandEntry(entry, caller); ok {
 			out = append(out, splitValue(entry, value)...)
 		}
 	}
@@ -230,14 +231,21 @@ func expandTemplates(text string, caller engine.Caller) (string, bool) {
 	return caller.Fill(text)
 }
 
+// expandEntry expands the templates in a user or domain. With allow_commas_in_identity_templates=false, it reports false if a
+// template's value contains a comma.
+func (u *commonParams) expandEntry(entry string, caller engine.Caller) (string, bool) {
+	value, ok := expandTemplates(entry, caller)
+	return value, ok && (u.Commas == nil || *u.Commas || strings.Count(value, ",") <= strings.Count(entry, ","))
+}
+
 // expandDefaultUser expands the templates in entry, which is the whole default_user value or one of its comma-separated parts.
 func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (string, error) {
 	if !u.DefaultUserTemplate {
 		return entry, nil
 	}
-	name, ok := expandTemplates(entry, caller)
+	name, ok := u.expandEntry(entry, caller)
 	if !ok {
-		return "", engine.Invalidf("default_user %q: cannot expand a template: your identity has no value for the template, or the value contains *, + or /", u.DefaultUser)
+		return "", engine.Invalidf("default_user %q: cannot expand a template: your identity has no value for the template, or the value contains *, +, / or a comma that allow_commas_in_identity_templates forbids", u.DefaultUser)
 	}
 	return name, nil
 }

@@ -219,7 +219,7 @@ func (r *role) userPrincipals(requested string, caller engine.Caller) ([]string,
 			}
 		}
 	}
-	allowed := expandList(r.Users, r.UsersTemplate, caller)
+	allowed := r.expandList(r.Users, r.UsersTemplate, caller)
 	for _, name := range names {
 		if !slices.Contains(allowed, name) && r.Users != wildcard {
 			return nil, engine.Invalidf("%s is not a valid value for valid_principals: it is not in the role's allowed_users", name)
@@ -243,7 +243,7 @@ func (r *role) allowsHost(name string, caller engine.Caller) bool {
 	if r.Domains == wildcard {
 		return true
 	}
-	return slices.ContainsFunc(expandList(r.Domains, r.DomainsTemplate, caller), func(domain string) bool {
+	return slices.ContainsFunc(r.expandList(r.Domains, r.DomainsTemplate, caller), func(domain string) bool {
 		name, domain := engine.FoldCase(name), engine.FoldCase(domain)
 		return r.BareDomains && name == domain || r.Subdomains && strings.HasSuffix(name, "."+domain)
 	})

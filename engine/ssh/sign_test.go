@@ -11,6 +11,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/takeover/takeovertest"
 )
 
 // A user certificate has the role's settings. An SSH server that trusts the CA accepts the certificate.
@@ -124,6 +125,38 @@ func TestCommasInTemplateValues(t *testing.T) {
 		}
 		if got := m.certificate(m.write("sign/r", body{"public_key": edKey})).ValidPrincipals; slices.Contains(got, "root") != split {
 			t.Errorf("%s: the default principals are %q", entry, got)
+		}
+	}
+}
+
+// With allow_commas_in_identity_templates=false, a value with a comma allows no user or host. An import keeps the setting.
+func TestCommasCanBeForbidden(t *testing.T) {
+	t.Parallel()
+	const entry, setting = "{{identity.entity.metadata.names}}", "allow_commas_in_identity_templates"
+	for _, commas := range []any{nil, true, false} {
+		ca := body{"key_type": "ca", "allow_user_certificates": true, "allow_host_certificates": true, "allow_bare_domains": true,
+			"allowed_users": entry, "allowed_users_template": true, "allowed_domains": entry, "allowed_domains_template": true, setting: commas}
+		m := mountWithCA(t)
+		if lost := takeovertest.Import(t, m.Mounted, map[string]string{"roles/imported": toJSON(ca)}); len(lost) > 0 {
+			t.Fatal(lost)
+		}
+		m.write("roles/ca", ca)
+		m.write("roles/default", body{"key_type": "ca", "allow_user_certificates": true, "allowed_users": "*", "default_user": entry, "default_user_template": true, setting: commas})
+		m.write("roles/otp", body{"key_type": "otp", "cidr_list": "10.0.0.0/8", "default_user": "eve", "allowed_users": entry, "allowed_users_template": true, setting: commas})
+		for _, value := range []string{"root", "eve,root"} {
+			m.Before = func(req *engine.Request) {
+				req.Caller.Fill = func(string) (string, bool) { return value, true }
+			}
+			check := func(path string, params body) {
+				if _, err := m.Do(engine.Update, path, params); (err == nil) != (commas != false || value == "root") {
+					t.Errorf("%s=%v, value %q: %s: %v", setting, commas, value, path, err)
+				}
+			}
+			check("sign/ca", body{"public_key": edKey, "valid_principals": "root"})
+			check("sign/ca", body{"public_key": edKey, "valid_principals": "root", "cert_type": "host"})
+			check("sign/imported", body{"public_key": edKey, "valid_principals": "root"})
+			check("sign/default", body{"public_key": edKey})
+			check("creds/otp", body{"ip": "10.0.0.1", "username": "root"})
 		}
 	}
 }

@@ -11,12 +11,15 @@ import (
 type unsupportedParameter struct {
 	mountTypes []string // nil: all. "TYPE/ROUTE" is one route of a type
 	names      []string
-	accepted   string // a value that asks for what happens anyway; zero values are accepted too, except with onlyNull
+	accepted   string // a value that asks for what happens anyway; zero values are accepted too, except with onlyNull and onlyTrue
 	advice     string
 }
 
-// onlyNull is the accepted value of a parameter for which even 0 is a restriction.
-const onlyNull = "null"
+// These are the accepted values of parameters whose zero value is a restriction.
+const (
+	onlyNull = "null"
+	onlyTrue = "true" // or null
+)
 
 const snapshotAdvice = "send the snapshot ID as a query parameter, as the CLI's -snapshot-id flag does"
 
@@ -50,6 +53,7 @@ func unsupportedParameters() []unsupportedParameter {
 		{nil, []string{"token_strictly_bind_ip"}, "", "use token_bound_cidrs"},
 		{on("jwt", "oidc"), []string{"override_allowed_server_names"}, "", "the provider's certificate must be valid for the host in its URL"},
 		{on("jwt", "oidc"), []string{"token_policies_template_claims"}, "", "use claim_mappings and a templated policy, or groups_claim"},
+		{on("identity"), []string{"authorization_code"}, onlyTrue, "every OIDC client can use the authorization code flow; to block a client's logins, remove its assignments"},
 		{on("kv"), []string{"metadata_cas_required"}, "", "check-and-set applies only to a secret's data"},
 		{on("kv"), []string{"metadata_cas"}, onlyNull, "check-and-set applies only to a secret's data"},
 		{on("pki"), []string{"not_before"}, "", "certificates are valid as soon as they are issued"},
@@ -97,8 +101,11 @@ func refuseUnsupported(v *visit) error {
 func isDefault(raw json.RawMessage, accepted string) bool {
 	var value any
 	_ = json.Unmarshal(raw, &value) // Decode has validated it; null leaves raw empty
-	if accepted == onlyNull {
+	switch accepted {
+	case onlyNull:
 		return value == nil
+	case onlyTrue:
+		return value == nil || value == true || value == "true"
 	}
 	switch value := value.(type) {
 	case string:

@@ -21,6 +21,7 @@ const common: Hints = {
   default_user_template: { title: 'Templates in the default user', description: template },
   allowed_users: { description: 'A comma-separated list of the users that a request can specify. A single * allows any user.', example: 'ubuntu,deploy' },
   allowed_users_template: { title: 'Templates in allowed users', description: template },
+  allow_commas_in_identity_templates: { title: 'Commas in template values', default: true },
   ttl: 'Default lifetime. Enter 0 to use the mount’s default.',
   max_ttl: 'Maximum lifetime. Enter 0 to use the mount’s maximum.',
 }
