@@ -39,7 +39,7 @@ Log in with a one-time password. If sshpass is installed, it enters the password
 			f.BoolVar(&s.noExec, "no-exec", false, "Print the credentials, and do not log in.")
 			f.StringVar(&s.hostKeyChecking, "strict-host-key-checking", "", "Value of ssh's StrictHostKeyChecking option: \"yes\", \"ask\", \"accept-new\" or \"no\" (VAULT_SSH_STRICT_HOST_KEY_CHECKING). Without this flag, ssh's own configuration applies.")
 			f.StringVar(&s.knownHosts, "user-known-hosts-file", "", "Value of ssh's UserKnownHostsFile option (VAULT_SSH_USER_KNOWN_HOSTS_FILE). Without this flag, ssh's own configuration applies.")
-			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs host keys (VAULT_SSH_HOST_KEY_MOUNT_POINT). ssh then accepts only host keys that this engine signed, regardless of known_hosts files and other options.")
+			f.StringVar(&s.hostMount, "host-key-mount-point", "", "Path of the SSH engine that signs host keys (VAULT_SSH_HOST_KEY_MOUNT_POINT). ssh then accepts the destination's host key only if this engine signed it, and no known_hosts file marks it @revoked. A jump host is not checked against this CA: ssh's own configuration applies to it.")
 			f.StringVar(&s.hostNames, "host-key-hostnames", "", "Comma-separated host names (VAULT_SSH_HOST_KEY_HOSTNAMES). ssh trusts the CA at -host-key-mount-point only for these hosts. The default is \"*\".")
 			f.StringVar(&s.privateKeyPath, "private-key-path", "", "`File` with your private key. The default is the first of id_rsa, id_ed25519 and id_ecdsa found in ~/.ssh. Applies only to -mode=ca.")
 			f.StringVar(&s.publicKeyPath, "public-key-path", "", "`File` with your public key. The default is the private key's path plus .pub. Applies only to -mode=ca.")
@@ -83,7 +83,10 @@ func (s *sshLogin) run(ctx context.Context, c *call) error {
 	s.mount = cleanPath(s.mount)
 	s.hostKeyChecking = cmp.Or(s.hostKeyChecking, c.env("VAULT_SSH_STRICT_HOST_KEY_CHECKING"))
 	s.knownHosts = cmp.Or(s.knownHosts, c.env("VAULT_SSH_USER_KNOWN_HOSTS_FILE"))
-	s.hostMount = cleanPath(cmp.Or(s.hostMount, c.env("VAULT_SSH_HOST_KEY_MOUNT_POINT")))
+	hostMount := cmp.Or(s.hostMount, c.env("VAULT_SSH_HOST_KEY_MOUNT_POINT"))
+	if s.hostMount = cleanPath(hostMount); s.hostMount == "" && (hostMount != "" || c.given("host-key-mount-point")) {
+		return usagef("-host-key-mount-point (VAULT_SSH_HOST_KEY_MOUNT_POINT) is %q: pass the path of the SSH engine that signs host keys, or leave it out", hostMount)
+	}
 	s.hostNames = cmp.Or(s.hostNames, c.env("VAULT_SSH_HOST_KEY_HOSTNAMES"), "*")
 	client, err := c.client()
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"os/user"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -28,8 +29,16 @@ func (s *sshLogin) hostKeyOptions(ctx context.Context, client *api.Client, confi
 		}
 		return options, nil
 	}
+	revoked := revokedHostKeys(config["globalknownhostsfile"]) + revokedHostKeys(config["userknownhostsfile"])
+	if s.knownHosts != "" {
+		withFlag, err := readSSHConfig(ctx, s.executable, append([]string{"-o", "UserKnownHostsFile=" + s.knownHosts}, args...))
+		if err != nil {
+			return nil, err
+		}
+		revoked += revokedHostKeys(withFlag["userknownhostsfile"])
+	}
 	knownHosts := filepath.Join(s.dir, "known_hosts")
-	if err := s.writeKnownHosts(ctx, client, knownHosts); err != nil {
+	if err := s.writeKnownHosts(ctx, client, knownHosts, revoked); err != nil {
 		return nil, err
 	}
 	// Turn off every other way in which ssh accepts a host. A shared connection (ControlPath) skips the check altogether.
@@ -51,8 +60,43 @@ func (s *sshLogin) hostKeyOptions(ctx context.Context, client *api.Client, confi
 	return options, nil
 }
 
-// writeKnownHosts writes a known_hosts file with one entry: the CA of the engine at -host-key-mount-point.
-func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path string) error {
+// revokedHostKeys returns the @revoked lines of the known_hosts files in paths, a list from ssh -G. That list does not quote spaces in
+// a path, so every sequence of its words is tried.
+func revokedHostKeys(paths string) string {
+	var revoked strings.Builder
+	words := strings.Split(paths, " ")
+	for first := range words {
+		for last := first; last < len(words); last++ {
+			content, _ := os.ReadFile(expandSSHTilde(strings.Join(words[first:last+1], " "))) // ssh also skips a file that it cannot read
+			for line := range strings.Lines(string(content)) {
+				if line = strings.TrimSpace(line); strings.HasPrefix(line, "@revoked") {
+					revoked.WriteString(line + "\n")
+				}
+			}
+		}
+	}
+	return revoked.String()
+}
+
+// expandSSHTilde expands a leading ~ or ~USER. Like ssh, it uses the user database instead of $HOME.
+func expandSSHTilde(path string) string {
+	rest, ok := strings.CutPrefix(path, "~")
+	if !ok {
+		return path
+	}
+	name, rest, _ := strings.Cut(rest, "/")
+	owner, err := user.Current()
+	if name != "" {
+		owner, err = user.Lookup(name)
+	}
+	if err != nil {
+		return path
+	}
+	return owner.HomeDir + "/" + rest
+}
+
+// writeKnownHosts writes a known_hosts file that trusts only the CA of the engine at -host-key-mount-point, and has the revoked lines.
+func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path, revoked string) error {
 	var hosts list
 	if err := hosts.Set(s.hostNames); err != nil || strings.ContainsAny(hosts.String(), " \t\r\n") {
 		return usagef("-host-key-hostnames must be names separated by commas, not %q", s.hostNames)
@@ -67,7 +111,7 @@ func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path
 		return apiError("Error reading "+s.hostMount+"/public_key", err)
 	}
 	line := "@cert-authority " + hosts.String() + " " + strings.TrimSpace(string(caKey)) + "\n"
-	if err := os.WriteFile(path, []byte(line), 0o600); err != nil {
+	if err := os.WriteFile(path, []byte(line+revoked), 0o600); err != nil {
 		return usagef("Failed to write the known_hosts file: %w", err)
 	}
 	return nil

@@ -74,6 +74,7 @@ func TestSSH(t *testing.T) {
 		h.login(s, me, c)
 	}
 	h.checkOnlyCAIsTrusted(s, me, byKey, byPassword+"no")
+	h.checkRevocationsApply(s, me, byKey+trusting, "-mode=otp -role=otp"+trusting)
 	h.login(s, "other", sshCase{what: "somebody whom the host does not have", args: byKey + trusting, code: 255, stderr: "Permission denied"})
 	h.login(s, "nobody", sshCase{what: "a user whom the role does not allow", args: byKey, code: 2, stderr: "nobody is not a valid value for valid_principals"})
 
@@ -118,6 +119,25 @@ func (h *sshHost) checkOnlyCAIsTrusted(s *server, me string, modes ...string) {
 			h.login(s, me, sshCase{what: mode + " " + option, args: args, ssh: []string{option}, then: "echo in", code: 255, stderr: "Host key verification failed"})
 		}
 		h.login(s, me, sshCase{what: mode + " -S", args: args, ssh: []string{"-S", strings.TrimPrefix(shared, "-oControlPath=")}, then: "echo in", code: 1, stderr: "-S option"})
+	}
+}
+
+// checkRevocationsApply checks that a host key with a valid certificate is refused if any known_hosts file revokes it.
+func (h *sshHost) checkRevocationsApply(s *server, me string, modes ...string) {
+	h.t.Helper()
+	for _, name := range []string{"revoked", "revoked  keys"} {
+		h.write(name, "# a comment\n  @revoked * "+strings.TrimSpace(string(must[[]byte](h.t)(os.ReadFile(h.path("host.pub"))))))
+	}
+	home := must[string](h.t)(filepath.EvalSymlinks(must[*user.User](h.t)(user.Current()).HomeDir))
+	fromHome := must[string](h.t)(filepath.Rel(home, h.path("revoked")))
+	for _, args := range modes {
+		for _, option := range []string{
+			"-oGlobalKnownHostsFile=" + h.path("revoked"), "-oGlobalKnownHostsFile=~/" + fromHome, "-oGlobalKnownHostsFile=~" + me + "/" + fromHome,
+			"-oUserKnownHostsFile=" + h.path("missing") + ` "` + h.path("revoked  keys") + `"`,
+		} {
+			h.login(s, me, sshCase{what: args + " " + option, args: args, ssh: []string{option}, then: "echo in", code: 255, stderr: "REVOKED HOST KEY"})
+		}
+		h.login(s, me, sshCase{what: args + " and the flag", args: args + " -user-known-hosts-file=" + h.path("revoked"), then: "echo in", code: 255, stderr: "REVOKED HOST KEY"})
 	}
 }
 
