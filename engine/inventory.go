@@ -38,6 +38,7 @@ type Role struct {
 type Login struct {
 	Metadata       map[string]string // the values that are the same for every login
 	VariableKeys   []string          // the metadata keys whose values are known only at login
+	Sources        map[string]string // for the variable keys whose source the role chooses: that source, such as a claim
 	AnyKey         bool              // a login can also add any other metadata key
 	CustomMetadata map[string]string // of an alias that the login creates
 	Groups         bool              // a login names the caller's external groups

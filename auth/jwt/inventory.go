@@ -27,6 +27,10 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 		if err != nil {
 			return err
 		}
+		out.Login.Sources = map[string]string{}
+		for claim, key := range r.Mappings {
+			out.Login.Sources[key] = claim
+		}
 		return visit(out)
 	})
 }

@@ -33,6 +33,15 @@ func (k *checker) matters(prefix string) bool {
 	return strings.HasPrefix(k.path(), prefix) || strings.HasPrefix(k.prefix+k.target.Canonical, prefix)
 }
 
+// matchingRules yields the rules that match the request, at least for some template values.
+func (k *checker) matchingRules(yield func(*policy.Rule) bool) {
+	for r := range k.rules() {
+		if (r.Matches(k.target.Operation, k.path()) || r.Matches(k.target.Operation, k.prefix+k.target.Canonical)) && !yield(r) {
+			return
+		}
+	}
+}
+
 // grants returns the access of h: one grant, or one for each identity that a templated rule would allow. It is incomplete if ctx is done.
 func (k *checker) grants(ctx context.Context, h *holder) []accessreport.Grant {
 	var conditional []accessreport.Grant

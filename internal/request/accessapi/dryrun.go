@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
@@ -34,11 +35,13 @@ type dryRunner struct {
 	limit, perChange int // of effects, and of secrets in a change
 	named, solved    int // secrets in the response, and entries of solutions
 	tokens           tokenGroups
+	held             map[string]bool                  // the changed policy, and those that a holder has together with it
+	previous         accessreport.Effect              // of the last holder
 	known            map[string][]accessreport.Change // by policies, and by identity if they are templated
 }
 
 func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string) (_ *engine.Response, err error) {
-	d := &dryRunner{scope: newScope(c, &c.Place), tokens: tokenGroups{}, known: map[string][]accessreport.Change{}, solutions: map[string]map[string]policy.Bindings{}}
+	d := &dryRunner{scope: newScope(c, &c.Place), tokens: tokenGroups{}, held: map[string]bool{}, known: map[string][]accessreport.Change{}, solutions: map[string]map[string]policy.Bindings{}}
 	if d.limit, err = readLimit(req, "limit"); err != nil {
 		return nil, err
 	}
@@ -68,6 +71,8 @@ func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string)
 		d.warn("The report is incomplete, because the change affects too many roles, identities and secrets. Preview fewer rules at a time.")
 	}
 	if len(d.changed.Rules) > 0 {
+		d.omitTemplates(d.heldRules)
+		d.omitRecovery()
 		d.out.Omissions = append(d.omissions, omitsNewSecrets, omitsTokens, omitsIndirect)
 	}
 	return &engine.Response{Data: d.out, Warnings: appendTruncated(d.warnings, len(d.out.Effects), d.out.Total)}, nil
@@ -141,6 +146,9 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 	if h.refusal != nil || !slices.Contains(names, d.out.Policy) {
 		return nil
 	}
+	for _, name := range names {
+		d.held[name] = true
+	}
 	if h.Kind == accessreport.Role && !h.variant {
 		if err := d.checkFutureLogins(ctx, h, names); err != nil {
 			return err
@@ -163,8 +171,25 @@ func (d *dryRunner) check(ctx context.Context, h *holder) error {
 		}
 		return nil
 	}
-	d.add(accessreport.Effect{Holder: described, Changes: slices.Clone(changes)})
+	effect := accessreport.Effect{Holder: described, Changes: changes}
+	if h.variant && reflect.DeepEqual(effect, d.previous) { // the same login, with other alias metadata
+		return nil
+	}
+	d.previous, effect.Changes = effect, slices.Clone(changes)
+	d.add(effect)
 	return nil
+}
+
+// heldRules yields the rules of the policies in held, before and after the change.
+func (d *dryRunner) heldRules(yield func(*policy.Rule) bool) {
+	names := slices.Collect(maps.Keys(d.held))
+	for _, p := range append(d.policies.pick(names), d.before.pick(names)...) {
+		for i := range p.Rules {
+			if !yield(&p.Rules[i]) {
+				return
+			}
+		}
+	}
 }
 
 // add counts an effect, and keeps as much of it as the limits allow.

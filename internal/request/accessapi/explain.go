@@ -71,14 +71,14 @@ func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(po
 		case q.needsNoPolicy():
 			e.out.Allowed, e.out.Summary = true, "Every token may call this path. The response can still depend on the token's policies."
 		default:
-			e.explainVerdict(e.grants(ctx, h))
+			e.explainVerdict(ctx, e.grants(ctx, h))
 		}
 	}
 	if problem := q.routeProblem(); problem != "" && e.out.Allowed && (q.mount != nil || q.privileged || h.self) {
 		e.hint("no_route", nil, "%s", problem)
 	}
 	if h.Kind == accessreport.Role {
-		s.omitForRole(h)
+		newChecker(s, q).omitForRole(h)
 	}
 	e.out.Omissions = append(q.omissions(), s.omissions...)
 	return &engine.Response{Data: e.out, Warnings: q.warnings}, ctx.Err()
@@ -113,11 +113,12 @@ func (e *explainer) show(r *policy.Rule) []accessreport.Rule {
 }
 
 // explainVerdict counts a templated grant only if a login by the role can meet its condition.
-func (e *explainer) explainVerdict(grants []accessreport.Grant) {
+func (e *explainer) explainVerdict(ctx context.Context, grants []accessreport.Grant) {
 	i := slices.IndexFunc(grants, func(g accessreport.Grant) bool { return e.holder.loginSets(g.If) })
 	switch {
 	case i >= 0:
 		e.explainGrant(grants[i])
+		e.hintAtTemplatedDenial(ctx, grants[i])
 	case len(grants) > 0:
 		g := grants[0]
 		e.out.Rules, e.out.Conditions = g.Rules, g.Conditions

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/strongroom/strongroom/internal/accessreport"
@@ -31,19 +32,39 @@ func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names [
 			}
 		}
 	}
+	if len(templated.Rules) == 0 {
+		return nil
+	}
+	found[""] = nil // for the role's likely values alone
+	reported := map[string]bool{}
 	for _, key := range slices.Sorted(maps.Keys(found)) {
-		bindings := found[key]
-		before, after := d.compileBoth(role, func(ps []*policy.Policy) ruleSet { return role.compileWith(ps, bindings) })
-		changes, err := d.compare(ctx, before, after, prefixesOf(templated.Fill(role.valuesWith(bindings)).Rules))
-		if err != nil {
-			return err
-		}
-		if effect := (accessreport.Effect{Holder: role.Holder, If: bindings, Changes: changes}); len(changes) > 0 {
-			effect.Subjects, _ = role.subjectsWith(bindings)
-			d.add(effect)
+		var previous []accessreport.Change
+		for _, bindings := range []policy.Bindings{found[key], mergeBindings(role.likely, found[key])} {
+			id := fmt.Sprintf("%q", bindings)
+			if len(bindings) == 0 || reported[id] {
+				continue
+			}
+			before, after := d.compileBoth(role, func(ps []*policy.Policy) ruleSet { return role.compileWith(ps, bindings) })
+			changes, err := d.compare(ctx, before, after, prefixesOf(templated.Fill(role.valuesWith(bindings)).Rules))
+			if err != nil {
+				return err
+			}
+			if effect := (accessreport.Effect{Holder: role.Holder, If: bindings, Changes: slices.Clone(changes)}); len(changes) > 0 && !reflect.DeepEqual(changes, previous) {
+				effect.Subjects, _ = role.subjectsWith(bindings)
+				d.add(effect)
+			}
+			reported[id], previous = true, changes
 		}
 	}
 	return nil
+}
+
+// mergeBindings returns the values of both. Those of b take precedence.
+func mergeBindings(a, b policy.Bindings) policy.Bindings {
+	merged := policy.Bindings{}
+	maps.Copy(merged, a)
+	maps.Copy(merged, b)
+	return merged
 }
 
 // solve returns the distinct values with which a templated rule matches a secret that the change can affect.

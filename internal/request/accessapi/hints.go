@@ -1,6 +1,7 @@
 package accessapi
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -156,6 +157,25 @@ func (e *explainer) hintAtPolicies(path string) {
 		for _, r := range p.Rules {
 			if r.Templated() && e.suffices(&r) && r.Matches(e.target.Operation, path) {
 				e.hintAtTemplate(p, r, path)
+			}
+		}
+	}
+}
+
+// hintAtTemplatedDenial names the values with which a login by a role does not get the grant g.
+func (e *explainer) hintAtTemplatedDenial(ctx context.Context, g accessreport.Grant) {
+	h := e.holder
+	if h.Kind != accessreport.Role || h.chooses {
+		return
+	}
+	for _, p := range e.set.policies {
+		for _, bindings := range e.solve(ctx, p) {
+			if _, possible := h.subjectsWith(bindings); !possible || !h.loginSets(bindings) || ctx.Err() != nil {
+				continue
+			}
+			if _, allowed := e.grant(h.compileWith(e.set.policies, mergeBindings(bindings, g.If))); !allowed {
+				e.hint("template", nil, "A templated rule of the policy %q denies the request %s.", p.Name, strings.Join(accessreport.Conditions{If: bindings}.Phrases(), " and "))
+				break
 			}
 		}
 	}

@@ -29,7 +29,9 @@ type holder struct {
 	token         *token.Token
 	logins        []*holder       // for an entity with the policies of a login: the roles that have them
 	lastLogin     identity.Alias  // of such an entity: its alias as it is stored
-	firstLogin    policy.Bindings // of a role whose entity is unknown: the template values that every new alias gets
+	certain       policy.Bindings // of a role whose entity is unknown: the template values that all its tokens have
+	likely        policy.Bindings // of such a role: the other values of a first login. A token may lack them, so a deny must not rely on them
+	shared        *sharedAlias    // of a role that does not determine the alias; may be nil
 }
 
 // policySets returns the combinations of policies to check. h has access if one of them allows it.
@@ -51,15 +53,19 @@ func (h *holder) subjects(alias engine.Alias) ([]string, bool) {
 	if h.role.Alias != "" && alias.Name != "" && !identity.SameAlias(alias.Name, h.role.Alias) {
 		return nil, false
 	}
+	own := engine.Alias{Name: alias.Name, Metadata: map[string]string{}}
 	for key, value := range alias.Metadata {
-		if fixed, ok := h.login().Metadata[key]; (!ok || fixed != value) && !h.varies(key) {
+		name := h.aliasTemplate() + "metadata." + key
+		if fixed, ok := h.login().Metadata[key]; ok && fixed == value || h.varies(key) && !h.shared.hasSeveralSources(name) {
+			own.Metadata[key] = value
+		} else if !h.shared.canSet(name, value) {
 			return nil, false
 		}
 	}
 	if h.role.Subjects == nil {
 		return nil, true
 	}
-	return h.role.Subjects(alias)
+	return h.role.Subjects(own)
 }
 
 // describe returns h for a response. It returns false for an entity that can use none of its logins.

@@ -56,6 +56,11 @@ func (h *holder) callerAfter(c *identity.Caller, last map[string]string) *identi
 
 func (h *holder) aliasTemplate() string { return "identity.entity.aliases." + h.mountAccessor + "." }
 
+// metadataKeyOf returns the key that a template reads, if it reads the metadata of an alias at the mount of h.
+func (h *holder) metadataKeyOf(template string) (string, bool) {
+	return strings.CutPrefix(template, h.aliasTemplate()+"metadata.")
+}
+
 // firstLoginValues returns the values of those templates that are the same for every alias that the role h creates.
 func (h *holder) firstLoginValues(templates []string) policy.Bindings {
 	values := policy.Bindings{}
@@ -70,10 +75,10 @@ func (h *holder) firstLoginValues(templates []string) policy.Bindings {
 	return values
 }
 
-// metadataKey is equal for two roles of a mount if their logins give the templates the same metadata.
-func (h *holder) metadataKey(templates []string) (text string) {
+// metadataSignature is equal for two roles of a mount if their logins give the templates the same metadata.
+func (h *holder) metadataSignature(templates []string) (text string) {
 	for _, name := range templates {
-		if key, ok := strings.CutPrefix(name, h.aliasTemplate()+"metadata."); ok {
+		if key, ok := h.metadataKeyOf(name); ok {
 			value, fixed := h.login().Metadata[key]
 			text += fmt.Sprintf("%t %t %q", h.varies(key), fixed, value)
 		}
@@ -84,7 +89,7 @@ func (h *holder) metadataKey(templates []string) (text string) {
 // identityKey is equal for two holders if they have the same template values.
 func (h *holder) identityKey() string {
 	if h.caller == nil {
-		return fmt.Sprintf("%q", h.firstLogin)
+		return fmt.Sprintf("%q", h.certain)
 	}
 	alias, _ := h.caller.Entity.In(h.mountAccessor)
 	return fmt.Sprintf("%q %q %q", h.caller.Entity.ID, h.mountAccessor, alias.Metadata)
@@ -99,7 +104,7 @@ func (h *holder) valuesWith(bindings policy.Bindings) policy.Values {
 		if h.caller != nil {
 			return h.caller.Value(parts)
 		}
-		return h.firstLogin.Value(parts)
+		return h.certain.Value(parts)
 	}
 }
 
@@ -108,8 +113,8 @@ func (h *holder) fill(ps []*policy.Policy) []*policy.Policy {
 	switch {
 	case h.caller != nil:
 		return acl.Fill(ps, h.caller)
-	case len(h.firstLogin) > 0:
-		return fillAll(ps, h.firstLogin.Value)
+	case len(h.certain) > 0:
+		return fillAll(ps, h.certain.Value)
 	}
 	return nil
 }
@@ -128,11 +133,11 @@ func (h *holder) compileWith(ps []*policy.Policy, bindings policy.Bindings) rule
 	return compile(ps, fillAll(ps, h.valuesWith(bindings)))
 }
 
-// loginSets reports whether a login by the role h can result in the bindings, without any change to an entity or a group.
+// loginSets reports whether logins can give a token of the role h the bindings, without any change to an entity or a group.
 func (h *holder) loginSets(bindings policy.Bindings) bool {
 	for name, value := range bindings {
 		field, _ := strings.CutPrefix(name, h.aliasTemplate())
-		if field != "name" && !strings.HasPrefix(field, "metadata.") && !h.hasValues(policy.Bindings{name: value}) {
+		if field != "name" && !strings.HasPrefix(field, "metadata.") && !h.shared.canSet(name, value) && !h.hasValues(policy.Bindings{name: value}) {
 			return false
 		}
 	}

@@ -188,6 +188,7 @@ func TestAnnotationsAreKnownOnlyAtLogin(t *testing.T) {
 }
 
 // An entity that last logged in by one role gets the metadata of another role when it logs in by that one.
+// A later login by the first role brings its metadata back, for the earlier token too.
 func TestALoginReplacesTheMetadataOfAnEntity(t *testing.T) {
 	s := start(t)
 	s.write("sys/auth/m", fields{"type": "jwt"})
@@ -198,7 +199,8 @@ func TestALoginReplacesTheMetadataOfAnEntity(t *testing.T) {
 	}
 	s.put("old/ada/r", "old/ada/y")
 	text := rule("old/{{identity.entity.name}}/{{identity.entity.aliases."+s.Accessor("m/")+".metadata.role}}", "read")
-	wantLines(t, effects(s.dryRun("p", text)), "entity ada bound_subject=ada auth/m/role/y gains read old/ada/y")
+	wantLines(t, effects(s.dryRun("p", text)), "entity ada bound_subject=ada auth/m/role/y gains read old/ada/y",
+		"entity ada bound_subject=ada auth/m/role/x gains read old/ada/r", "entity ada bound_subject=ada auth/m/role/y gains read old/ada/r")
 }
 
 func TestTokenRolesSetOnlyTheAliasName(t *testing.T) {

@@ -2,6 +2,7 @@ package accessapi
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 	"strings"
 
@@ -15,6 +16,7 @@ const (
 	omitsTokens     = "Batch tokens are not included, nor are combinations of policies that no service token has."
 	omitsIndirect   = "Indirect access is not included, such as by creating tokens, taking snapshots, or writing policies, roles or groups."
 	omitsNewSecrets = "Secrets that do not exist now are not included, so neither is the create capability."
+	omitsDeleted    = "The recover capability also applies to deleted secrets that are in a snapshot. Those secrets are not included."
 	omitsInReview   = "Batch tokens and other namespaces are not included."
 )
 
@@ -25,7 +27,7 @@ func (s *scope) omit(text string) {
 	}
 }
 
-// warn is omit for something unusual, which is also a warning of the response.
+// warn is omit for something unusual, or specific to a change. It is also a warning of the response.
 func (s *scope) warn(text string) {
 	if !slices.Contains(s.omissions, text) {
 		s.omissions, s.warnings = append(s.omissions, text), append(s.warnings, text)
@@ -35,6 +37,8 @@ func (s *scope) warn(text string) {
 // omissions returns what a verdict for the capability does not tell.
 func (q *query) omissions() []string {
 	switch q.Operation {
+	case engine.Create, engine.Update, engine.Patch:
+		return q.otherWrites()
 	case engine.Recover:
 		return []string{"Reading a loaded snapshot is not included. That needs both read and recover, and works even if the rule restricts parameters."}
 	case engine.Subscribe:
@@ -43,7 +47,22 @@ func (q *query) omissions() []string {
 	return nil
 }
 
-// omitLogins records what is known only at login, if h is a role.
+// otherWrites names the other capabilities that can change the value at the path.
+func (q *query) otherWrites() []string {
+	var names []string
+	for _, op := range []engine.Operation{engine.Update, engine.Patch, engine.Recover} {
+		hidden := q.mount == nil && !q.privileged
+		if op != q.Operation && (op != engine.Update || q.Operation == engine.Patch) && (hidden || q.Route != nil && serves(q.mount, q.Route, op)) {
+			names = append(names, string(op))
+		}
+	}
+	if names == nil {
+		return nil
+	}
+	return []string{"A token with " + strings.Join(names, " or ") + " can also change the data at this path. That access is not included, so check it too."}
+}
+
+// omitLogins records what is known only at login, if h is a role. What concerns a template is reported only by omitTemplates.
 func (s *scope) omitLogins(h *holder) {
 	if h.Kind != accessreport.Role || h.variant {
 		return
@@ -53,22 +72,71 @@ func (s *scope) omitLogins(h *holder) {
 		s.omit(fmt.Sprintf("The groups of a login at %s are known only at login. A role is checked without the policies and metadata of groups that a login would join.", mount))
 	}
 	for _, name := range s.templateNames() {
-		if key, ok := strings.CutPrefix(name, h.aliasTemplate()+"metadata."); ok && h.varies(key) {
-			s.omit(fmt.Sprintf("The alias metadata %q at %s is known only at login. The report tries the values that match one rule at a time, but cannot tell who has them.", key, mount))
-		} else if name == h.aliasTemplate()+"name" && h.role.Alias == "" && !h.chooses {
-			s.omit(fmt.Sprintf("The alias name at %s is known only at login. The report tries the names that match a rule, but cannot tell who has them.", mount))
+		for _, text := range h.unknownsOf(name, mount) {
+			if !slices.Contains(s.unknown[name], text) {
+				s.unknown[name] = append(s.unknown[name], text)
+			}
+		}
+	}
+}
+
+// unknownsOf says why the template's value is unknown for a token of the role h.
+func (h *holder) unknownsOf(template, mount string) (texts []string) {
+	if template == h.aliasTemplate()+"name" && h.role.Alias == "" && !h.chooses {
+		return []string{fmt.Sprintf("The alias name at %s is known only at login. The report tries the names that match a rule, but cannot tell who has them.", mount)}
+	}
+	if key, ok := strings.CutPrefix(template, h.aliasTemplate()+"custom_metadata."); ok && h.shared != nil && len(h.shared.fixed[template]) > 0 {
+		return []string{fmt.Sprintf("The custom metadata %q at %s is known only at login, because alias_metadata applies only to new aliases. The report assumes that a caller may lack it.", key, mount)}
+	}
+	key, ok := h.metadataKeyOf(template)
+	if ok && h.varies(key) {
+		texts = append(texts, fmt.Sprintf("The alias metadata %q at %s is known only at login. The report tries the values that match one rule at a time, but cannot tell who has them.", key, mount))
+	}
+	if ok && h.shared.differs(template) {
+		texts = append(texts, fmt.Sprintf("A later login by another role of %s replaces the alias metadata %q, for earlier tokens too. The report cannot tell who can use several roles, and does not try every combination of logins.", mount, key))
+	}
+	return texts
+}
+
+// omitTemplates reports what omitLogins has recorded about the templates in the rules that matter.
+func (s *scope) omitTemplates(rules iter.Seq[*policy.Rule]) {
+	var names []string
+	for r := range rules {
+		names = append(names, r.Templates()...)
+	}
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		for _, text := range s.unknown[name] {
+			s.omit(text)
 		}
 	}
 }
 
 // omitForRole records what the explanation for a role cannot know.
-func (s *scope) omitForRole(h *holder) {
-	if s.omitLogins(h); h.role.Alias == "" && h.caller == nil {
-		s.omit("The role does not determine the entity, so the policies of entities and their groups are not included. For an exact result, check a token.")
+func (k *checker) omitForRole(h *holder) {
+	k.omitLogins(h)
+	k.omitTemplates(k.matchingRules)
+	if h.role.Alias == "" && h.caller == nil {
+		k.omit("The role does not determine the entity, so the policies of entities and their groups are not included. For an exact result, check a token.")
 	}
 }
 
-// omitOtherPaths records the mounts in which a changed rule matches anything but KV secrets.
+// omitRecovery records that a dry run cannot see deleted secrets, if a holder of the policy may recover some.
+func (d *dryRunner) omitRecovery() {
+	if len(d.indexes) == 0 {
+		return
+	}
+	if slices.ContainsFunc(d.changed.Rules, func(r policy.Rule) bool { return r.Allows(engine.Recover) }) {
+		d.warn(omitsDeleted)
+	}
+	for r := range d.heldRules {
+		if r.Allows(engine.Recover) { // a changed rule can uncover it, or add read to it
+			d.omit(omitsDeleted)
+		}
+	}
+}
+
+// omitOtherPaths warns of the mounts in which a changed rule matches anything but KV secrets.
 func (s *scope) omitOtherPaths(changed []policy.Rule, mounts []mounted) {
 	var paths []string
 	for _, m := range mounts {
@@ -92,6 +160,6 @@ func (s *scope) omitOtherPaths(changed []policy.Rule, mounts []mounted) {
 		paths = append(paths[:maxListed], fmt.Sprintf("and %d more", more))
 	}
 	if paths != nil {
-		s.omit("Only KV secrets are included, but the changed rules also apply to " + strings.Join(paths, ", ") + `. Check those paths with "vault policy who".`)
+		s.warn("Only KV secrets are included, but the changed rules also apply to " + strings.Join(paths, ", ") + `. Check those paths with "vault policy who".`)
 	}
 }

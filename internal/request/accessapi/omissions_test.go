@@ -31,6 +31,44 @@ func TestReportsSayWhatTheyOmit(t *testing.T) {
 	wantOmission(t, s.Must(s.Root, engine.Read, "sys/access/review", "").Data.(accessreport.Review).Omissions, "roles of auth/login/")
 }
 
+// The web UI saves a policy without confirmation unless its dry run has an effect or a warning.
+func TestDryRunWarnsOfChangesThatItCannotCheck(t *testing.T) {
+	s := start(t)
+	warnings := func(text string) []string { return s.write("sys/access/dry-run/p", fields{"policy": text}).Warnings }
+	wantOmission(t, warnings(rule("sys/policies/acl/*", "update")), "also apply to sys/")
+	wantOmission(t, warnings(rule("old/gone", "read recover")), "deleted secrets")
+	wantLines(t, warnings(rule("old/gone", "read")))
+
+	s.policy("p", rule("old/gone", "deny"))
+	s.policy("recovers", rule("old/*", "recover"))
+	if got := s.dryRun("p", rule("none", "deny")).Omissions; strings.Contains(encode(got), "deleted secrets") {
+		t.Errorf("no holder of the policy can recover: %q", got)
+	}
+	s.write("auth/token/create", fields{"policies": "p,recovers"})
+	wantOmission(t, s.dryRun("p", rule("none", "deny")).Omissions, "deleted secrets")
+}
+
+func TestReportsNameOtherWaysToWrite(t *testing.T) {
+	s := start(t)
+	for _, c := range [][3]string{{"old/a", "update", "recover"}, {"secret/a", "create", "patch or recover"}, {"secret/a", "patch", "update or recover"}} {
+		query, want := fields{"path": c[0], "capability": c[1]}, "with "+c[2]+" can also change"
+		wantOmission(t, s.who(query).Omissions, want)
+		wantOmission(t, s.explainSelf(s.Root, query).Omissions, want)
+	}
+}
+
+func TestReportsNameOnlyTemplatesThatMatter(t *testing.T) {
+	s := startSharedAlias(t)
+	s.policy("p", rule("old/{{"+s.alias+"metadata.team}}/*", "read"))
+	for _, omissions := range [][]string{s.who(fields{"path": "old/gone"}).Omissions, s.dryRun("other", rule("old/*", "read")).Omissions} {
+		if strings.Contains(encode(omissions), "team") {
+			t.Errorf("the template does not matter: %q", omissions)
+		}
+	}
+	s.write("identity/group", fields{"name": "g", "policies": "other"})
+	wantOmission(t, s.dryRun("other", rule("old/{{"+s.alias+"metadata.team}}/*", "read")).Omissions, `"team" at auth/m/ is known only at login`)
+}
+
 func TestDryRunCoversEveryKVRoute(t *testing.T) {
 	s := start(t)
 	s.put("secret/data/a")
@@ -41,7 +79,7 @@ func TestDryRunCoversEveryKVRoute(t *testing.T) {
 	wantLines(t, actions, "read", "write", "patch", "delete", "list", "scan", "recover", "read subkeys", "delete versions", "undelete", "destroy",
 		"read metadata", "write metadata", "patch metadata", "delete metadata",
 		"read in a snapshot", "list in a snapshot", "scan in a snapshot", "read metadata in a snapshot", "read subkeys in a snapshot",
-		"subscribe", "subscribe metadata", "subscribe delete", "subscribe undelete", "subscribe destroy")
+		"subscribe", "subscribe to metadata events", "subscribe to delete events", "subscribe to undelete events", "subscribe to destroy events")
 }
 
 func TestExplainRecoverAndSubscribe(t *testing.T) {

@@ -304,7 +304,7 @@ func (s *randomServer) text(policy string) string {
 
 func TestReportsAgreeWithRealRequests(t *testing.T) {
 	seen := map[string]int{}
-	for seed := range uint64(6) {
+	for seed := range uint64(12) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			s := &randomServer{server: start(t), rand: rand.New(rand.NewPCG(seed, 44)), tokens: map[string]string{}, seen: seen, events: map[string]map[string]int{}}
 			s.populate()

@@ -36,7 +36,7 @@ func (s *scope) visitHolders(ctx context.Context, visit visitor) error {
 	logins := templatedLogins{}
 	err := s.visitRoles(ctx, func(h *holder) error {
 		if ps := s.policies.pick(h.policies); h.role.Alias == "" && !h.chooses && s.dependsOnEntity(ps) { // the other roles are visited with their entities
-			logins.add(h, namesKey(ps)+h.metadataKey(s.templateNames()))
+			logins.add(h, namesKey(ps)+h.metadataSignature(s.templateNames()))
 		}
 		return visit(h)
 	})
@@ -81,7 +81,7 @@ func (s *scope) visitRoles(ctx context.Context, visit visitor) (err error) {
 		m := mounts[path]
 		switch lister, ok := m.Engine.(engine.RoleLister); {
 		case ok:
-			err = lister.VisitRoles(ctx, engineRequest(s.store, s.Place, m), func(r engine.Role) error { return s.visitRole(ctx, m, r, visit) })
+			err = s.visitLoginRoles(ctx, m, lister, visit)
 		case m.Entry.Auth() && m.System:
 			err = s.visitTokenRoles(ctx, m, visit)
 		case m.Entry.Auth():
@@ -94,10 +94,20 @@ func (s *scope) visitRoles(ctx context.Context, visit visitor) (err error) {
 	return nil
 }
 
-func (s *scope) visitRole(ctx context.Context, m *mount.Mounted, r engine.Role, visit visitor) error {
+func (s *scope) visitLoginRoles(ctx context.Context, m *mount.Mounted, lister engine.RoleLister, visit visitor) error {
+	shared, err := s.loadSharedAlias(ctx, m, lister)
+	if err != nil {
+		return err
+	}
+	return lister.VisitRoles(ctx, engineRequest(s.store, s.Place, m), func(r engine.Role) error { return s.visitRole(ctx, m, r, shared, visit) })
+}
+
+func (s *scope) visitRole(ctx context.Context, m *mount.Mounted, r engine.Role, shared *sharedAlias, visit visitor) error {
 	h := s.newHolder(accessreport.Role, r.Name, m.Entry.Path+r.Path, token.Policies(r.Policies, r.NoDefaultPolicy))
 	h.role, h.mountAccessor = r, m.Entry.Accessor
-	if r.Alias != "" {
+	if r.Alias == "" {
+		h.shared = shared
+	} else {
 		e, err := s.Identities.EntityByLogin(ctx, s.begin(), m.Entry.Accessor, r.Alias)
 		if err == nil && e != nil {
 			err = s.setEntity(ctx, h, e.ID)
@@ -107,7 +117,7 @@ func (s *scope) visitRole(ctx context.Context, m *mount.Mounted, r engine.Role, 
 		}
 	}
 	if h.caller = h.callerAfter(h.caller, nil); h.caller == nil {
-		h.firstLogin = h.firstLoginValues(s.templateNames())
+		h.certain, h.likely = h.splitValues(h.firstLoginValues(s.templateNames()))
 	}
 	return visit(h)
 }
@@ -178,6 +188,7 @@ func (l templatedLogins) add(role *holder, key string) {
 }
 
 // of returns a holder for each set of policies that an entity may get by a login.
+// It adds one with the stored metadata, if the login replaces that and a later login can bring it back.
 func (l templatedLogins) of(entity *holder) (out []*holder) {
 	if entity.caller == nil {
 		return nil
@@ -185,10 +196,16 @@ func (l templatedLogins) of(entity *holder) (out []*holder) {
 	for _, alias := range entity.caller.Entity.Aliases {
 		for _, key := range slices.Sorted(maps.Keys(l[alias.Accessor])) {
 			roles := l[alias.Accessor][key]
-			out = append(out, &holder{
-				Holder: entity.Holder, caller: roles[0].callerAfter(entity.caller, alias.Metadata), policies: roles[0].policies,
-				mountAccessor: alias.Accessor, variant: true, logins: roles, lastLogin: alias,
-			})
+			callers := []*identity.Caller{roles[0].callerAfter(entity.caller, alias.Metadata)}
+			if roles[0].canRestore(alias.Metadata) {
+				callers = append(callers, entity.caller)
+			}
+			for _, caller := range callers {
+				out = append(out, &holder{
+					Holder: entity.Holder, caller: caller, policies: roles[0].policies,
+					mountAccessor: alias.Accessor, variant: true, logins: roles, lastLogin: alias,
+				})
+			}
 		}
 	}
 	return out

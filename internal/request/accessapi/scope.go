@@ -47,12 +47,13 @@ type scope struct {
 	policies  policySet // only the rules that matter to the report
 	before    policySet // in a dry run: policies without the change
 	warnings  []string
-	omissions []string // what the report leaves out or cannot know
-	templates []string // the result of templateNames
+	omissions []string            // what the report leaves out or cannot know
+	unknown   map[string][]string // by template: omissions that apply if the template matters to the report
+	templates []string            // the result of templateNames
 }
 
 func newScope(c *call.Call, place *call.Place) *scope {
-	return &scope{Place: place, store: c.Tx.Store(), policies: policySet{"root": {Name: "root"}}}
+	return &scope{Place: place, store: c.Tx.Store(), policies: policySet{"root": {Name: "root"}}, unknown: map[string][]string{}}
 }
 
 func (s *scope) begin() *storage.Tx { return storage.Begin(s.store) }

@@ -52,6 +52,9 @@ func (a action) String() string {
 		name = "write"
 	}
 	if section != "" && a.section != sectionFor(a.op) {
+		if a.op == engine.Subscribe {
+			return "subscribe to " + section + " events"
+		}
 		name += " " + section
 	}
 	if a.snapshot {

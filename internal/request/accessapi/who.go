@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"reflect"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
@@ -50,6 +51,7 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 		if err := report.collect(ctx, k); err != nil {
 			return nil, err
 		}
+		k.omitTemplates(k.matchingRules)
 		q.warnings, report.Omissions = append(q.warnings, k.warnings...), append(report.Omissions, k.omissions...)
 	}
 	return &engine.Response{Data: report.Who, Warnings: appendTruncated(q.warnings, len(report.Grants), report.Total)}, nil
@@ -76,12 +78,16 @@ func (r *whoReport) collect(ctx context.Context, k *checker) error {
 		return err
 	}
 	listed := "" // the last holder with access, so that its variants do not repeat it
+	var previous accessreport.Grant
 	return k.visitHolders(ctx, func(h *holder) error {
 		if k.omitLogins(h); h.variant && h.Path == listed {
 			return nil
 		}
 		for _, g := range k.grants(ctx, h) {
-			if !h.variant && g.If == nil {
+			if h.variant && reflect.DeepEqual(g, previous) { // the same login, with other alias metadata
+				continue
+			}
+			if previous = g; !h.variant && g.If == nil {
 				listed = h.Path
 			}
 			if row, seen := r.tokens.rowOf(h, r.Total); !seen {

@@ -1,0 +1,100 @@
+package accessapi
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/core/policy"
+)
+
+// sharedAlias is what the roles of a mount can store with an alias, if they do not determine the alias.
+//
+// Templates read the alias, which all of a caller's tokens share. Each login replaces its metadata, and only the first sets its custom metadata.
+// A report cannot know which roles one caller can use, so it assumes all of them.
+type sharedAlias struct {
+	roles    int
+	fixed    map[string]map[string]int  // by template and value: how many roles always set it
+	variable map[string]int             // by template: how many roles set it to a value that is known only at login
+	sources  map[string]map[string]bool // by template: where those roles take the value from, if they choose that
+}
+
+// loadSharedAlias returns nil if no template depends on the roles of m.
+func (s *scope) loadSharedAlias(ctx context.Context, m *mount.Mounted, lister engine.RoleLister) (*sharedAlias, error) {
+	h := &holder{mountAccessor: m.Entry.Accessor}
+	names := slices.DeleteFunc(slices.Clone(s.templateNames()), func(name string) bool {
+		return !strings.HasPrefix(name, h.aliasTemplate()+"metadata.") && !strings.HasPrefix(name, h.aliasTemplate()+"custom_metadata.")
+	})
+	if len(names) == 0 {
+		return nil, nil
+	}
+	a := &sharedAlias{fixed: map[string]map[string]int{}, variable: map[string]int{}, sources: map[string]map[string]bool{}}
+	for _, name := range names {
+		a.fixed[name], a.sources[name] = map[string]int{}, map[string]bool{}
+	}
+	return a, lister.VisitRoles(ctx, engineRequest(s.store, s.Place, m), func(r engine.Role) error {
+		if h.role = r; r.Alias != "" {
+			return nil
+		}
+		a.roles++
+		for name, value := range h.firstLoginValues(names) {
+			a.fixed[name][value]++
+		}
+		for _, name := range names {
+			if key, ok := h.metadataKeyOf(name); ok && h.varies(key) {
+				a.variable[name]++
+				if source, chosen := h.login().Sources[key]; chosen {
+					a.sources[name][source] = true
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// canSet reports whether a login by some role can give the template this value.
+func (a *sharedAlias) canSet(name, value string) bool {
+	return a != nil && (a.variable[name] > 0 || a.fixed[name][value] > 0)
+}
+
+// hasSeveralSources reports whether the template's value can come from a source that the caller's role does not restrict.
+func (a *sharedAlias) hasSeveralSources(name string) bool {
+	return a != nil && len(a.sources[name]) > 1
+}
+
+// differs reports whether one caller's value of the template can depend on the role of the last login.
+func (a *sharedAlias) differs(name string) bool {
+	if a == nil {
+		return false
+	}
+	for _, n := range a.fixed[name] {
+		return n < a.roles
+	}
+	return a.variable[name] > 0 && a.variable[name] < a.roles || a.roles > 1 && len(a.sources[name]) > 0
+}
+
+// splitValues separates the values of a first login by the role h into those that its tokens always have, and those that they may lack.
+func (h *holder) splitValues(values policy.Bindings) (certain, likely policy.Bindings) {
+	certain, likely = maps.Clone(values), policy.Bindings{}
+	for name, value := range values {
+		if _, isMetadata := h.metadataKeyOf(name); h.shared != nil && (!isMetadata || h.shared.differs(name)) {
+			likely[name] = value
+			delete(certain, name)
+		}
+	}
+	return certain, likely
+}
+
+// canRestore reports whether a later login by another role than h can bring back stored metadata that a login by h replaces.
+func (h *holder) canRestore(stored map[string]string) bool {
+	after := h.metadataAfter(stored)
+	for key, value := range stored {
+		if after[key] != value && h.shared.canSet(h.aliasTemplate()+"metadata."+key, value) {
+			return true
+		}
+	}
+	return false
+}
