@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"flag"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -15,6 +14,9 @@ import (
 // exitDenied is the exit code of "policy explain" for a denied request, so that scripts can tell it from an error.
 const exitDenied = 3
 
+// reportCapabilities is policy.Operations, which this package may not import.
+const reportCapabilities = "create, read, update, delete, list, patch, subscribe, recover, scan"
+
 // accessQuery has the flags that describe the request that a report is about.
 type accessQuery struct {
 	mount, capability string
@@ -23,7 +25,7 @@ type accessQuery struct {
 
 func (q *accessQuery) declare(f *flag.FlagSet) {
 	mountFlag(f, &q.mount)
-	f.StringVar(&q.capability, "capability", "", "`Name` of the capability to check, as a policy spells it. The report always accounts for sudo and deny. "+
+	f.StringVar(&q.capability, "capability", "", "`Name` of the capability to check: "+reportCapabilities+". The report always accounts for sudo and deny. "+
 		"The default is list if the path ends in a slash, and read otherwise.")
 	f.BoolVar(&q.apiPath, "api", false, "Treat PATH as an API path, and do not add data/ or metadata/ for KV version 2.")
 }
@@ -78,12 +80,8 @@ func printAccessReport[T any](ctx context.Context, c *call, client *api.Client, 
 	if err := json.Unmarshal(raw, &report); err != nil {
 		return nil, answerf("Error decoding the response of %s: %w", path, err)
 	}
-	table := ""
-	err = c.print(secret, func() string {
-		table = text(report)
-		return table
-	})
-	c.warnings(slices.DeleteFunc(secret.Warnings, func(w string) bool { return strings.Contains(table, w) }))
+	err = c.print(secret, func() string { return text(report) })
+	c.warnings(secret.Warnings) // even those among the limits: a script may keep only stdout, or watch only stderr
 	return &report, err
 }
 

@@ -1,6 +1,21 @@
 package cli
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"github.com/strongroom/strongroom/internal/core/policy"
+)
+
+func TestReportHelpListsEveryCapability(t *testing.T) {
+	var names []string
+	for _, op := range policy.Operations() {
+		names = append(names, string(op))
+	}
+	if want := strings.Join(names, ", "); reportCapabilities != want {
+		t.Errorf("the help lists %q, but the server takes %q", reportCapabilities, want)
+	}
+}
 
 func TestAccessReports(t *testing.T) {
 	runGolden(t, []goldenCase{
@@ -27,7 +42,7 @@ token a\x1b[2J\nb (2 tokens, such as the one with accessor x)
 			sent:    []string{`PUT sys/access/dry-run/p {"policy":"rules"}`},
 		},
 		{
-			name: "a dry run states its limits, once", args: []string{"policy", "write", "-dry-run", "p", "-"}, stdin: "rules",
+			name: "a dry run states its limits, and warns on stderr", args: []string{"policy", "write", "-dry-run", "p", "-"}, stdin: "rules",
 			answers: map[string]answer{"PUT sys/access/dry-run/p": ok(`{"warnings":["No plugins."],"data":{"policy":"p","rules":[{"path":"a","after":["read"]}],"omissions":["No plugins."]}}`)},
 			stdout: `Dry run: the policy p would be created. Nothing was written.
 
@@ -38,6 +53,7 @@ Nobody gains or loses access to an existing KV secret, within the limits below.
 Limits of this report:
   - No plugins.
 `,
+			stderr: "WARNING! The server says:\n\n  * No plugins.\n\n",
 		},
 		{
 			name: "a dry run stays on its route", args: []string{"policy", "write", "-dry-run", "../../policy/p", "-"}, stdin: "rules", code: exitUsage,

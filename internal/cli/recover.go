@@ -12,7 +12,7 @@ import (
 
 const recoverHelp = `
 Recovers a KV secret, a policy or a role from a snapshot. The rest of the live data does not change. The token needs
-the recover capability.
+the recover capability. Without read on the path, the values are not compared, so an equal value is written again.
 
     $ {cmd} -dry-run secret/app
     $ {cmd} secret/app
@@ -21,8 +21,9 @@ the recover capability.
     $ {cmd} -snapshot-id=ID sys/policies/acl/app
 
 The command searches the snapshots of the cluster's schedules, and uses the newest one whose value differs from the
-live data. It refuses to replace a value that was itself recovered. The search needs a token of the root namespace.
-To choose the snapshot yourself, load it with "{program} operator raft snapshot load", and pass -snapshot-id.
+live data. It refuses to replace a value that was itself recovered. The search needs a token of the root namespace,
+and read on a path that has a live value. To choose the snapshot yourself, load it with
+"{program} operator raft snapshot load", and pass -snapshot-id.
 
 In KV version 2, the snapshot's value becomes a new version. A secret that no longer exists is restored with its
 history. You can write the path as secret/app or as secret/data/app. For anything other than a KV version 2
@@ -138,8 +139,16 @@ func (o *recoverOptions) recoverPath(ctx context.Context, c *call, client *api.C
 	default:
 		c.success("Data recovered to: %s", path)
 	}
-	c.warnings(secret.Warnings)
+	c.warnings(recoverWarnings(secret))
 	return nil
+}
+
+// recoverWarnings returns the warnings of a recover, and adds one if "updated" does not mean that the value was different.
+func recoverWarnings(secret *api.Secret) []string {
+	if secret.Data["outcome"] == "updated" && secret.Data["not_compared"] == true {
+		return append(secret.Warnings, "The values were not compared, because your token cannot read the path.")
+	}
+	return secret.Warnings
 }
 
 // resolve splits arg at its mount. Without -mount, a KV version 2 path may be in the form of the API or of "vault kv".

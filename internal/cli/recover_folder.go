@@ -65,7 +65,7 @@ func (p *recoveredPath) record(secret *api.Secret, err error) error {
 	refused, _ := errors.AsType[*api.ResponseError](err)
 	switch {
 	case err == nil:
-		p.Outcome, p.Warnings = fmt.Sprint(secret.Data["outcome"]), secret.Warnings
+		p.Outcome, p.Warnings = fmt.Sprint(secret.Data["outcome"]), recoverWarnings(secret)
 		return nil
 	case !isStatus(err, http.StatusBadRequest, http.StatusForbidden):
 		return err

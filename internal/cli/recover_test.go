@@ -39,3 +39,24 @@ func TestRecoverWritesNothingToAnOlderServer(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestRecoverSaysWhenValuesWereNotCompared(t *testing.T) {
+	const warning = "The values were not compared, because your token cannot read the path."
+	answers := map[string]answer{
+		"GET sys/internal/ui/mounts/kv/a":               ok(`{"data":{"path":"kv/","type":"kv"}}`),
+		"GET sys/internal/ui/mounts?read_snapshot_id=x": {400, `{"errors":["no snapshots here"]}`},
+		"GET kv/a?list=true&read_snapshot_id=x":         ok(`{"data":{"keys":["b"]}}`),
+		"PUT kv/a?recover_snapshot_id=x":                ok(`{"data":{"outcome":"updated","not_compared":true}}`),
+		"PUT kv/a/b?recover_snapshot_id=x":              ok(`{"data":{"outcome":"updated","not_compared":true}}`),
+	}
+	runGolden(t, []goldenCase{
+		{
+			name: "one path", args: []string{"recover", "-snapshot-id=x", "-dry-run", "kv/a"}, answers: answers,
+			stdout: "Dry run: kv/a would be updated\n", stderr: "WARNING! The server says:\n\n  * " + warning + "\n\n",
+		},
+		{
+			name: "a folder", args: []string{"recover", "-snapshot-id=x", "-recursive", "-overwrite", "kv/a"}, answers: answers,
+			stdout: "updated  kv/a/b  " + warning + "\n0 created, 1 updated, 0 unchanged\n",
+		},
+	})
+}
