@@ -95,6 +95,12 @@ export const preview = withFixture(async () => {
   await row(page, 'Changed access', /shop.*gains read: reports\/data\/odd/).waitFor()
   await button(page, 'Keep editing').click()
 
+  // A change that the dry run cannot check needs confirmation too.
+  await retype(editor(page), rule('reports/data/team/db') + rule('sys/policies/acl/*', 'update'))
+  await button(page, 'Save').click()
+  await page.getByRole('dialog').getByText('the changed rules also apply to sys/').waitFor()
+  await button(page, 'Keep editing').click()
+
   // Text that is typed during the dry run is not in the preview, so it must not be saved.
   const previewed = rule('reports/data/team/cache') + rule('reports/metadata/team/cache') + filter
   await retype(editor(page), previewed)
@@ -120,7 +126,7 @@ export const preview = withFixture(async () => {
 
   // Leaving during the dry run discards the change, although it needs no confirmation.
   await page.route('**/dry-run/*', async (route) => { await link(page, 'Policies').first().click(); await button(page, 'Leave').click(); await link(page, 'default').waitFor(); await route.continue() })
-  await retype(editor(page), rule('reports/*') + rule('sys/health'))
+  await retype(editor(page), rule('reports/*') + rule('not-mounted/a'))
   await Promise.all([page.waitForResponse('**/dry-run/*'), button(page, 'Save').click()])
   await link(page, 'default').click()
   await editor(page).waitFor()
@@ -152,6 +158,12 @@ export const attention = withFixture(async () => {
   await button(page, 'More about this secret').click()
   await page.getByRole('menuitem', { name: 'Delete this version' }).waitFor()
   equal(await statuses(page, 'reports/data/'), [], 'reads of the secret')
+
+  // The test's root token is always a finding, so this removes the findings from the real response.
+  await page.route('**/sys/access/review*', async (route) => route.fulfill({ json: { data: { ...(await api('GET', 'sys/access/review')).data, findings: [], counts: {} } } }))
+  await page.goto(new URL('/ui/', page.url()).href)
+  await page.getByText('No findings.').waitFor()
+  await page.getByText(/Limits of this report:.*Batch tokens/).waitFor()
 })
 
 export const dueDates = withFixture(async () => {

@@ -34,7 +34,7 @@ export function Review({ top }: { top?: number }) {
               </p>
             )}
             {top === undefined && total(data) > data.findings.length && <RaiseLimit limit={limit} onChange={setLimit} />}
-            {top === undefined && <Omissions of={data.omissions} warnings={warnings} />}
+            {(top === undefined || total(data) === 0) && <Omissions of={data.omissions} warnings={warnings} />}
           </>
         )}
       </Loaded>
