@@ -58,7 +58,7 @@ func dryRun(ctx context.Context, c *call.Call, req *engine.Request, text string)
 	if d.indexes, err = loadSecrets(ctx, d.scope, mounts, d.prefixes); err != nil {
 		return nil, err
 	}
-	d.omitOtherPaths(d.changed.Rules, mounts)
+	d.omitOtherPaths(mounts)
 	ctx, cancel := context.WithTimeout(ctx, dryRunTimeout)
 	defer cancel()
 	if len(d.indexes) > 0 {

@@ -137,14 +137,14 @@ func (d *dryRunner) omitRecovery() {
 }
 
 // omitOtherPaths warns of the mounts in which a changed rule matches anything but KV secrets.
-func (s *scope) omitOtherPaths(changed []policy.Rule, mounts []mounted) {
+func (d *dryRunner) omitOtherPaths(mounts []mounted) {
 	var paths []string
 	for _, m := range mounts {
 		if m.Mounted == nil { // loadSecrets warns of it
 			continue
 		}
 		_, indexed := m.Engine.(engine.SecretLister)
-		for _, r := range changed {
+		for _, r := range d.changed.Rules {
 			if !indexed && overlaps(r.Prefix(), m.path) && r.Reaches(m.path) {
 				paths = append(paths, m.path)
 				break
@@ -160,6 +160,6 @@ func (s *scope) omitOtherPaths(changed []policy.Rule, mounts []mounted) {
 		paths = append(paths[:maxListed], fmt.Sprintf("and %d more", more))
 	}
 	if paths != nil {
-		s.warn("Only KV secrets are included, but the changed rules also apply to " + strings.Join(paths, ", ") + `. Check those paths with "vault policy who".`)
+		d.warn("Only KV secrets are included, but the changed rules also apply to " + strings.Join(paths, ", ") + `. Check those paths with "vault policy who".`)
 	}
 }
