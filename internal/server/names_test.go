@@ -190,6 +190,25 @@ path "auth/jwt/role/{{identity.entity.name}}" { capabilities = ["deny"] }`
 	}
 }
 
+func TestTemplatedNameIsNotFoldedIntoAnother(t *testing.T) {
+	s := startFullServer(t)
+	for name, other := range map[string]string{"\u212aim": "kim", "b\u0130ll": "bill"} {
+		token := s.tokenOf(name, `path "auth/approle/role/{{identity.entity.name}}" { capabilities = ["read"] }
+path "identity/entity/name/{{identity.entity.name}}" { capabilities = ["read"] }
+path "auth/jwt/role/*" { capabilities = ["read"] }
+path "auth/jwt/role/{{identity.entity.name}}" { capabilities = ["deny"] }`)
+		own := url.PathEscape(name)
+		for path, status := range map[string]int{ // 404 means allowed
+			"auth/approle/role/" + own: 403, "auth/approle/role/" + other: 403, "identity/entity/name/" + own: 200,
+			"auth/jwt/role/" + own: 403, "auth/jwt/role/" + other: 403, "auth/jwt/role/ada": 404,
+		} {
+			if w := s.send(http.MethodGet, path, token, ""); w.Code != status {
+				t.Errorf("%+q reads %s: %d, want %d", name, path, w.Code, status)
+			}
+		}
+	}
+}
+
 func TestTemplatedDomainIsNotFoldedIntoAnother(t *testing.T) {
 	s := startFullServer(t)
 	s.write("pki/root/generate/internal", params{"common_name": "ca", "key_type": "ed25519"})

@@ -81,6 +81,10 @@ func Fill(ps []*policy.Policy, caller *identity.Caller) []*policy.Policy {
 			if i := slices.IndexFunc(f.Lowercased.Rules, func(r policy.Rule) bool { return r.Path == own }); i >= 0 {
 				f.Rules = append(f.Rules, f.Lowercased.Rules[i])
 			}
+			// Routes lowercase "İ" to "i", but the user "kit" does not belong to the entity "kİt". The rules still restrict it.
+			if name := caller.Entity.Name; engine.FoldCase(name) != strings.ToLower(name) {
+				f.Lowercased.Rules, f.Lowercased.Limits = nil, append(f.Lowercased.Limits, f.Lowercased.Rules...)
+			}
 		}
 		filled = append(filled, f)
 	}
