@@ -14,6 +14,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"strings"
+	"sync/atomic"
 
 	"github.com/strongroom/strongroom/auth"
 	"github.com/strongroom/strongroom/engine"
@@ -27,6 +28,8 @@ type Method struct {
 	key     hashKey
 	roles   *auth.Stored[role]
 	secrets *secretIDs
+
+	unfolded atomic.Pointer[map[string][]string] // see unfoldedRoles
 }
 
 // Factory makes the method for a mount.

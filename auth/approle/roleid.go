@@ -2,6 +2,7 @@ package approle
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
@@ -23,19 +24,26 @@ func roleIDKeys(key []byte, id string) []string {
 // indexRoleID gives a role ID to the named role, unless another role has the same or a similar one.
 func (m *Method) indexRoleID(ctx context.Context, req *engine.Request, key []byte, name, id string) error {
 	folded := foldRoleID(id)
+	unfolded, err := m.unfoldedRoles(ctx, req)
+	if err != nil {
+		return err
+	}
+	candidates := slices.Clone(unfolded[folded])
 	for _, h := range []string{hash(key, "", id), hash(key, "", folded), hash(key, "folded", folded)} {
 		owner, err := req.Storage.Get(ctx, roleIDFolder+h)
 		if err != nil {
 			return err
 		}
-		if !owner.Exists() || string(owner.Value) == name {
-			continue
+		if owner.Exists() {
+			candidates = append(candidates, string(owner.Value))
 		}
-		other, err := m.roles.Load(ctx, req, string(owner.Value))
+	}
+	for _, candidate := range candidates {
+		other, err := m.roles.Load(ctx, req, candidate)
 		if err != nil {
 			return err
 		}
-		if other != nil && foldRoleID(other.RoleID) == folded { // an earlier release leaves the folded key behind
+		if candidate != name && other != nil && foldRoleID(other.RoleID) == folded { // a candidate can be out of date
 			return engine.Invalidf("this role_id is already in use by another role, ignoring case and surrounding spaces; choose a different role_id")
 		}
 	}
@@ -43,6 +51,25 @@ func (m *Method) indexRoleID(ctx context.Context, req *engine.Request, key []byt
 		req.Storage.Put(at, []byte(name))
 	}
 	return nil
+}
+
+// unfoldedRoles returns the names of the roles whose IDs foldRoleID changes, by folded ID. Earlier releases write no folded key
+// for them, not even after a rollback. One scan is enough, because later roles have that key.
+func (m *Method) unfoldedRoles(ctx context.Context, req *engine.Request) (map[string][]string, error) {
+	if names := m.unfolded.Load(); names != nil {
+		return *names, nil
+	}
+	names := map[string][]string{}
+	err := m.roles.Visit(ctx, req, func(name string, r *role) error {
+		if folded := foldRoleID(r.RoleID); folded != r.RoleID {
+			names[folded] = append(names[folded], name)
+		}
+		return nil
+	})
+	if err == nil {
+		m.unfolded.Store(&names)
+	}
+	return names, err
 }
 
 func unindexRoleID(req *engine.Request, key []byte, id string) {
