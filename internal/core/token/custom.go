@@ -21,6 +21,11 @@ func (s *Store) byHash(ctx context.Context, tx *storage.Tx, hash string) (*Token
 	if t, err := s.stored(ctx, tx, hash); err != nil || t != nil {
 		return t, err
 	}
+	return s.indexed(ctx, tx, hash)
+}
+
+// indexed returns the record that the index has for this hash, or nil.
+func (s *Records) indexed(ctx context.Context, tx *storage.Tx, hash string) (*Token, error) {
 	e, err := tx.Get(ctx, s.customKey(hash))
 	if err != nil || !e.Exists() {
 		return nil, err
@@ -63,8 +68,7 @@ func (s *Store) releaseValue(ctx context.Context, tx *storage.Tx, hash string) e
 	case nil:
 		return engine.Invalidf("a token with this id already exists: choose a different id, or omit it")
 	case ErrInvalid:
-		s.Revoke(tx, old)
-		return nil
+		return s.Revoke(ctx, tx, old)
 	default:
 		return err
 	}

@@ -131,7 +131,7 @@ func (s *Records) Accessors(ctx context.Context, tx *storage.Tx, after string, l
 }
 
 // Use takes one of a use-limited token's uses; the last one ends it.
-func (s *Records) Use(tx *storage.Tx, t *Token) error {
+func (s *Records) Use(ctx context.Context, tx *storage.Tx, t *Token) error {
 	if t.Wraps { // its one use is to be unwrapped
 		return nil
 	}
@@ -139,8 +139,7 @@ func (s *Records) Use(tx *storage.Tx, t *Token) error {
 	case 0:
 		return nil
 	case 1:
-		s.Revoke(tx, t)
-		return nil
+		return s.Revoke(ctx, tx, t)
 	}
 	next := *t
 	next.Uses--
@@ -167,8 +166,8 @@ func (s *Records) Lend(ctx context.Context, tx *storage.Tx, t *Token, ns string)
 	return at.from(ns, id), storage.PutJSON(tx, at.recordKey(id), next)
 }
 
-// Revoke ends t, and with it everything made with it; see ByID and SweepBroken.
-func (s *Records) Revoke(tx *storage.Tx, t *Token) {
+// Revoke revokes t, and with it its children and leases; see ByID and SweepBroken.
+func (s *Records) Revoke(ctx context.Context, tx *storage.Tx, t *Token) error {
 	s.free(tx, t)
 	key := s.recordKey(t.ID)
 	tx.Delete(key)
@@ -193,6 +192,16 @@ func (s *Records) Revoke(tx *storage.Tx, t *Token) {
 	if t.Cubbyhole || len(t.Elsewhere) > 0 {
 		tx.Put(s.emptyKey(t.ID), []byte(strings.Join(t.Elsewhere, "\n")))
 	}
+	if t.Hash != "" || !strings.HasPrefix(t.Path, "auth/token/") { // a login cannot choose its token's value
+		return nil
+	}
+	// An earlier release does not read the index of custom tokens. After a rollback, it may have created t with the value of an
+	// older token, which byHash would now find again.
+	older, err := s.indexed(ctx, tx, t.ID)
+	if err != nil || older == nil {
+		return err
+	}
+	return s.Revoke(ctx, tx, older)
 }
 
 // RevokeOrphan ends t alone: its children live on without a parent. It refuses
@@ -218,8 +227,7 @@ func (s *Records) RevokeOrphan(ctx context.Context, tx *storage.Tx, t *Token) er
 	}
 	alone := *t
 	alone.HasChildren = false
-	s.Revoke(tx, &alone)
-	return nil
+	return s.Revoke(ctx, tx, &alone)
 }
 
 // ownKey is where t is found among its parent's children.
@@ -248,6 +256,5 @@ func (s *Records) End(ctx context.Context, tx *storage.Tx, path, id, mount strin
 	case mount != "" && t.Mount != mount:
 		return false, nil
 	}
-	s.Revoke(tx, t)
-	return true, nil
+	return true, s.Revoke(ctx, tx, t)
 }

@@ -26,8 +26,7 @@ func (s Sweeper) Expire(ctx context.Context, tx *storage.Tx, it lease.Item) erro
 	if err != nil || t == nil || t.Expires != it.At {
 		return err
 	}
-	at.Revoke(tx, t)
-	return nil
+	return at.Revoke(ctx, tx, t)
 }
 
 // SweepBroken ends the children and leases of ended tokens, a bounded batch a
@@ -73,7 +72,9 @@ func (s *Records) endBatch(ctx context.Context, store storage.Store, tx *storage
 			return n, err
 		}
 		if t != nil {
-			at.Revoke(tx, t)
+			if err := at.Revoke(ctx, tx, t); err != nil {
+				return n, err
+			}
 		}
 		tx.Delete(child)
 		n++

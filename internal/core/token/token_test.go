@@ -174,7 +174,9 @@ func TestRenewKeepsOneDueKey(t *testing.T) {
 		for range store.Keys(t.Context(), "lease/due/", "") {
 			n++
 		}
-		s.Revoke(tx, tok)
+		if err := s.Revoke(t.Context(), tx, tok); err != nil {
+			t.Fatal(err)
+		}
 		if err := tx.Commit(t.Context()); err != nil || n != 1 {
 			t.Errorf("%d keys in the due index, %v", n, err)
 		}
@@ -212,7 +214,9 @@ func TestEndedTokensHoldNoMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 		tx = storage.Begin(store)
-		s.Revoke(tx, tok)
+		if err := s.Revoke(t.Context(), tx, tok); err != nil {
+			t.Fatal(err)
+		}
 		if err := tx.Commit(t.Context()); err != nil {
 			t.Fatal(err)
 		}

@@ -62,8 +62,7 @@ func (s *Store) Unwrap(ctx context.Context, tx *storage.Tx, raw string, mounts M
 	if !e.Exists() { // it was unwrapped in this transaction
 		return nil, nil, ErrNotWrapping
 	}
-	s.Revoke(tx, t)
-	return t, e.Value, nil
+	return t, e.Value, s.Revoke(ctx, tx, t)
 }
 
 // assignable refuses the policy that is wrapping tokens' alone.

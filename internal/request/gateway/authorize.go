@@ -24,7 +24,7 @@ func (g *Gateway) begin(ctx context.Context, req *Request, rec *recording) error
 	if err != nil {
 		return err
 	}
-	if err := v.spend(v.Tx, v.Token); err != nil {
+	if err := v.spend(ctx, v.Tx, v.Token); err != nil {
 		return err
 	}
 	return v.Tx.Commit(ctx)

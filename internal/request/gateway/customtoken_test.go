@@ -1,6 +1,7 @@
 package gateway_test
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -53,6 +54,23 @@ func (c customTokens) createUnderHash() string {
 		c.T.Fatalf("%+v, %v", t, err)
 	}
 	return raw
+}
+
+// createUnderHashWithoutIndex is createUnderHash by an earlier release, which does not see the index of custom tokens.
+func (c customTokens) createUnderHashWithoutIndex() {
+	ctx, hide, restore := c.T.Context(), storage.Begin(c.Store), storage.Begin(c.Store)
+	err := hide.View(token.CustomPrefix("root")).Visit(ctx, func(hash string, id []byte) error {
+		hide.Delete(token.CustomPrefix("root") + hash)
+		restore.Put(token.CustomPrefix("root")+hash, id)
+		return nil
+	})
+	if err = errors.Join(err, hide.Commit(ctx)); err != nil {
+		c.T.Fatal(err)
+	}
+	c.createUnderHash()
+	if err := restore.Commit(ctx); err != nil {
+		c.T.Fatal(err)
+	}
 }
 
 // fill gives a token a cubbyhole entry, a lease and, if it may have children, one of each type.
@@ -143,6 +161,29 @@ func TestTokenWithAReusedIDIsANewToken(t *testing.T) {
 					t.Errorf("revoking the new token left %d tokens, the leases of %v, or its records", len(left), accounts.Alive())
 				}
 			})
+		})
+	}
+}
+
+// After a rollback, the earlier release rejects a custom token, and lets an administrator create it again.
+func TestTokenCreatedAgainAfterARollbackRevivesNothing(t *testing.T) {
+	for _, path := range []string{"auth/token/revoke", "auth/token/revoke-orphan", ""} { // "" lets it expire
+		activetest.Lend(t, func(t *testing.T, s *activetest.Server, accounts *activetest.Accounts) {
+			c := customTokens{Server: s}
+			s.Must(s.Root, engine.Update, "sys/policy/all", `{"policy":`+activetest.Quote(`path "*" { capabilities = ["read", "update"] }`)+`}`)
+			raw := c.create(s.Root, "")
+			_, children := c.fill(raw, "old")
+			c.createUnderHashWithoutIndex()
+			if path != "" {
+				s.Must(s.Root, engine.Update, path, `{"token":"`+raw+`"}`)
+				if left := c.valid(append(children, raw)); len(left) > 0 {
+					t.Errorf("%s left %d tokens", path, len(left))
+				}
+			}
+			time.Sleep(2 * time.Minute)
+			if left := c.valid(append(children, raw)); len(left)+len(accounts.Alive())+s.CountKeys(token.CustomPrefix("root")) > 0 {
+				t.Errorf("%q left %d tokens, the leases of %v, or an index entry", path, len(left), accounts.Alive())
+			}
 		})
 	}
 }

@@ -153,7 +153,7 @@ func (g *Gateway) once(ctx context.Context, req *Request, rec *recording) (*Resp
 	if v.route.External {
 		return g.external(ctx, v)
 	}
-	if err := v.spend(v.Tx, v.Token); err != nil {
+	if err := v.spend(ctx, v.Tx, v.Token); err != nil {
 		return nil, err
 	}
 	resp, err := g.perform(ctx, v)
@@ -187,7 +187,7 @@ func (g *Gateway) spendAlone(ctx context.Context, v *visit, cause error) error {
 	tx := storage.Begin(g.store)
 	t, err := v.Home.Tokens.ByID(ctx, tx, v.Token.ID, v.Home.Issuers)
 	if err == nil {
-		err = v.spend(tx, t)
+		err = v.spend(ctx, tx, t)
 	}
 	if err == nil {
 		err = tx.Commit(ctx)
@@ -201,7 +201,7 @@ func (g *Gateway) spendAlone(ctx context.Context, v *visit, cause error) error {
 // external runs a handler whose effects are outside storage. The use of the token is
 // committed first, and the handler never runs twice.
 func (g *Gateway) external(ctx context.Context, v *visit) (*Response, error) {
-	if err := v.spend(v.Tx, v.Token); err != nil {
+	if err := v.spend(ctx, v.Tx, v.Token); err != nil {
 		return nil, err
 	}
 	if err := v.Tx.Commit(ctx); err != nil {

@@ -89,7 +89,7 @@ func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 	if _, err := (committer{g, v.Namespace, v.Mount.Entry.UUID}).mount(ctx, storage.Begin(g.store)); err != nil {
 		return nil, err
 	}
-	if err := v.spend(v.Tx, v.Token); err != nil {
+	if err := v.spend(ctx, v.Tx, v.Token); err != nil {
 		return nil, err
 	}
 	if err := v.Tx.Commit(ctx); err != nil {

@@ -27,11 +27,11 @@ type visit struct {
 }
 
 // spend counts a use of the caller's token in tx, if its uses are limited.
-func (v *visit) spend(tx *storage.Tx, t *token.Token) error {
+func (v *visit) spend(ctx context.Context, tx *storage.Tx, t *token.Token) error {
 	if t == nil || v.route != nil && v.route.Path == call.Preflight && v.system() {
 		return nil
 	}
-	return v.Home.Tokens.Use(tx, t)
+	return v.Home.Tokens.Use(ctx, tx, t)
 }
 
 // beside has the request's own companion write into the same commit.

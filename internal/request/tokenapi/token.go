@@ -230,8 +230,7 @@ func revoke(find Finder) call.Handler {
 		if t.ID != c.Token.ID || !isRoutineLogout(t, time.Now()) {
 			c.Tx.MarkEssential() // a restore must not revive the token
 		}
-		p.Tokens.Revoke(c.Tx, t)
-		return nil, nil
+		return nil, p.Tokens.Revoke(ctx, c.Tx, t)
 	}
 }
 
