@@ -92,6 +92,15 @@ func putGroup(ctx context.Context, c *call.Call, req *engine.Request, old *ident
 			return nil, err
 		}
 	}
+	if in.Entities != nil && g.External { // the list is empty, which clients may send with every update
+		members, err := c.Identities.Members(ctx, c.Tx, g.ID)
+		if err != nil {
+			return nil, err
+		}
+		if len(members) > 0 {
+			return &engine.Response{Warnings: []string{"No member was removed, because an external group gets its members from logins. To remove a member's access before its next login, disable or delete its entity."}}, nil
+		}
+	}
 	if old != nil {
 		return nil, nil
 	}

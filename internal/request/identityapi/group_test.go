@@ -137,3 +137,21 @@ func TestDeletedGroupsAreTidied(t *testing.T) {
 		}
 	})
 }
+
+func TestEmptyingAnExternalGroupWarns(t *testing.T) {
+	t.Parallel()
+	s := startSSO(t)
+	id := created(s, "group", `{"type":"external","member_entity_ids":[]}`)
+	created(s, "group-alias", `{"name":"finance","mount_accessor":"`+s.Accessor("sso/")+`","canonical_id":"`+id+`"}`)
+	warns := func() bool {
+		resp := s.Must(s.Root, engine.Update, "identity/group/id/"+id, `{"member_entity_ids":[]}`)
+		return resp != nil && len(resp.Warnings) > 0
+	}
+	if warns() {
+		t.Error("a group without members has a warning")
+	}
+	signIn(s, "eve", `,"groups":"finance"`)
+	if !warns() {
+		t.Error("the group kept its member without a warning")
+	}
+}
