@@ -2530,6 +2530,7 @@ export interface components {
             username: string;
         };
         SshPasswordRole: {
+            allow_commas_in_identity_templates?: boolean;
             allowed_users: string;
             allowed_users_template: boolean;
             cidr_list: string;
@@ -2558,6 +2559,7 @@ export interface components {
             /** @enum {string} */
             algorithm_signer: "" | "default" | "ssh-rsa" | "rsa-sha2-256" | "rsa-sha2-512";
             allow_bare_domains: boolean;
+            allow_commas_in_identity_templates?: boolean;
             allow_empty_principals: boolean;
             allow_host_certificates: boolean;
             allow_subdomains: boolean;
@@ -6629,6 +6631,7 @@ export interface components {
                     /** @enum {string} */
                     algorithm_signer?: "" | "default" | "ssh-rsa" | "rsa-sha2-256" | "rsa-sha2-512";
                     allow_bare_domains?: boolean;
+                    allow_commas_in_identity_templates?: boolean;
                     allow_empty_principals?: boolean;
                     allow_host_certificates?: boolean;
                     allow_subdomains?: boolean;
