@@ -72,17 +72,19 @@ func WithIdentity(names []string, caller *identity.Caller) []string {
 
 // Fill returns the templated rules of ps with the values of an entity, for ACL.With.
 func Fill(ps []*policy.Policy, caller *identity.Caller) []*policy.Policy {
-	var filled []*policy.Policy
-	for _, p := range ps {
-		f := p.Fill(caller.Value)
-		if values := caller.Lowercased(); f != nil && values != nil {
-			f.Lowercased = p.Fill(values)
-			own := "identity/entity/name/" + strings.ToLower(caller.Entity.Name) // the same entity in either spelling
-			if i := slices.IndexFunc(f.Lowercased.Rules, func(r policy.Rule) bool { return r.Path == own }); i >= 0 {
-				f.Rules = append(f.Rules, f.Lowercased.Rules[i])
-			}
+	filled, lowercased := policy.FillAll(ps, caller.Value), caller.Lowercased()
+	if lowercased == nil {
+		return filled
+	}
+	own := "identity/entity/name/" + strings.ToLower(caller.Entity.Name) // the same entity in either spelling
+	for i, lower := range policy.FillAll(ps, lowercased) {
+		if lower == nil {
+			continue
 		}
-		filled = append(filled, f)
+		filled[i].Lowercased = lower
+		if j := slices.IndexFunc(lower.Rules, func(r policy.Rule) bool { return r.Path == own }); j >= 0 {
+			filled[i].Rules = append(filled[i].Rules, lower.Rules[j])
+		}
 	}
 	return filled
 }

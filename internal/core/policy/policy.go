@@ -14,7 +14,7 @@ import (
 type Policy struct {
 	Name  string
 	Rules []Rule // one a path, in the order in which the paths first appear
-	// DeniesAll refuses every request of its holders, whatever their other policies say. Only Salvage sets it.
+	// DeniesAll refuses every request of its holders, whatever their other policies say. Salvage and FillAll set it.
 	DeniesAll bool
 	// Limits are rules that only restrict: a request must be allowed both with them and without them. Only Fill sets them.
 	Limits []Rule

@@ -121,7 +121,22 @@ func (p *Policy) Templated() bool {
 // A rule with a value that is empty, or has a meaning in paths, grants nothing: whoever chooses that value would write the policy.
 // It still restricts, as one of Limits, since it may take precedence over a wider rule. If it denies, it also denies the whole folder
 // that the template is in.
-func (p *Policy) Fill(values Values) *Policy {
+func (p *Policy) Fill(values Values) *Policy { return FillAll([]*Policy{p}, values)[0] }
+
+// MaxFilledPaths is how many bytes the templated paths of one token's policies may expand to.
+const MaxFilledPaths = 4 << 20
+
+// FillAll calls Fill for each policy of one token. Beyond MaxFilledPaths, the results have DeniesAll, because a skipped rule
+// could be one that restricts.
+func FillAll(policies []*Policy, values Values) []*Policy {
+	all, room := make([]*Policy, len(policies)), MaxFilledPaths
+	for i, p := range policies {
+		all[i] = p.fillWithin(&room, values)
+	}
+	return all
+}
+
+func (p *Policy) fillWithin(room *int, values Values) *Policy {
 	if !p.Templated() {
 		return nil
 	}
@@ -131,6 +146,9 @@ func (p *Policy) Fill(values Values) *Policy {
 			continue
 		}
 		f, found := fill(r.template, values)
+		if *room -= len(f.path); *room < 0 {
+			return &Policy{Name: p.Name, DeniesAll: true}
+		}
 		r.Path, r.filledFrom, r.template = f.path, r.Path, nil
 		switch {
 		case !found:

@@ -1,6 +1,7 @@
 package accessapi_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -118,5 +119,20 @@ func TestExplainFindsTheDenyOnAnOpenRoute(t *testing.T) {
 		if served := engine.KindOf(err) != engine.Denied; served != request.allowed || explained.Allowed != request.allowed {
 			t.Errorf("%s: the request returns %v, and explain says %q", request.path, err, explained.Summary)
 		}
+	}
+}
+
+func TestExplainNamesTheLimitOnTemplatedPaths(t *testing.T) {
+	s := start(t, "userpass")
+	var rules strings.Builder
+	for i := range 1100 {
+		rules.WriteString(rule(fmt.Sprint("other/", i, strings.Repeat("{{identity.entity.metadata.k}}", 8)), "read"))
+	}
+	s.policy("p", rule("old/a", "read")+rules.String())
+	s.write("auth/userpass/users/ada", fields{"password": "a long password", "token_policies": "p"})
+	login := s.Must("", engine.Update, "auth/userpass/login/ada", encode(fields{"password": "a long password"})).Auth
+	s.write("identity/entity/id/"+login.EntityID, fields{"metadata": fields{"k": strings.Repeat("x", 512)}})
+	if got := s.explain(fields{"token": login.ClientToken, "path": "old/a"}); got.Allowed || !strings.Contains(encode(got), "more than 4 MiB") {
+		t.Errorf("%.500s", encode(got))
 	}
 }

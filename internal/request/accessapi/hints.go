@@ -148,6 +148,10 @@ func (e *explainer) hintAtPolicies(path string) {
 	for _, name := range e.missing {
 		e.hint("missing_policy", nil, "The policy %q is assigned, but it does not exist.", name)
 	}
+	if slices.ContainsFunc(e.holder.fill(e.visible.policies), func(p *policy.Policy) bool { return p != nil && p.DeniesAll }) {
+		e.out.Suggestion = ""
+		e.hint("unreadable_policy", nil, "The templated paths of the policies expand to more than %d MiB, so everything is denied. Use fewer templated rules.", policy.MaxFilledPaths>>20)
+	}
 	for _, p := range e.visible.policies {
 		if p.DeniesAll {
 			e.out.Suggestion = ""

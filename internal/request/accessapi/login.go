@@ -109,23 +109,16 @@ func (h *holder) fill(ps []*policy.Policy) []*policy.Policy {
 	case h.caller != nil:
 		return acl.Fill(ps, h.caller)
 	case len(h.firstLogin) > 0:
-		return fillAll(ps, h.firstLogin.Value)
+		return policy.FillAll(ps, h.firstLogin.Value)
 	}
 	return nil
-}
-
-func fillAll(ps []*policy.Policy, values policy.Values) (filled []*policy.Policy) {
-	for _, p := range ps {
-		filled = append(filled, p.Fill(values))
-	}
-	return filled
 }
 
 func (h *holder) compile(ps []*policy.Policy) ruleSet { return compile(ps, h.fill(ps)) }
 
 // compileWith is compile for an identity that has the bindings, and otherwise the values of h.
 func (h *holder) compileWith(ps []*policy.Policy, bindings policy.Bindings) ruleSet {
-	return compile(ps, fillAll(ps, h.valuesWith(bindings)))
+	return compile(ps, policy.FillAll(ps, h.valuesWith(bindings)))
 }
 
 // loginSets reports whether a login by the role h can result in the bindings, without any change to an entity or a group.
