@@ -80,3 +80,26 @@ func (w configWorld) testClaimSpellings(t *testing.T) {
 	}
 	w.wantField(t, "sys/policies/acl/old-slash", "policy", rule("platform"))
 }
+
+// A tenant keeps a path from being deleted only if it may delete the path, and its own write succeeds.
+func (w configWorld) testTenantHandover(t *testing.T) {
+	w.server.write(t, "sys/auth/handed", map[string]any{"type": "approle"})
+	w.server.write(t, "sys/policies/acl/heir", map[string]any{"policy": `
+		path "auth/handed/role/refused" {
+			capabilities = ["read", "update", "delete"]
+			denied_parameters = { token_policies = [] }
+		}
+		path "auth/handed/role/no-delete" { capabilities = ["read", "update"] }
+		path "auth/handed/role/allowed" { capabilities = ["read", "update", "delete"] }`})
+	w.server.write(t, "auth/kubernetes/role/heir", map[string]any{"bound_service_account_names": "default", "bound_service_account_namespaces": tenant, "token_policies": "heir"})
+	w.apply(t, resource("VaultAuth", tenant, "heir", "{vaultConnectionRef: auth, kubernetes: {role: heir}}"))
+	for role, want := range map[string]string{"refused": "absent", "no-delete": "absent", "allowed": "[tenant]"} {
+		name, path := "handed-"+role, "auth/handed/role/"+role
+		w.manage(t, "VaultConfig", name, "deletionPolicy: Delete, path: "+path+", data: {token_policies: [admin]}")
+		w.status(t, &v1beta1.VaultConfig{}, platform, name, "Valid")
+		w.apply(t, resource("VaultConfig", tenant, name, "{vaultAuthRef: heir, adopt: true, path: "+path+", data: {token_policies: [tenant]}}"))
+		w.status(t, &v1beta1.VaultConfig{}, platform, name, "PathConflict", "also claims")
+		w.remove(t, &v1beta1.VaultConfig{}, platform, name)
+		w.wantField(t, path, "token_policies", want) // the tenant cannot create the role again
+	}
+}

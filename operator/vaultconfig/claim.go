@@ -31,11 +31,12 @@ func fullPath(claim *v1beta1.PathClaim) string {
 // claimKey is the same for all claims that might name the same object.
 func claimKey(claim *v1beta1.PathClaim) string { return strings.ToLower(fullPath(claim)) }
 
-// foldedName matches the paths that end in a name whose case servers ignore: that of a policy, role, user or identity.
-var foldedName = regexp.MustCompile(`(?:^|/)(?:sys/policies/acl/(.+)|(?:auth/.+|identity)/(?:role|roles|users|groups|certs|entity/name|group/name)/([^/]+))$`)
+// foldedName matches the paths that end in a name whose case every server ignores: that of a policy, entity or group.
+// In an auth method, that depends on the method and its configuration.
+var foldedName = regexp.MustCompile(`(?:^|/)(?:sys/policies/acl/(.+)|identity/(?:entity|group)/name/([^/]+))$`)
 
-// samePath reports whether two claims certainly name the same object. Namespaces, mounts and most names in a secrets
-// engine are case-sensitive, so the right to write one spelling says nothing about another.
+// samePath reports whether two claims certainly name the same object. Namespaces, mounts and many names in a
+// mount are case-sensitive, so the right to write one spelling says nothing about another.
 func samePath(a, b *v1beta1.PathClaim) bool {
 	fold := func(path string) string {
 		match := foldedName.FindStringSubmatch(path)

@@ -77,6 +77,8 @@ type controller struct {
 	watcher *instant.Watcher
 	// failedRepairs maps a resource's name to the fingerprint of a difference that a write did not remove.
 	failedRepairs sync.Map
+	// handovers maps the UID of a deleted resource to the time when it began to wait for an adopter.
+	handovers sync.Map
 }
 
 // +kubebuilder:rbac:groups=secrets.hashicorp.com,resources=vaultpolicies;vaultauthroles;vaultconfigs,verbs=get;list;watch;patch
@@ -106,7 +108,8 @@ func (c *controller) register(ctx context.Context, mgr ctrl.Manager, concurrency
 	// The start of a deletion also changes the generation.
 	edited := predicate.Or(predicate.GenerationChangedPredicate{}, predicate.AnnotationChangedPredicate{})
 	claimChanged := predicate.Funcs{UpdateFunc: func(e event.UpdateEvent) bool {
-		return !reflect.DeepEqual(claimOf(e.ObjectOld.(resource)), claimOf(e.ObjectNew.(resource)))
+		before, after := e.ObjectOld.(resource), e.ObjectNew.(resource)
+		return !reflect.DeepEqual(claimOf(before), claimOf(after)) || hasWritten(before) != hasWritten(after) || isDeleted(before) != isDeleted(after)
 	}}
 	b := ctrl.NewControllerManagedBy(mgr).Named(strings.ToLower(c.kind.name)).
 		For(c.kind.newObject(), builder.WithPredicates(edited)).

@@ -2,6 +2,7 @@ package vaultconfig
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -51,6 +52,7 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 		log.FromContext(ctx).Error(problem, "cannot delete the path on the server: delete it manually", "path", run.status.Claim.Path)
 		run.event(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on the server, so delete it manually. Cause: %s", run.status.Claim.Path, problem.Message)
 	}
+	c.handovers.Delete(object.GetUID())
 	controllerutil.RemoveFinalizer(object, syncer.Finalizer)
 	return reconcile.Result{}, client.IgnoreNotFound(c.Client.Patch(ctx, object, client.MergeFromWithOptions(run.stored, client.MergeFromWithOptimisticLock{})))
 }
@@ -58,6 +60,9 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 // canRetry reports whether a failed deletion should wait. Giving up leaves access in place, so it does wait while its
 // VaultAuth exists. Without one, nobody can repair the login, and the namespace could never be deleted.
 func (s *syncRun) canRetry(ctx context.Context, problem *condition.Problem) bool {
+	if errors.Is(problem.Cause, errHandoverPending) { // it has its own timeout
+		return true
+	}
 	if _, err := s.Auths.Login(ctx, s.object.GetNamespace(), s.spec.VaultAuthRef, ""); err == nil && problem.Reason != v1beta1.ReasonServiceAccountNotFound {
 		return true
 	}
@@ -65,24 +70,24 @@ func (s *syncRun) canRetry(ctx context.Context, problem *condition.Problem) bool
 		time.Since(s.object.GetDeletionTimestamp().Time) < outageTimeout
 }
 
+// deletesPath reports whether the path is meant to be deleted with the resource.
+func deletesPath(object resource) bool {
+	spec, status := object.Managed()
+	claim, policy := status.Claim, spec.DeletionPolicy
+	return claim != nil && claim.Owned && !isDryRun(object) && policy != v1beta1.DeletionRetain && (policy != "" || claim.AccessRule)
+}
+
 // deletePath deletes only what the resource created or adopted, and never what the operator needs to log in.
 func (s *syncRun) deletePath(ctx context.Context) error {
-	claim, policy := s.status.Claim, s.spec.DeletionPolicy
-	if claim == nil || !claim.Owned || isDryRun(s.object) || policy == v1beta1.DeletionRetain || policy == "" && !claim.AccessRule {
+	claim := s.status.Claim
+	if !deletesPath(s.object) {
 		return nil
 	}
 	if err := s.checkPendingAdoption(ctx); err != nil {
 		return err
 	}
-	rivals, err := s.rivals(ctx, s.object)
-	if err != nil {
+	if adopted, err := s.handOver(ctx); adopted || err != nil {
 		return err
-	}
-	for _, other := range rivals {
-		if spec, status := other.Managed(); other.verified && other.GetDeletionTimestamp().IsZero() && (spec.Adopt || status.Claim.Owned) {
-			s.event(corev1.EventTypeNormal, "Retained", "%s stays on the server, because %s adopts that path", claim.Path, other)
-			return nil
-		}
 	}
 	login, err := s.Auths.LoginToRelease(ctx, s.object.GetNamespace(), s.spec.VaultAuthRef, "")
 	if err != nil {

@@ -36,26 +36,36 @@ func (s server) inNamespace() *vaultclient.Client {
 	return s.client.In(s.namespace)
 }
 
-// checkAccess fails unless the login may read and write the path. The capability "create" is enough only if nothing is
-// at the path yet, or the resource owns it.
-func (s server) checkAccess(ctx context.Context, owned bool) error {
+// capabilities returns a function that reports whether the login has a capability on the path.
+func (s server) capabilities(ctx context.Context) (has func(capability any) bool, err error) {
 	relative, inside := s.relativePath()
 	if !inside {
-		return condition.Problemf(v1beta1.ReasonPermissionDenied,
+		return nil, condition.Problemf(v1beta1.ReasonPermissionDenied,
 			"role %q logs in to the Vault namespace %q, so it has no access to the namespace %q: correct spec.namespace, or use a VaultAuth of that namespace",
 			s.login.Role, s.login.Namespace, cmp.Or(s.namespace, "root"))
 	}
 	// The default policy allows this request only in the login's own namespace.
 	response, err := s.client.Write(ctx, "sys/capabilities-self", map[string]any{"paths": []string{relative}})
 	if err != nil {
-		return s.problem(err, "sys/capabilities-self", `"update"`)
+		return nil, s.problem(err, "sys/capabilities-self", `"update"`)
 	}
 	var granted []any
 	if response != nil {
 		granted, _ = response.Data["capabilities"].([]any)
 	}
-	has := func(capability any) bool { return slices.Contains(granted, capability) }
-	if has("root") || has("read") && has("update") {
+	return func(capability any) bool {
+		return slices.Contains(granted, capability) || slices.Contains(granted, any("root"))
+	}, nil
+}
+
+// checkAccess fails unless the login may read and write the path. The capability "create" is enough only if nothing is
+// at the path yet, or the resource owns it.
+func (s server) checkAccess(ctx context.Context, owned bool) error {
+	has, err := s.capabilities(ctx)
+	if err != nil {
+		return err
+	}
+	if has("read") && has("update") {
 		return nil
 	}
 	if has("read") && has("create") {

@@ -136,6 +136,9 @@ func (s *syncRun) compareAndApply(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if rivals, err = s.acceptHandover(ctx, rivals); err != nil {
+		return "", err
+	}
 	mayWrite, conflict := arbitrate(s.object, rivals, exists)
 	switch {
 	case !mayWrite:

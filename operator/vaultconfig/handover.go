@@ -1,0 +1,77 @@
+package vaultconfig
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/operator/condition"
+)
+
+// handoverTimeout is how long a deleted resource waits for an adopter that neither writes nor withdraws its claim.
+const handoverTimeout = 10 * time.Minute
+
+var errHandoverPending = errors.New("the adopter has not written the path yet")
+
+func isDeleted(object resource) bool { return !object.GetDeletionTimestamp().IsZero() }
+
+func hasWritten(object resource) bool {
+	_, status := object.Managed()
+	return status.Claim != nil && status.Claim.Owned && status.Applied != nil
+}
+
+// handOver reports whether another resource takes the path of a deleted one. An adopter in another Kubernetes namespace
+// must first write the path, because capabilities do not show whether its policy allows the values. Until then, handOver
+// fails. An adopter whose write is refused withdraws its claim.
+func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
+	rivals, err := s.rivals(ctx, s.object)
+	if err != nil {
+		return false, err
+	}
+	adopters := slices.DeleteFunc(rivals, func(other rival) bool {
+		spec, status := other.Managed()
+		return !other.verified || isDeleted(other) || !spec.Adopt && !status.Claim.Owned
+	})
+	for _, other := range adopters {
+		if other.GetNamespace() == s.object.GetNamespace() || hasWritten(other) {
+			s.event(corev1.EventTypeNormal, "Retained", "%s stays on the server, because %s adopts that path", s.status.Claim.Path, other)
+			return true, nil
+		}
+	}
+	if len(adopters) == 0 {
+		return false, nil
+	}
+	// The time of the deletion would also count a period in which the operator was not running.
+	if since, _ := s.handovers.LoadOrStore(s.object.GetUID(), time.Now()); time.Since(since.(time.Time)) > handoverTimeout {
+		return false, nil
+	}
+	problem := condition.Problemf(v1beta1.ReasonPathConflict, "%s is set to adopt the path, and has %s to write it: see the status of that resource", adopters[0], handoverTimeout)
+	problem.Cause = errHandoverPending
+	return false, problem
+}
+
+// acceptHandover returns rivals without the owners that wait in handOver for this resource. To prevent their deletion of
+// the path, the login must itself be allowed to delete it.
+func (s *syncRun) acceptHandover(ctx context.Context, rivals []rival) ([]rival, error) {
+	waits := func(other rival) bool {
+		return other.GetNamespace() != s.object.GetNamespace() && isDeleted(other) && deletesPath(other) &&
+			sameAddress(s.status.Claim.Address, claimOf(other).Address)
+	}
+	i := slices.IndexFunc(rivals, waits)
+	if i < 0 || !s.spec.Adopt && !s.status.Claim.Owned {
+		return rivals, nil
+	}
+	has, err := s.server.capabilities(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if !has("delete") {
+		return nil, condition.Problemf(v1beta1.ReasonPermissionDenied, `%s is deleting %s. To adopt the path instead, role %q needs the capability "delete" on it`,
+			rivals[i], s.want.Path, s.server.login.Role)
+	}
+	return slices.DeleteFunc(rivals, waits), nil
+}
