@@ -269,5 +269,5 @@ func (h *acme) directoryRole(ctx context.Context, v *acmeRequest, profile string
 	if r.NoStore {
 		return nil, problemf(serverInternal, "the role %q has no_store=true: set no_store=false, because ACME clients fetch their certificates after issuance", name)
 	}
-	return r.filled(engine.Caller{}), nil
+	return r.filled(engine.Caller{})
 }

@@ -74,9 +74,11 @@ func (h *issuing) order(ctx context.Context, req *engine.Request, r *role) (*ord
 	if req.Data.String("cert_metadata") != "" {
 		return nil, engine.Invalidf("cert_metadata is not supported by this server: omit it")
 	}
-	r = r.filled(req.Caller)
+	r, err := r.filled(req.Caller)
+	if err != nil {
+		return nil, err
+	}
 	o := &order{role: r, how: signature{r.SignatureBits, r.PSS}}
-	var err error
 	if o.form, err = parseForm(req.Data); err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/ryanuber/go-glob"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/templatelimit"
 )
 
 // role is what certificates may be issued, and as what. It is stored in the form of
@@ -64,10 +65,16 @@ func decodeRole(b []byte) (*role, error) {
 	return r, json.Unmarshal(b, r)
 }
 
-// filled is the role as it is for a caller: what its templates stand for is in their place, or nothing if they stand for nothing.
-func (r *role) filled(by engine.Caller) *role {
+// maxGrowth is how many bytes identity values may add to each of a role's lists.
+const maxGrowth templatelimit.Limit = 64 << 10
+
+// filled returns the role with the caller's values in its templates. It drops entries that cannot be expanded.
+func (r *role) filled(by engine.Caller) (*role, error) {
 	if !r.DomainsTemplate && !r.URIsTemplate {
-		return r
+		return r, nil
+	}
+	if r.DomainsTemplate && maxGrowth.CheckGrowth(r.Domains, by.Fill) != nil || r.URIsTemplate && maxGrowth.CheckGrowth(r.URIs, by.Fill) != nil {
+		return nil, engine.Invalidf("your identity's values add more than %d KiB to the role's templates: use fewer templates in allowed_domains and allowed_uri_sans", maxGrowth>>10)
 	}
 	fill := func(texts []string) (out []string) {
 		for _, text := range texts {
@@ -88,7 +95,7 @@ func (r *role) filled(by engine.Caller) *role {
 	if r.URIsTemplate {
 		next.URIs = fill(r.URIs)
 	}
-	return &next
+	return &next, nil
 }
 
 // allows says whether the role allows a DNS name, an e-mail address, or either as a

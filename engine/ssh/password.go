@@ -101,6 +101,9 @@ func (b *backend) issueOTP(ctx context.Context, req *engine.Request) (*engine.Re
 	if !r.allowsIP(ip) && !slices.Contains(zero.Roles, name) {
 		return nil, engine.Invalidf("IP %s does not belong to role %s: the role's cidr_list and exclude_cidr_list do not allow this address", ip, name)
 	}
+	if err := r.checkTemplates(req.Caller); err != nil {
+		return nil, err
+	}
 	user, err := r.expandDefaultUser(r.DefaultUser, req.Caller)
 	if err != nil {
 		return nil, err

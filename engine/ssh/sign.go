@@ -172,9 +172,36 @@ func (c *caParams) keyID(role, requested string, public ssh.PublicKey, caller en
 	return id, nil
 }
 
+// maxGrowth is how many bytes identity values may add to all templates of a role.
+const maxGrowth templatelimit.Limit = 64 << 10
+
+// checkTemplates fails if the role's identity templates are too large for the caller.
+func (r *role) checkTemplates(caller engine.Caller) error {
+	var templates []string
+	if r.DefaultUserTemplate {
+		templates = splitList(r.DefaultUser)
+	}
+	if r.UsersTemplate {
+		templates = append(templates, splitList(r.Users)...)
+	}
+	if r.DomainsTemplate {
+		templates = append(templates, splitList(r.Domains)...)
+	}
+	if r.ExtensionsTemplate {
+		templates = slices.AppendSeq(templates, maps.Values(r.DefaultExtensions))
+	}
+	if maxGrowth.CheckGrowth(templates, caller.Fill) != nil {
+		return engine.Invalidf("your identity's values add more than %d KiB to the role's templates: use fewer templates in default_user, allowed_users, allowed_domains and default_extensions", maxGrowth>>10)
+	}
+	return nil
+}
+
 // applyRequest sets c's type, principals, critical options and extensions from the request, if the role allows them.
 func (r *role) applyRequest(c *ssh.Certificate, in *certificateRequest, caller engine.Caller) error {
-	var err error
+	err := r.checkTemplates(caller)
+	if err != nil {
+		return err
+	}
 	switch in.Type {
 	case "user":
 		if !r.UserCertificates {
@@ -230,20 +257,20 @@ func (r *role) userPrincipals(requested string, caller engine.Caller) ([]string,
 
 // hostPrincipals returns the requested hosts, if the role allows them.
 func (r *role) hostPrincipals(requested string, caller engine.Caller) ([]string, error) {
-	names := splitList(requested)
+	names, domains := splitList(requested), expandList(r.Domains, r.DomainsTemplate, caller)
 	for _, name := range names {
-		if !r.allowsHost(name, caller) {
+		if !r.allowsHost(name, domains) {
 			return nil, engine.Invalidf("%s is not a valid value for valid_principals: the role's allowed_domains, allow_bare_domains and allow_subdomains do not allow it", name)
 		}
 	}
 	return names, nil
 }
 
-func (r *role) allowsHost(name string, caller engine.Caller) bool {
+func (r *role) allowsHost(name string, domains []string) bool {
 	if r.Domains == wildcard {
 		return true
 	}
-	return slices.ContainsFunc(expandList(r.Domains, r.DomainsTemplate, caller), func(domain string) bool {
+	return slices.ContainsFunc(domains, func(domain string) bool {
 		name, domain := engine.FoldCase(name), engine.FoldCase(domain)
 		return r.BareDomains && name == domain || r.Subdomains && strings.HasSuffix(name, "."+domain)
 	})

@@ -20,22 +20,22 @@ const (
 // arguments or its result are too large. That bounds any function whose result is at most a constant multiple of its
 // arguments. Other functions must also check before they allocate, as Replace does.
 //
-// If charge is not nil, it receives the approximate memory of each result, and can fail the call.
-func (l Limit) Funcs(functions template.FuncMap, charge func(bytes int) error) template.FuncMap {
+// If charge is not nil, it receives each result, and can replace it or fail the call.
+func (l Limit) Funcs(functions template.FuncMap, charge func(result any) (any, error)) template.FuncMap {
 	all := template.FuncMap{
 		"print": fmt.Sprint, "println": fmt.Sprintln, "printf": l.Printf,
 		"html": template.HTMLEscaper, "js": template.JSEscaper, "urlquery": template.URLQueryEscaper,
 	}
 	maps.Copy(all, functions)
 	for name, function := range all {
-		all[name] = Wrap(function, l.checkArguments, func(result any) error {
+		all[name] = Wrap(function, l.checkArguments, func(result any) (any, error) {
 			if s, ok := result.(string); ok && len(s) > int(l) {
-				return l.exceeded()
+				return nil, l.exceeded()
 			}
 			if charge == nil {
-				return nil
+				return result, nil
 			}
-			return charge(SizeOf(result).Memory())
+			return charge(result)
 		})
 	}
 	return all
@@ -53,7 +53,8 @@ func (l Limit) checkArguments(arguments []reflect.Value) error {
 }
 
 // Wrap returns a template function that runs before, function and after, and stops at the first error. after may be nil.
-func Wrap(function any, before func(arguments []reflect.Value) error, after func(result any) error) any {
+// Otherwise, it returns the result to use.
+func Wrap(function any, before func(arguments []reflect.Value) error, after func(result any) (any, error)) any {
 	value, errorType := reflect.ValueOf(function), reflect.TypeFor[error]()
 	signature, call := value.Type(), value.Call
 	if signature.IsVariadic() {
@@ -76,8 +77,12 @@ func Wrap(function any, before func(arguments []reflect.Value) error, after func
 			results = append(results, reflect.Zero(errorType))
 		}
 		if after != nil && results[1].IsNil() {
-			if err := after(results[0].Interface()); err != nil {
+			result, err := after(results[0].Interface())
+			if err != nil {
 				return fail(err)
+			}
+			if result != nil {
+				results[0] = reflect.ValueOf(result)
 			}
 		}
 		return results

@@ -11,23 +11,63 @@ import (
 )
 
 const (
-	maxInstructions = 10_000
-	maxGroupSlots   = 500_000   // instructions times groups: each thread of a search has its own copy of the groups
-	quickSteps      = 5_000_000 // a search that cannot take more steps needs no deadline
+	maxPatternBytes   = 16 << 10
+	maxUnicodeClasses = 256      // parsing allocates a table of several KiB for each
+	maxRegexpMemory   = 16 << 20 // of all patterns of one RegexpBudget
+	maxInstructions   = 10_000
+	maxGroupSlots     = 500_000   // instructions times groups: each thread of a search has its own copy of the groups
+	quickSteps        = 5_000_000 // a search that cannot take more steps needs no deadline
 )
 
 var errSlowSearch = errors.New("the regular expression takes too long on this input: simplify it")
 
-// CompileRegexp is regexp.Compile, but refuses a pattern whose counted repetitions expand to a large program.
-func CompileRegexp(pattern string) (*regexp.Regexp, error) {
+// CompileRegexp is regexp.Compile, but refuses a pattern that needs much memory. For a list of patterns, use a RegexpBudget.
+func CompileRegexp(pattern string) (*regexp.Regexp, error) { return new(RegexpBudget).Compile(pattern) }
+
+// RegexpBudget limits the total memory of patterns that are in use together. The zero value is ready to use.
+type RegexpBudget struct{ used int }
+
+// Compile is regexp.Compile, but refuses a pattern that is too large by itself, or together with the earlier ones.
+func (b *RegexpBudget) Compile(pattern string) (*regexp.Regexp, error) {
+	if len(pattern) > maxPatternBytes || strings.Count(pattern, `\p`)+strings.Count(pattern, `\P`) > maxUnicodeClasses {
+		return nil, errors.New(`the regular expression is too large: shorten it, or use fewer classes such as \pL`)
+	}
 	tree, err := syntax.Parse(pattern, syntax.Perl)
 	if err != nil {
 		return nil, err
 	}
-	if n := instructions(tree); n > maxInstructions || n*tree.MaxCap() > maxGroupSlots {
-		return nil, errors.New("the regular expression is too large: use fewer groups, or smaller counts in {n,m}")
+	n := instructions(tree)
+	size := compiledSize(tree, n)
+	if n > maxInstructions || n*tree.MaxCap() > maxGroupSlots || size > maxRegexpMemory {
+		return nil, errors.New("the regular expression is too large: use fewer groups and classes, or smaller counts in {n,m}")
+	}
+	if b.used += size; b.used > maxRegexpMemory {
+		return nil, errors.New("the regular expressions are too large in total: use fewer of them, or smaller counts in {n,m}")
 	}
 	return regexp.Compile(pattern)
+}
+
+// compiledSize estimates the bytes of a compiled pattern of n instructions.
+func compiledSize(tree *syntax.Regexp, n int) int {
+	const baseBytes, instructionBytes, runeBytes, maxOnePass = 512, 128, 12, 1000
+	runes, copies := 0, 1
+	var visit func(*syntax.Regexp)
+	visit = func(node *syntax.Regexp) {
+		switch node.Op {
+		case syntax.OpCharClass:
+			runes += len(node.Rune)
+		case syntax.OpLiteral:
+			runes += 2 // the range of its first rune
+		case syntax.OpBeginText: // a short anchored pattern gets a one-pass program, with a table of ranges for each instruction
+			copies = min(n, maxOnePass)
+		default:
+			for _, sub := range node.Sub {
+				visit(sub)
+			}
+		}
+	}
+	visit(tree)
+	return baseBytes + n*instructionBytes + copies*runes*runeBytes
 }
 
 // instructions estimates the size of the compiled program.

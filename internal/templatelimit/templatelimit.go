@@ -45,6 +45,21 @@ func (l Limit) Expand(s string, pairs ...string) (string, error) {
 	return strings.NewReplacer(pairs...).Replace(s), nil
 }
 
+// CheckGrowth fails if expand would add more than the limit to all templates together. expand may be nil.
+func (l Limit) CheckGrowth(templates []string, expand func(string) (string, bool)) error {
+	growth := 0
+	for _, text := range templates {
+		if expand == nil || !strings.Contains(text, "{{") {
+			continue
+		}
+		expanded, _ := expand(text)
+		if growth += max(0, len(expanded)-len(text)); growth > int(l) {
+			return l.exceeded()
+		}
+	}
+	return nil
+}
+
 // Execute returns the output of t, whose functions must come from Funcs. It does not bound loops or calls of templates.
 func (l Limit) Execute(t *template.Template, data any) (string, error) {
 	out := &output{limit: l}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -39,6 +40,30 @@ func TestCompileRegexp(t *testing.T) {
 		if _, err := templatelimit.CompileRegexp(pattern); (err == nil) != valid {
 			t.Errorf("%.40s: %v", pattern, err)
 		}
+	}
+}
+
+func TestRegexpBudgetBoundsMemory(t *testing.T) {
+	heap := func() int {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int(stats.HeapAlloc)
+	}
+	for _, pattern := range []string{
+		"a", strings.Repeat("a{999}", 5), strings.Repeat(`\pL`, 200), `^[\pL\d]{1,63}$`, `^\pL{400}$`,
+		"^" + strings.Repeat("(", 300) + `\pL` + strings.Repeat(")", 300) + "$",
+	} {
+		var budget templatelimit.RegexpBudget
+		var kept []*regexp.Regexp
+		before := heap()
+		for re, err := budget.Compile(pattern); err == nil; re, err = budget.Compile(pattern) {
+			kept = append(kept, re)
+		}
+		if used := heap() - before; len(kept) == 0 || used > 24<<20 {
+			t.Errorf("%d times %.40s take %d MiB", len(kept), pattern, used>>20)
+		}
+		runtime.KeepAlive(kept)
 	}
 }
 

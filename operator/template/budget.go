@@ -8,11 +8,10 @@ import (
 )
 
 const (
-	maxTurns     = 10_000          // iterations of all loops
-	maxTime      = 2 * time.Second // of one Render; checked before each action, function call and iteration
-	maxMade      = 8 << 20         // bytes of all lists and maps that the templates copy
-	maxAllocated = 64 << 20        // bytes of all function results, since variables can keep each of them
-	maxCalls     = 2000            // of other templates
+	maxTurns = 10_000          // iterations of all loops
+	maxTime  = 2 * time.Second // of one Render; checked before each action, function call and iteration
+	maxMade  = 8 << 20         // bytes of all lists and maps that the templates copy
+	maxCalls = 2000            // of other templates
 	// maxNesting bounds the stack. It counts the blocks around an action, in its template and in the callers.
 	maxNesting = 12_000
 	// rangeNesting is what a loop counts as. After an error, nested loops take the square of their number to unwind.
@@ -28,13 +27,13 @@ var errTooDeep = errors.New("blocks and calls of templates are nested too deeply
 
 // budget is what one Render may use.
 type budget struct {
-	deadline  time.Time
-	turns     int
-	calls     int
-	nesting   int
-	written   int
-	made      int
-	allocated int
+	deadline time.Time
+	turns    int
+	calls    int
+	nesting  int
+	written  int
+	made     int
+	memory   memory
 }
 
 // step fails when the time is up.
@@ -64,13 +63,6 @@ func (b *budget) nest(levels int) (string, error) {
 		return "", errTooDeep
 	}
 	return "", nil
-}
-
-func (b *budget) allocate(bytes int) error {
-	if b.allocated += bytes; b.allocated > maxAllocated {
-		return fmt.Errorf("the strings, lists and maps that functions return exceed %d MiB in total: print values directly instead of collecting them in a variable", maxAllocated>>20)
-	}
-	return nil
 }
 
 // guard makes a template report its calls, iterations and actions to the budget.

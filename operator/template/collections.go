@@ -35,7 +35,6 @@ func collections(budget *budget) texttemplate.FuncMap {
 		"mustToJson":   func(v any) string { return jsonOf(v) },
 		"toRawJson":    func(v any) string { return jsonOf(v) },
 		"toPrettyJson": pretty, "mustToPrettyJson": pretty, "mustFromJson": fromJSON,
-		"first": func(v any) (any, error) { return at(v, 0) }, "last": func(v any) (any, error) { return at(v, -1) },
 		"has": has, "sortAlpha": sorted, "uniq": uniq,
 		"splitList": func(separator string, v any) []string { return strings.Split(textOf(v), separator) },
 		"toString":  textOf, "int": whole, "int64": whole, "atoi": whole,
@@ -59,6 +58,7 @@ func accessors(budget *budget) texttemplate.FuncMap {
 	}
 	return texttemplate.FuncMap{
 		"get": get, "set": budget.set, "unset": unset, "hasKey": func(m map[string]any, key string) bool { _, ok := m[key]; return ok },
+		"first": func(v any) (any, error) { return at(v, 0) }, "last": func(v any) (any, error) { return at(v, -1) },
 		"list": list, "dig": dig, "default": fallback, "deepCopy": copied, "mustDeepCopy": copied,
 		"values": func(m map[string]any) ([]any, error) { return list(values(m)...) },
 		"pick":   func(m map[string]any, keys ...string) (map[string]any, error) { return budget.copied(pick(m, keys...)) },
@@ -253,6 +253,8 @@ func (b *budget) clone(v any, depth int) (any, error) {
 	return v, b.pay("")
 }
 
+var errNotList = errors.New("the value is not a list")
+
 // elements are those of a list.
 func elements(v any) ([]any, error) {
 	switch list := v.(type) {
@@ -265,7 +267,7 @@ func elements(v any) ([]any, error) {
 		}
 		return all, nil
 	}
-	return nil, errors.New("the value is not a list")
+	return nil, errNotList
 }
 
 func textsOf(v any) ([]string, error) {
@@ -277,17 +279,25 @@ func textsOf(v any) ([]string, error) {
 	return texts, err
 }
 
+// at returns the first element of a list, or with a negative i the last, in constant time.
 func at(v any, i int) (any, error) {
-	list, err := elements(v)
-	switch {
-	case err != nil:
-		return nil, err
-	case len(list) == 0:
-		return "", nil
-	case i < 0:
-		return list[len(list)-1], nil
+	switch list := v.(type) {
+	case []any:
+		return elementAt(list, i), nil
+	case []string:
+		return elementAt(list, i), nil
 	}
-	return list[i], nil
+	return nil, errNotList
+}
+
+func elementAt[E any](list []E, i int) any {
+	switch {
+	case len(list) == 0:
+		return ""
+	case i < 0:
+		return list[len(list)-1]
+	}
+	return list[i]
 }
 
 func has(what, v any) (bool, error) {

@@ -29,6 +29,8 @@ func TestMemoryIsBounded(t *testing.T) {
 		{`{{ printf "%999v" (split "" (repeat 300000 "x")) }}`, "longer than"},
 		{big + `{{ print` + strings.Repeat(" $a", 60) + ` }}`, "arguments are larger"},
 		{big + strings.Repeat(`{{ $b := upper $a }}`, 500), "exceed 64 MiB"},
+		{big + strings.Repeat(`{{ $b := slice (upper $a) 0 1 }}`, 500), "exceed 64 MiB"},
+		{big + strings.Repeat(`{{ $b := last (split "," (print $a ",y")) }}`, 500), "exceed 64 MiB"},
 		{`{{ $a := repeat 1000000 "x" }}{{ template "key" }}`, "exceed 64 MiB"},
 		{`{{ print (repeat 9000 "[") (repeat 9000 "]") | fromJson | toPrettyJson }}`, "nested too deeply"},
 		{nested("{{if 1}}", 100, `{{ template "key" }}`), "nested too deeply"},
@@ -41,7 +43,7 @@ func TestMemoryIsBounded(t *testing.T) {
 		allocated := templatelimittest.Allocated(func() {
 			_, err = render(texttemplate.New("").Funcs(functions(budget, &hasher{})), "key", test.text, nil, budget)
 		})
-		if err == nil || !strings.Contains(err.Error(), test.want) || allocated > 2*maxAllocated {
+		if err == nil || !strings.Contains(err.Error(), test.want) || allocated > 6*maxRetained {
 			t.Errorf("%.80s allocates %d MiB: %.200v", test.text, allocated>>20, err)
 		}
 	}
@@ -60,6 +62,40 @@ func TestLargeValidTemplates(t *testing.T) {
 		if out, err := render(texttemplate.New("").Funcs(functions(budget, &hasher{})), "key", text, secrets, budget); err != nil || len(out) < 50_000 {
 			t.Errorf("%s: %d bytes, %v", text, len(out), err)
 		}
+	}
+}
+
+func TestGarbageIsNotCharged(t *testing.T) {
+	bundle := func(width, lines int) string { return strings.Repeat(strings.Repeat("A", width)+"\n", lines) }
+	const collect = `{{ $s := "" }}{{ range splitList "\n" (trim .pem) }}{{ $s = printf "%s%s\n" $s . }}{{ end }}{{ $s }}`
+	for _, test := range []struct{ text, pem string }{
+		{collect, bundle(64, 1900)},
+		{collect, bundle(2047, 512)}, // 1 MiB
+		{`{{ range 400 }}{{ $_ := splitList "\n" $.pem }}{{ end }}{{ .pem }}`, bundle(64, 4000)},
+	} {
+		budget := untimed()
+		out, err := render(texttemplate.New("").Funcs(functions(budget, &hasher{})), "key", test.text, map[string]any{"pem": test.pem}, budget)
+		if err != nil || string(out) != test.pem {
+			t.Errorf("%s with %d bytes: %v", test.text, len(test.pem), err)
+		}
+	}
+}
+
+func TestFirstAndLastDoNotWalkTheList(t *testing.T) {
+	budget, list := untimed(), make([]string, 1<<20) // too long for the arguments of a measured function
+	allocated := templatelimittest.Allocated(func() {
+		if _, err := render(texttemplate.New("").Funcs(functions(budget, &hasher{})), "key", `{{ first .l }}{{ last .l }}`, map[string]any{"l": list}, budget); err != nil {
+			t.Error(err)
+		}
+	})
+	if allocated > 8<<20 {
+		t.Errorf("allocated %d MiB", allocated>>20)
+	}
+}
+
+func TestCheckRefusesWhatIsTooLongToParse(t *testing.T) {
+	if err := (Set{Keys: map[string]string{"key": strings.Repeat("{{if 1}}", 40_000)}}).Check(); err == nil || !strings.Contains(err.Error(), tooMuch) {
+		t.Error(err)
 	}
 }
 

@@ -257,6 +257,9 @@ func (s Set) Check() error {
 	base := texttemplate.New("").Funcs(functions(&budget{}, &hasher{}))
 	for _, all := range []map[string]string{s.Sources, s.Keys} {
 		for _, name := range slices.Sorted(maps.Keys(all)) {
+			if len(all[name]) > maxSource { // Render would refuse it, and parsing deeply nested blocks takes much stack
+				return &Error{Key: name, Line: 1, Text: tooMuch}
+			}
 			if _, err := base.New(name).Parse(all[name]); err != nil {
 				return explain(name, err, nil)
 			}

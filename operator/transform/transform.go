@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -16,7 +15,6 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
-	"github.com/strongroom/strongroom/internal/templatelimit"
 	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/operator/template"
 )
@@ -36,7 +34,8 @@ type Input struct {
 type Rules struct {
 	templates          map[string]string
 	sources            map[string]string
-	includes, excludes []*regexp.Regexp
+	includes, excludes []string
+	keys               KeyMapper // compiled from includes and excludes
 	excludeRaw         bool
 }
 
@@ -99,13 +98,18 @@ func (l Library) Resolve(ctx context.Context, namespace string, spec v1beta1.Tra
 			rules.sources[text.Name] = text.Text
 		}
 	}
-	return rules, rules.filter(spec.Includes, spec.Excludes)
+	var err error
+	rules.keys, err = new(Budget).Compile(append(rules.includes, spec.Includes...), append(rules.excludes, spec.Excludes...), nil)
+	return rules, err
 }
 
 // Check says whether a SecretTransformation can be read. Errors are Problems: InvalidSpec, TemplateError.
 func Check(spec *v1beta1.SecretTransformationSpec) error {
 	rules := &Rules{templates: map[string]string{}, sources: map[string]string{}}
 	if err := rules.add(v1beta1.TransformationRef{}, spec); err != nil {
+		return err
+	}
+	if _, err := new(Budget).Compile(spec.Includes, spec.Excludes, nil); err != nil {
 		return err
 	}
 	return template.Set{Keys: rules.templates, Sources: rules.sources}.Check()
@@ -138,14 +142,13 @@ func (r *Rules) add(ref v1beta1.TransformationRef, spec *v1beta1.SecretTransform
 		}
 		r.templates[key] = text
 	}
-	var includes, excludes []string
 	if !ref.IgnoreIncludes {
-		includes = spec.Includes
+		r.includes = append(r.includes, spec.Includes...)
 	}
 	if !ref.IgnoreExcludes {
-		excludes = spec.Excludes
+		r.excludes = append(r.excludes, spec.Excludes...)
 	}
-	return r.filter(includes, excludes)
+	return nil
 }
 
 // find finds a template by its key, or else by its name.
@@ -161,54 +164,20 @@ func find(templates map[string]v1beta1.Template, name string) (key, text string,
 	return "", "", false
 }
 
-func (r *Rules) filter(includes, excludes []string) error {
-	some, err := Patterns(includes)
-	if err != nil {
-		return err
-	}
-	r.includes = append(r.includes, some...)
-	some, err = Patterns(excludes)
-	r.excludes = append(r.excludes, some...)
-	return err
-}
-
-// Patterns compiles regular expressions. Errors are Problems: InvalidSpec.
-func Patterns(texts []string) ([]*regexp.Regexp, error) {
-	var patterns []*regexp.Regexp
-	for _, text := range texts {
-		pattern, err := templatelimit.CompileRegexp(text)
-		if err != nil {
-			return nil, condition.Problemf(v1beta1.ReasonInvalidSpec, "%q in includes or excludes is not a valid regular expression: %v", text, err)
-		}
-		patterns = append(patterns, pattern)
-	}
-	return patterns, nil
-}
-
-// Passes tells whether the filters let a key through: no exclude matches it and, if there are includes, one does.
-func Passes(key string, includes, excludes []*regexp.Regexp) bool {
-	for _, pattern := range excludes {
-		if pattern.MatchString(key) {
-			return false
-		}
-	}
-	for _, pattern := range includes {
-		if pattern.MatchString(key) {
-			return true
-		}
-	}
-	return len(includes) == 0
-}
-
-// Apply makes the data of the Secret. Errors are Problems: TemplateError.
+// Apply returns the data of the Secret. Errors are Problems: InvalidSpec, TemplateError.
 func (r *Rules) Apply(resource metav1.Object, input Input) (map[string][]byte, error) {
 	data := make(map[string][]byte, len(input.Secrets)+len(r.templates)+1)
-	for key, value := range input.Secrets {
-		if Passes(key, r.includes, r.excludes) {
-			data[key] = []byte(template.Text(value))
-		}
+	keys, err := r.keys.Filter(slices.Collect(maps.Keys(input.Secrets)))
+	if err != nil {
+		return nil, err
 	}
-	if !r.excludeRaw && Passes(RawKey, r.includes, r.excludes) {
+	for _, key := range keys {
+		data[key] = []byte(template.Text(input.Secrets[key]))
+	}
+	if keys, err = r.keys.Filter([]string{RawKey}); err != nil {
+		return nil, err
+	}
+	if !r.excludeRaw && len(keys) > 0 {
 		raw, err := json.Marshal(input.Raw)
 		if err != nil {
 			return nil, condition.Problemf(v1beta1.ReasonTemplateError, "the server's response cannot be encoded as JSON: set transformation.excludeRaw: true")

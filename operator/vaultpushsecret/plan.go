@@ -200,24 +200,17 @@ func equal(data map[string]any, want map[string]string) bool {
 // shape is pure: what the spec chooses of a Secret, by the names and in the form that the server gets. Errors are Problems:
 // InvalidSpec, SourceNotFound.
 func shape(spec v1beta1.VaultPushSecretSpec, data map[string][]byte) (map[string]string, error) {
-	includes, err := transform.Patterns(spec.Includes)
+	mapper, err := new(transform.Budget).Compile(spec.Includes, spec.Excludes, spec.Rewrite)
 	if err != nil {
 		return nil, err
 	}
-	excludes, err := transform.Patterns(spec.Excludes)
-	if err != nil {
-		return nil, err
-	}
-	rewriter, err := transform.NewRewriter(spec.Rewrite)
+	keys, err := mapper.Filter(slices.Sorted(maps.Keys(data)))
 	if err != nil {
 		return nil, err
 	}
 	want, from := make(map[string]string, len(data)), make(map[string]string, len(data))
-	for _, key := range slices.Sorted(maps.Keys(data)) {
-		if !transform.Passes(key, includes, excludes) {
-			continue
-		}
-		name, err := rewriter.Rename(key, func(name string) error {
+	for _, key := range keys {
+		name, err := mapper.Rename(key, func(name string) error {
 			if name == "" || len(name) > 512 {
 				return condition.Problemf(v1beta1.ReasonInvalidSpec, "key %q is empty or longer than 512 characters after a rewrite rule is applied", key)
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/operator/source"
 	"github.com/strongroom/strongroom/operator/syncer"
 	"github.com/strongroom/strongroom/operator/target"
+	"github.com/strongroom/strongroom/operator/transform"
 	"github.com/strongroom/strongroom/operator/vaultauth"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
@@ -152,7 +153,12 @@ func (k *Kind) gather(ctx context.Context, login vaultclient.Login, vs *v1beta1.
 	all := &gathered{data: map[string]any{}, parts: map[string]any{}}
 	from := make(map[string]string)
 	var versions, paths, says []string
+	var budget transform.Budget
 	for _, part := range vs.Spec.Sources {
+		mapper, err := budget.Compile(part.Includes, part.Excludes, part.Rewrite)
+		if err != nil {
+			return nil, err
+		}
 		secrets, err := k.part(ctx, login, part, known)
 		if err != nil {
 			return nil, err
@@ -161,7 +167,7 @@ func (k *Kind) gather(ctx context.Context, login vaultclient.Login, vs *v1beta1.
 			all.follow = append(all.follow, folder(secrets[0].Path, part.Find.Path))
 		}
 		if part.Path != "" {
-			all.untold, all.pathSources = true, append(all.pathSources, pathSource{part, secrets[0]})
+			all.untold, all.pathSources = true, append(all.pathSources, pathSource{part: part, mapper: mapper, secret: secrets[0]})
 		}
 		named := make(map[string]any)
 		for _, secret := range secrets {
@@ -169,7 +175,7 @@ func (k *Kind) gather(ctx context.Context, login vaultclient.Login, vs *v1beta1.
 				all.follow = append(all.follow, secret.Path)
 			}
 			versions, paths, says = append(versions, secret.Version), append(paths, secret.Path), append(says, secret.String())
-			keys, err := rename(part, secret)
+			keys, err := rename(mapper, secret)
 			if err != nil {
 				return nil, err
 			}

@@ -28,27 +28,16 @@ func asKey(name string) string {
 	}, name)
 }
 
-// rename is pure: the keys of a part after its filters and rewrites. Errors are Problems: InvalidSpec.
-func rename(part v1beta1.VaultSecretPart, secret *source.Secret) (map[string]any, error) {
-	includes, err := transform.Patterns(part.Includes)
-	if err != nil {
-		return nil, err
-	}
-	excludes, err := transform.Patterns(part.Excludes)
-	if err != nil {
-		return nil, err
-	}
-	rewriter, err := transform.NewRewriter(part.Rewrite)
+// rename returns the data of a secret after the filters and rewrites of its part. Errors are Problems: InvalidSpec.
+func rename(mapper transform.KeyMapper, secret *source.Secret) (map[string]any, error) {
+	keys, err := mapper.Filter(slices.Sorted(maps.Keys(secret.Data)))
 	if err != nil {
 		return nil, err
 	}
 	renamed := make(map[string]any, len(secret.Data))
 	from := make(map[string]string, len(secret.Data))
-	for _, key := range slices.Sorted(maps.Keys(secret.Data)) {
-		if !transform.Passes(key, includes, excludes) {
-			continue
-		}
-		name, err := rewriter.Rename(key, func(name string) error {
+	for _, key := range keys {
+		name, err := mapper.Rename(key, func(name string) error {
 			if len(name) > 253 {
 				return condition.Problemf(v1beta1.ReasonInvalidSpec, "key %q of %s is longer than 253 characters after a rewrite rule is applied", key, secret.Name)
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/operator/source"
 	"github.com/strongroom/strongroom/operator/target"
+	"github.com/strongroom/strongroom/operator/transform"
 	"github.com/strongroom/strongroom/test/helpers/testenv"
 )
 
@@ -150,7 +151,11 @@ func TestRename(t *testing.T) {
 		{v1beta1.VaultSecretPart{Includes: []string{"("}}, "", "is not a valid regular expression"},
 		{v1beta1.VaultSecretPart{Rewrite: []v1beta1.KeyRewrite{{Pattern: "(", Replacement: "x"}}}, "", "is not a valid regular expression"},
 	} {
-		got, err := rename(test.part, secret)
+		var got map[string]any
+		mapper, err := new(transform.Budget).Compile(test.part.Includes, test.part.Excludes, test.part.Rewrite)
+		if err == nil {
+			got, err = rename(mapper, secret)
+		}
 		if test.says != "" {
 			if !condition.Is(err, v1beta1.ReasonInvalidSpec) || !strings.Contains(err.Error(), test.says) {
 				t.Errorf("%v: %v, want %s", test.part, err, test.says)

@@ -8,10 +8,12 @@ import (
 	"github.com/strongroom/strongroom/operator/source"
 	"github.com/strongroom/strongroom/operator/staticrole"
 	"github.com/strongroom/strongroom/operator/syncer"
+	"github.com/strongroom/strongroom/operator/transform"
 )
 
 // pathSource is the response of a source with a path, which may be of any engine.
 type pathSource struct {
+	mapper transform.KeyMapper
 	part   v1beta1.VaultSecretPart
 	secret *source.Secret
 }
@@ -38,7 +40,7 @@ func freezeTTLs(ctx context.Context, vs *v1beta1.VaultSecret, held syncer.Held, 
 			}
 		}
 		staticrole.FreezeTTL(secret.Data, earlier)
-		keys, err := rename(each.part, secret)
+		keys, err := rename(each.mapper, secret)
 		if err != nil {
 			return nil, err
 		}

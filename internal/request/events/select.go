@@ -79,25 +79,25 @@ func checkFilter(filter string) error {
 	if err != nil {
 		return fmt.Errorf("cannot parse the filter: %w", err)
 	}
-	return check(tree)
+	return check(tree, new(templatelimit.RegexpBudget))
 }
 
-func check(node any) error {
+func check(node any, regexps *templatelimit.RegexpBudget) error {
 	switch n := node.(type) {
 	case *grammar.UnaryExpression:
-		return check(n.Operand)
+		return check(n.Operand, regexps)
 	case *grammar.BinaryExpression:
-		if err := check(n.Left); err != nil {
+		if err := check(n.Left, regexps); err != nil {
 			return err
 		}
-		return check(n.Right)
+		return check(n.Right, regexps)
 	case *grammar.MatchExpression:
-		return checkMatch(n)
+		return checkMatch(n, regexps)
 	}
 	return fmt.Errorf("the filter uses a list operator (any, all), but events contain no lists")
 }
 
-func checkMatch(n *grammar.MatchExpression) error {
+func checkMatch(n *grammar.MatchExpression, regexps *templatelimit.RegexpBudget) error {
 	name := n.Selector.String()
 	if p := n.Selector.Path; len(p) != 1 || !slices.Contains(selectors[:], p[0]) {
 		return fmt.Errorf("the filter refers to %q, which is not an event field: the fields are %s", name, strings.Join(selectors[:], ", "))
@@ -113,7 +113,7 @@ func checkMatch(n *grammar.MatchExpression) error {
 	case op == grammar.MatchIsNil || op == grammar.MatchIsNotNil:
 		return fmt.Errorf("the filter checks whether %s is nil, but a string is never nil: use the operator 'is empty' instead", name)
 	case op == grammar.MatchMatches || op == grammar.MatchNotMatches:
-		if _, err := templatelimit.CompileRegexp(n.Value.Raw); err != nil {
+		if _, err := regexps.Compile(n.Value.Raw); err != nil {
 			return fmt.Errorf("cannot parse the filter's regular expression for the field %s: %w", name, err)
 		}
 	}

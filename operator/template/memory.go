@@ -1,0 +1,81 @@
+package template
+
+import (
+	"fmt"
+	"reflect"
+	"runtime"
+	"slices"
+	"strings"
+	"weak"
+
+	"github.com/strongroom/strongroom/internal/templatelimit"
+)
+
+const (
+	maxRetained = 64 << 20 // bytes of the function results that one Render holds at once
+	minTracked  = 1 << 10  // a smaller allocation is never refunded, because tracking it costs too much
+	stringBytes = 16       // of a string's header
+)
+
+// memory accounts for the results of functions. Variables can keep every result, but a loop that appends to a string
+// keeps only the last. text/template does not tell which are still in use, so weak pointers ask the garbage collector.
+type memory struct {
+	used    int
+	tracked []allocation
+}
+
+type allocation struct {
+	pointer weak.Pointer[byte]
+	bytes   int
+}
+
+// charge fails if the results in use are too large. It copies strings and lists of strings, because a short result may
+// be part of a long string, and would keep all of it in memory. Other results are never refunded.
+func (m *memory) charge(result any) (any, error) {
+	switch v := result.(type) {
+	case string:
+		v = strings.Clone(v)
+		m.track(v, len(v))
+		result = v
+	case []string:
+		joined, list := strings.Clone(strings.Join(v, "")), slices.Clone(v)
+		m.track(joined, len(joined))
+		m.track(list, len(list)*stringBytes)
+		for i, element := range v {
+			list[i], joined = joined[:len(element)], joined[len(element):]
+		}
+		result = list
+	default:
+		m.used += templatelimit.SizeOf(result).Memory()
+	}
+	if m.used > maxRetained {
+		m.refund()
+	}
+	if m.used > maxRetained {
+		runtime.GC()
+		m.refund()
+	}
+	if m.used > maxRetained {
+		return nil, fmt.Errorf("the strings, lists and maps that the templates hold exceed %d MiB in total: use fewer variables, and call fromJson outside of loops", maxRetained>>20)
+	}
+	return result, nil
+}
+
+// track charges for a newly allocated string or slice.
+func (m *memory) track(value any, bytes int) {
+	m.used += bytes + stringBytes
+	if bytes >= minTracked {
+		m.tracked = append(m.tracked, allocation{weak.Make((*byte)(reflect.ValueOf(value).UnsafePointer())), bytes})
+	}
+}
+
+// refund takes back the charges for what the garbage collector has freed.
+func (m *memory) refund() {
+	m.tracked = slices.DeleteFunc(m.tracked, func(a allocation) bool {
+		freed := a.pointer.Value() == nil
+		if freed {
+			m.used -= a.bytes
+		}
+		return freed
+	})
+}

@@ -1,0 +1,130 @@
+package transform
+
+import (
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/internal/templatelimit"
+	"github.com/strongroom/strongroom/operator/condition"
+)
+
+const (
+	maxRewritten   templatelimit.Limit = 64 << 10
+	maxPatternTime                     = 10 * time.Second
+	maxQuickKey                        = 253 // bytes; the search of a longer key may need to be interrupted
+)
+
+// Budget limits the memory and time of all patterns of one resource, during one sync. The zero value is ready to use.
+type Budget struct {
+	regexps templatelimit.RegexpBudget
+	spent   time.Duration
+}
+
+// run charges the time that work takes. It fails if no time is left.
+func (b *Budget) run(work func(deadline time.Time) error) error {
+	if b.spent > maxPatternTime {
+		return condition.Problemf(v1beta1.ReasonInvalidSpec, "includes, excludes and rewrite take longer than %s: use fewer or simpler patterns", maxPatternTime)
+	}
+	start := time.Now()
+	err := work(start.Add(maxPatternTime - b.spent))
+	b.spent += time.Since(start)
+	return err
+}
+
+// KeyMapper selects and renames keys. The zero value keeps all keys as they are.
+type KeyMapper struct {
+	budget                       *Budget
+	includes, excludes, rewrites []*regexp.Regexp
+	replacements                 []string
+}
+
+// Compile returns a KeyMapper that uses the budget. Its error is the problem InvalidSpec.
+func (b *Budget) Compile(includes, excludes []string, rewrite []v1beta1.KeyRewrite) (m KeyMapper, err error) {
+	m.budget = b
+	distinct := func(patterns []string) []string { return slices.Compact(slices.Sorted(slices.Values(patterns))) }
+	if m.includes, err = b.compileList("includes", distinct(includes)); err != nil {
+		return m, err
+	}
+	if m.excludes, err = b.compileList("excludes", distinct(excludes)); err != nil {
+		return m, err
+	}
+	var patterns []string
+	for _, rule := range rewrite {
+		patterns, m.replacements = append(patterns, rule.Pattern), append(m.replacements, rule.Replacement)
+	}
+	m.rewrites, err = b.compileList("rewrite", patterns)
+	return m, err
+}
+
+func (b *Budget) compileList(field string, patterns []string) ([]*regexp.Regexp, error) {
+	compiled := make([]*regexp.Regexp, len(patterns))
+	for i, pattern := range patterns {
+		err := b.run(func(time.Time) (err error) {
+			if compiled[i], err = b.regexps.Compile(pattern); err != nil {
+				return condition.Problemf(v1beta1.ReasonInvalidSpec, "%.200q in %s is not a valid regular expression: %.300v", pattern, field, err)
+			}
+			return nil
+		})
+		if err != nil {
+			return nil, err
+		}
+	}
+	return compiled, nil
+}
+
+// Filter returns the keys that match no exclude and, if there are includes, one of those. Its error is the problem InvalidSpec.
+func (m KeyMapper) Filter(keys []string) (selected []string, err error) {
+	for _, key := range keys {
+		excluded, err := m.matchAny(m.excludes, key)
+		included := len(m.includes) == 0
+		if err == nil && !excluded && !included {
+			included, err = m.matchAny(m.includes, key)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if included && !excluded {
+			selected = append(selected, key)
+		}
+	}
+	return selected, nil
+}
+
+func (m KeyMapper) matchAny(patterns []*regexp.Regexp, key string) (matched bool, err error) {
+	if len(patterns) == 0 {
+		return false, nil
+	}
+	err = m.budget.run(func(deadline time.Time) error {
+		for _, pattern := range patterns {
+			if len(key) > maxQuickKey {
+				if err := templatelimit.CheckSearch(pattern, key, false, deadline); err != nil {
+					return condition.Problemf(v1beta1.ReasonInvalidSpec, "cannot match %.200q against the key %.253q: %v", pattern, key, err)
+				}
+			}
+			if matched = pattern.MatchString(key); matched {
+				break
+			}
+		}
+		return nil
+	})
+	return matched, err
+}
+
+// Rename applies the rewrite rules in order, and passes each result to check. Its own error is the problem InvalidSpec.
+func (m KeyMapper) Rename(key string, check func(name string) error) (string, error) {
+	name := key
+	for i, pattern := range m.rewrites {
+		err := m.budget.run(func(deadline time.Time) (err error) {
+			if name, err = maxRewritten.ReplaceRegexp(pattern, name, m.replacements[i], deadline); err != nil {
+				return condition.Problemf(v1beta1.ReasonInvalidSpec, "cannot apply rewrite.pattern %.200q to the key %.253q: %v", pattern, key, err)
+			}
+			return check(name)
+		})
+		if err != nil {
+			return "", err
+		}
+	}
+	return name, nil
+}
