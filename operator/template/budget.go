@@ -34,6 +34,9 @@ type budget struct {
 	written  int
 	made     int
 	memory   memory
+
+	slot      chan struct{} // largeRender
+	holdsSlot bool
 }
 
 // step fails when the time is up.

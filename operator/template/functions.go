@@ -51,7 +51,7 @@ func functions(budget *budget, hasher *hasher) texttemplate.FuncMap {
 	maps.Copy(all, texts(budget))
 	maps.Copy(all, keystores(budget))
 	maps.Copy(all, hasher.functions())
-	all = limit.Funcs(all, budget.memory.charge)
+	all = limit.Funcs(all, budget.charge)
 	maps.Copy(all, accessors(budget))
 	for name, function := range all { // one action may call thousands of functions
 		all[name] = templatelimit.Wrap(function, func([]reflect.Value) error { _, err := budget.step(); return err }, nil)

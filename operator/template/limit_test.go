@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"testing/synctest"
 	texttemplate "text/template"
 	"time"
 
@@ -13,7 +14,7 @@ import (
 // untimed returns a budget whose deadline does not depend on the machine's load.
 func untimed() *budget { return &budget{deadline: time.Now().Add(time.Hour)} }
 
-func TestEveryFunctionIsBounded(t *testing.T) {
+func TestExhaustiveFunctionsAreBounded(t *testing.T) {
 	templatelimittest.Walk(t, limit, func() texttemplate.FuncMap {
 		return functions(&budget{deadline: time.Now().Add(maxTime)}, &hasher{})
 	})
@@ -107,4 +108,31 @@ func TestRedactionDoesNotGrow(t *testing.T) {
 	if got := redact("a reda b", map[string]any{"K": values}); got != "a [redacted] b" {
 		t.Errorf("%.100s", got)
 	}
+}
+
+func TestOnlyLargeRendersTakeTheSlot(t *testing.T) {
+	const large = `{{ $a := repeat 1000000 "x" }}{{ $b := toString $a }}{{ $c := toString $a }}`
+	for text, want := range map[string]int{"": 0, large: 1} {
+		taken := -1
+		set := Set{Keys: map[string]string{"key": text + `{{ bcrypt "x" }}{{ first 1 }}`}, SaltKey: func() []byte {
+			taken = len(largeRender)
+			return make([]byte, 32)
+		}}
+		if _, err := set.Render(nil, nil); err == nil || taken != want || len(largeRender) != 0 {
+			t.Errorf("%q: the slot is taken %d times during the render, and %d times after its error %v", text, taken, len(largeRender), err)
+		}
+	}
+}
+
+func TestWaitingForTheSlotTakesNoBudget(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start, slot := time.Now(), make(chan struct{}, 1)
+		slot <- struct{}{}
+		time.AfterFunc(time.Minute, func() { <-slot })
+		budget := &budget{deadline: start.Add(maxTime), slot: slot}
+		_, err := render(texttemplate.New("").Funcs(functions(budget, &hasher{})), "key", `{{ range 4 }}{{ $_ := repeat 1000000 "x" }}{{ end }}`, nil, budget)
+		if err != nil || time.Since(start) != time.Minute {
+			t.Errorf("after %s: %v", time.Since(start), err)
+		}
+	})
 }

@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"time"
 	"weak"
 
 	"github.com/strongroom/strongroom/internal/templatelimit"
@@ -13,9 +14,31 @@ import (
 
 const (
 	maxRetained = 64 << 20 // bytes of the function results that one Render holds at once
+	maxShared   = 2 << 20  // a Render that holds more waits until no other one does
 	minTracked  = 1 << 10  // a smaller allocation is never refunded, because tracking it costs too much
 	stringBytes = 16       // of a string's header
 )
+
+// largeRender has room for the one Render that may exceed maxShared. All workers share the process's memory, and one tenant
+// can keep them all busy.
+var largeRender = make(chan struct{}, 1)
+
+// charge accounts for a function's result. The time that it waits for other renders does not count.
+func (b *budget) charge(result any) (any, error) {
+	result, err := b.memory.charge(result)
+	if err == nil && b.memory.used > maxShared && b.slot != nil && !b.holdsSlot {
+		start := time.Now()
+		b.slot <- struct{}{}
+		b.holdsSlot, b.deadline = true, b.deadline.Add(time.Since(start))
+	}
+	return result, err
+}
+
+func (b *budget) release() {
+	if b.holdsSlot {
+		<-b.slot
+	}
+}
 
 // memory accounts for the results of functions. Variables can keep every result, but a loop that appends to a string
 // keeps only the last. text/template does not tell which are still in use, so weak pointers ask the garbage collector.

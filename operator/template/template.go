@@ -71,7 +71,8 @@ func Printable(secrets map[string]any) map[string]any {
 // Render executes the templates over input. Values of secrets, which input holds in some form, never stand in an error.
 // Errors and results are as the function Render's.
 func (s Set) Render(input, secrets map[string]any) (map[string][]byte, error) {
-	budget := &budget{deadline: time.Now().Add(maxTime)}
+	budget := &budget{deadline: time.Now().Add(maxTime), slot: largeRender}
+	defer budget.release()
 	hasher := &hasher{saltKey: s.SaltKey, calls: map[string]int{}}
 	rendered := make(map[string][]byte, len(s.Keys))
 	size := 0
