@@ -90,7 +90,8 @@ func (w configWorld) testTenantHandover(t *testing.T) {
 			denied_parameters = { token_policies = [] }
 		}
 		path "auth/handed/role/no-delete" { capabilities = ["read", "update"] }
-		path "auth/handed/role/allowed" { capabilities = ["read", "update", "delete"] }`})
+		path "auth/handed/role/allowed" { capabilities = ["read", "update", "delete"] }
+		path "sys/mounts/handed*" { capabilities = ["read", "update"] }`})
 	w.server.write(t, "auth/kubernetes/role/heir", map[string]any{"bound_service_account_names": "default", "bound_service_account_namespaces": tenant, "token_policies": "heir"})
 	w.apply(t, resource("VaultAuth", tenant, "heir", "{vaultConnectionRef: auth, kubernetes: {role: heir}}"))
 	for role, want := range map[string]string{"refused": "absent", "no-delete": "absent", "allowed": "[tenant]"} {
@@ -102,4 +103,15 @@ func (w configWorld) testTenantHandover(t *testing.T) {
 		w.remove(t, &v1beta1.VaultConfig{}, platform, name)
 		w.wantField(t, path, "token_policies", want) // the tenant cannot create the role again
 	}
+
+	// A mount holds data, so it stays although the adopter could not delete it.
+	const mount = "path: sys/mounts/handed, data: {type: kv}"
+	w.manage(t, "VaultConfig", "handed-mount", "deletionPolicy: Delete, "+mount)
+	w.status(t, &v1beta1.VaultConfig{}, platform, "handed-mount", "Valid")
+	w.server.write(t, "handed/secret", map[string]any{"key": "kept"})
+	w.apply(t, resource("VaultConfig", tenant, "handed-mount", "{vaultAuthRef: heir, adopt: true, "+mount+"}"))
+	w.status(t, &v1beta1.VaultConfig{}, platform, "handed-mount", "PathConflict", "also claims")
+	w.remove(t, &v1beta1.VaultConfig{}, platform, "handed-mount")
+	w.status(t, &v1beta1.VaultConfig{}, tenant, "handed-mount", "Valid")
+	w.wantField(t, "handed/secret", "key", "kept")
 }

@@ -31,9 +31,9 @@ func fullPath(claim *v1beta1.PathClaim) string {
 // claimKey is the same for all claims that might name the same object.
 func claimKey(claim *v1beta1.PathClaim) string { return strings.ToLower(fullPath(claim)) }
 
-// foldedName matches the paths that end in a name whose case every server ignores: that of a policy, entity or group.
-// In an auth method, that depends on the method and its configuration.
-var foldedName = regexp.MustCompile(`(?:^|/)(?:sys/policies/acl/(.+)|identity/(?:entity|group)/name/([^/]+))$`)
+// foldedName matches the paths that end in a name whose case servers ignore: that of a policy, identity, or an auth method's
+// role or user. Token roles (auth/token/roles/) are case-sensitive. An LDAP mount can be too, which the path does not show.
+var foldedName = regexp.MustCompile(`(?:^|/)(?:sys/policies/acl/(.+)|(?:auth/.+/(?:role|users|groups|certs)|identity/(?:entity|group)/name)/([^/]+))$`)
 
 // samePath reports whether two claims certainly name the same object. Namespaces, mounts and many names in a
 // mount are case-sensitive, so the right to write one spelling says nothing about another.

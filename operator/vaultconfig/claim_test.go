@@ -34,7 +34,7 @@ func TestSamePath(t *testing.T) {
 		{"shop", "sys/policies/acl/A/b", "shop/sys/policies/acl/a/B", true},
 		{"root/shop", "auth/k/role/web", "shop/auth/k/role/web", true},
 		{"", "auth/token/roles/Deploy", "auth/token/roles/deploy", false},
-		{"", "auth/ldap/groups/Ops", "auth/ldap/groups/ops", false},
+		{"", "auth/k/role/Web", "auth/k/role/web", true},
 		{"", "identity/group/name/Ops", "identity/group/name/ops", true},
 		{"Shop", "sys/policies/acl/a", "shop/sys/policies/acl/a", false},
 		{"", "auth/K/role/web", "auth/k/role/web", false},

@@ -24,9 +24,11 @@ func hasWritten(object resource) bool {
 	return status.Claim != nil && status.Claim.Owned && status.Applied != nil
 }
 
-// handOver reports whether another resource takes the path of a deleted one. An adopter in another Kubernetes namespace
-// must first write the path, because capabilities do not show whether its policy allows the values. Until then, handOver
-// fails. An adopter whose write is refused withdraws its claim.
+// handOver reports whether another resource takes the path of a deleted one.
+//
+// A tenant must not keep a policy or role alive by claiming it. So an adopter in another Kubernetes namespace must first
+// write it, because capabilities do not show whether its policy allows the values. Until then, handOver fails. An adopter
+// whose write fails withdraws its claim. Any other path may hold data, so it stays for any adopter.
 func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 	rivals, err := s.rivals(ctx, s.object)
 	if err != nil {
@@ -45,6 +47,10 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 	if len(adopters) == 0 {
 		return false, nil
 	}
+	if !s.status.Claim.AccessRule {
+		s.event(corev1.EventTypeWarning, "Retained", "%s stays on the server, because %s adopts that path. If it should not, delete the path manually", s.status.Claim.Path, adopters[0])
+		return true, nil
+	}
 	// The time of the deletion would also count a period in which the operator was not running.
 	if since, _ := s.handovers.LoadOrStore(s.object.GetUID(), time.Now()); time.Since(since.(time.Time)) > handoverTimeout {
 		return false, nil
@@ -58,7 +64,7 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 // the path, the login must itself be allowed to delete it.
 func (s *syncRun) acceptHandover(ctx context.Context, rivals []rival) ([]rival, error) {
 	waits := func(other rival) bool {
-		return other.GetNamespace() != s.object.GetNamespace() && isDeleted(other) && deletesPath(other) &&
+		return other.GetNamespace() != s.object.GetNamespace() && isDeleted(other) && deletesPath(other) && claimOf(other).AccessRule &&
 			sameAddress(s.status.Claim.Address, claimOf(other).Address)
 	}
 	i := slices.IndexFunc(rivals, waits)
