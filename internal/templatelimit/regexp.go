@@ -42,7 +42,7 @@ func (b *RegexpBudget) Compile(pattern string) (*regexp.Regexp, error) {
 		return nil, errors.New("the regular expression is too large: use fewer groups and classes, or smaller counts in {n,m}")
 	}
 	if b.used += size; b.used > maxRegexpMemory {
-		return nil, errors.New("the regular expressions are too large in total: use fewer of them, or smaller counts in {n,m}")
+		return nil, errors.New("the regular expressions are too large in total: use fewer of them, fewer Unicode classes, or smaller counts in {n,m}")
 	}
 	return regexp.Compile(pattern)
 }

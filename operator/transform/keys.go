@@ -63,7 +63,7 @@ func (b *Budget) compileList(field string, patterns []string) ([]*regexp.Regexp,
 	for i, pattern := range patterns {
 		err := b.run(func(time.Time) (err error) {
 			if compiled[i], err = b.regexps.Compile(pattern); err != nil {
-				return condition.Problemf(v1beta1.ReasonInvalidSpec, "%.200q in %s is not a valid regular expression: %.300v", pattern, field, err)
+				return condition.Problemf(v1beta1.ReasonInvalidSpec, "%.200q in %s is not a valid regular expression, or is too large: %.300v", pattern, field, err)
 			}
 			return nil
 		})

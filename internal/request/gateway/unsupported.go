@@ -2,7 +2,9 @@ package gateway
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/strongroom/strongroom/engine"
 )
@@ -105,7 +107,8 @@ func isDefault(raw json.RawMessage, accepted string) bool {
 	case onlyNull:
 		return value == nil
 	case onlyTrue:
-		return value == nil || value == true || value == "true"
+		on, _ := strconv.ParseBool(fmt.Sprint(value))
+		return value == nil || on
 	}
 	switch value := value.(type) {
 	case string:
