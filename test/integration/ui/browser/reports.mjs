@@ -160,7 +160,8 @@ export const attention = withFixture(async () => {
   equal(await statuses(page, 'reports/data/'), [], 'reads of the secret')
 
   // The test's root token is always a finding, so this removes the findings from the real response.
-  await page.route('**/sys/access/review*', async (route) => route.fulfill({ json: { data: { ...(await api('GET', 'sys/access/review')).data, findings: [], counts: {} } } }))
+  const review = await api('GET', 'sys/access/review')
+  await page.route('**/sys/access/review*', (route) => route.fulfill({ json: { ...review, data: { ...review.data, findings: [], counts: {} } } }))
   await page.goto(new URL('/ui/', page.url()).href)
   await page.getByText('No findings.').waitFor()
   await page.getByText(/Limits of this report:.*Batch tokens/).waitFor()
