@@ -128,7 +128,10 @@ func open(ns string, entities *storage.Cache[*Entity], groups *storage.Cache[*Gr
 func Fold(name string) string { return strings.ToLower(strings.TrimSpace(name)) }
 
 // sameName reports whether two names refer to the same entity or group.
-func sameName(a, b string) bool { return strings.ToLower(a) == strings.ToLower(b) }
+func sameName(a, b string) bool {
+	a, b = strings.ToLower(a), strings.ToLower(b) // as in storage keys: strings.EqualFold would also match "ſ" with "s"
+	return a == b
+}
 
 const maxName = 512 // bytes
 
