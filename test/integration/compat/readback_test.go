@@ -210,7 +210,7 @@ var placeholder = strings.NewReplacer("{role_name}", "x", "{name}", "x", "{usern
 var typical = map[string]any{
 	"bound_service_account_namespace_selector": `{"matchLabels":{"team":"a"}}`,
 	"challenge_permitted_ip_ranges":            []any{"10.1.0.0/16"}, "challenge_excluded_ip_ranges": []any{"10.2.0.0/16"},
-	"secret_id_bound_cidrs": []any{"10.1.0.0/16"}, "token_bound_cidrs": []any{"10.1.0.0/16"}, "token_type": "service", "bindpass": "-", "password": "-", "password_hash": "-",
+	"allowed_ip_sans_cidr": []any{"10.1.0.0/16"}, "secret_id_bound_cidrs": []any{"10.1.0.0/16"}, "token_bound_cidrs": []any{"10.1.0.0/16"}, "token_type": "service", "bindpass": "-", "password": "-", "password_hash": "-",
 	"token_reviewer_jwt": "-", "role_id": "-", "id": "-", "allowed_metadata_extensions": []any{"2.1.1.1"}, "required_extensions": []any{"1.2.3:own"}, "certificate": "-",
 	"allowed_redirect_uris": []any{"https://own/cb"}, "bound_claims_type": "glob", "callback_mode": "direct", "clock_skew_leeway": "77s", "expiration_leeway": "77s", "not_before_leeway": "77s",
 	"alias_name_source": "serviceaccount_name", "kubernetes_host": "https://127.0.0.1:2", "dereference_aliases": "always", "groupdn": "dc=own", "userdn": "dc=own", "groupfilter": "(cn=own)",
