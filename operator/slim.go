@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 )
 
-// slim drops what the cache need not hold, and shares the strings that most objects repeat.
-// Nothing is lost: patches name only what differs, and a status update ignores metadata.
+// slim shrinks an object for the cache: it drops unused metadata and interns common strings. The API server loses nothing, because patches
+// contain only differences and status updates ignore metadata.
 func slim(object any) (any, error) {
 	held, err := meta.Accessor(object)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package denial owns the text that explains a denied request. The operator appends it to a status message, and the
-// kubectl plugin reads it from there.
+// Package denial formats and parses the explanation of a denied request. The operator appends it to a status message, and the kubectl
+// plugin reads it from there. A tenant controls the server and parts of the message, so both directions sanitize the text.
 package denial
 
 import (
@@ -27,9 +27,9 @@ var shellSafe = regexp.MustCompile(`^\w[\w./@:+=,-]*$`)
 // commandShape matches what command returns. Other parts of a status message can come from a tenant.
 var commandShape = regexp.MustCompile(`^vault policy explain -role=[\w./@:+=,-]+( -namespace=[\w./@:+=,-]+)? -capability=\w+ -api \w[\w./@:+=,-]*$`)
 
-// Request is the request that a server denied.
+// Request is a request that a server denied.
 type Request struct {
-	Namespace  string // of the server
+	Namespace  string // Vault namespace
 	Path       string // API path within Namespace
 	Capability string
 }
@@ -48,7 +48,7 @@ type Explanation struct {
 	Command string // prints the details; may be empty
 }
 
-// Explain converts a server's report. A report that allows the request without any hint or restriction explains nothing.
+// Explain converts a server's report. It returns the zero value if the report allows the request without hints or restrictions.
 func Explain(report accessreport.Explanation, role Role, request Request) Explanation {
 	if report.Summary == "" || report.Allowed && len(report.Hints)+len(report.Restrictions) == 0 {
 		return Explanation{}
@@ -64,7 +64,7 @@ func Explain(report accessreport.Explanation, role Role, request Request) Explan
 	return Explanation{Text: strings.Join(words, " "), Command: command(role, request)}
 }
 
-// command runs in the role's namespace. It is empty for a request outside that namespace.
+// command returns the CLI command that prints the details. It runs in the role's namespace, so there is none for a request outside it.
 func command(role Role, request Request) string {
 	home := namespacePrefix(role.Namespace)
 	path, inside := strings.CutPrefix(namespacePrefix(request.Namespace)+request.Path, home)
@@ -88,7 +88,7 @@ func namespacePrefix(namespace string) string {
 	return namespace + "/"
 }
 
-// argument replaces a value that a shell would interpret: a tenant writes the value, and an administrator pastes the command.
+// argument replaces a value that a shell would interpret: a tenant chooses the value, and an administrator pastes the command.
 func argument(value, placeholder string) string {
 	if shellSafe.MatchString(value) {
 		return value

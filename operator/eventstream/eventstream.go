@@ -1,5 +1,5 @@
-// Package eventstream owns the client's side of a server's events: the WebSocket, and what a message says has changed. The operator follows
-// them, and so does the agent.
+// Package eventstream is the WebSocket client for a server's events, shared by the operator, the agent and the CLI. It falls back from
+// Strongroom's stream to Vault's, and reduces each event to the API path that must be read again.
 package eventstream
 
 import (
@@ -23,21 +23,20 @@ const (
 	pingTimeout = 10 * time.Second
 )
 
-// streams are tried in this order. The first is Strongroom's: every change that the login may read, including rotations of
-// static roles. The others carry only KV events and need the subscribe capability: one is what Vault's own operator asks for,
-// and one is for policies that grant no more.
+// streams are tried in order. Strongroom's comes first, and carries every change that the token may read, including static role rotations.
+// The others carry only KV events and need the subscribe capability. Vault's operator uses kv*, and some policies grant only kv-v2/*.
 var streams = []string{"follow/*", "subscribe/kv*", "subscribe/" + onlyKV2}
 
-// ErrNone says that the login may not subscribe to events, or that the server has none.
+// ErrNone means that the token may not subscribe, or that the server does not support events.
 var ErrNone = errors.New("the token is not allowed to subscribe to events, or the server does not support events")
 
-// ErrInvalidToken comes with ErrNone if the server does not know the token, for example after a restore. A new login may subscribe.
+// ErrInvalidToken accompanies ErrNone if the server does not know the token, for example after a restore. A new login may help.
 var ErrInvalidToken = errors.New("the server does not recognize the token: log in again")
 
-// Away is the error of a server that cannot be reached, or answers that it is not ready.
+// Away is the error for a server that is unreachable or not ready.
 type Away struct {
-	Status int   // 0: there was no answer
-	Err    error // then
+	Status int   // 0 if there was no response
+	Err    error // set if Status is 0
 }
 
 func (a *Away) Error() string {
@@ -49,22 +48,21 @@ func (a *Away) Error() string {
 
 func (a *Away) Unwrap() error { return a.Err }
 
-// Event says that something changed on a server; it never holds a value.
+// Event reports a change on a server. It never contains a secret value.
 type Event struct {
-	Path  string // of the API, where the change is read: secret/data/app
+	Path  string // API path to read again, such as secret/data/app
 	At    time.Time
-	Index string // of the state that has it
+	Index string // X-Vault-Index of a state that includes the change
 }
 
-// Stream is a subscription that is open.
+// Stream is an open subscription.
 type Stream struct {
-	// Follows is whether it tells of all that the login may read, and not of what its policies let it subscribe to.
+	// Follows is true if the stream covers everything that the token may read, regardless of the subscribe capability.
 	Follows bool
 	conn    *websocket.Conn
 }
 
-// Open subscribes at the server's address with the first of the types that the login may have. ctx bounds the beginning alone. The client's transport
-// must speak HTTP/1.1, see HTTP1.
+// Open subscribes to the first of streams that the server allows. ctx bounds only the handshake. The client must use an [HTTP1] transport.
 func Open(ctx context.Context, client *http.Client, address string, header http.Header) (*Stream, error) {
 	denied := false
 	for i, stream := range streams {
@@ -87,7 +85,7 @@ func Open(ctx context.Context, client *http.Client, address string, header http.
 			denied = true
 			continue
 		case i == 0:
-			continue // a server that is no Strongroom
+			continue // not a Strongroom server
 		}
 		return nil, fmt.Errorf("%w (HTTP %d)", ErrNone, response.StatusCode)
 	}
@@ -106,8 +104,7 @@ func invalidToken(response *http.Response) bool {
 	return strings.Contains(string(body), "invalid token")
 }
 
-// HTTP1 is a transport like t for WebSockets, which HTTP/2 cannot carry. It reuses no connection, so the attempt
-// after a sealed server's refusal can reach another server.
+// HTTP1 clones t for WebSockets, which need HTTP/1.1. It disables keep-alives, so a retry after a sealed server can reach another node.
 func HTTP1(t *http.Transport) *http.Transport {
 	t = t.Clone()
 	t.ForceAttemptHTTP2, t.DisableKeepAlives = false, true
@@ -118,7 +115,7 @@ func HTTP1(t *http.Transport) *http.Transport {
 	return t
 }
 
-// Run calls told for each event, one after the other, until the stream ends. ended is whether the login is the reason.
+// Run calls told for each event, in order, until the stream closes. ended is true if the token expired or lost its access.
 func (s *Stream) Run(ctx context.Context, told func(Event)) (ended bool, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -134,10 +131,10 @@ func (s *Stream) Run(ctx context.Context, told func(Event)) (ended bool, err err
 	}
 }
 
-// Close ends the stream.
+// Close closes the connection without a handshake.
 func (s *Stream) Close() { _ = s.conn.CloseNow() }
 
-// keepAlive notices that the other side is gone: a stream on which nothing happens looks like one that is cut.
+// keepAlive pings the server, because an idle stream is otherwise indistinguishable from a broken one.
 func keepAlive(ctx context.Context, dead context.CancelFunc, conn *websocket.Conn) {
 	ticker := time.NewTicker(pingEvery)
 	defer ticker.Stop()
@@ -157,8 +154,7 @@ func keepAlive(ctx context.Context, dead context.CancelFunc, conn *websocket.Con
 	}
 }
 
-// parse reads a message in the documented JSON form, and gives where the change is read. It is false for what
-// changes no secret, and for what it does not understand.
+// parse converts a message in Vault's JSON event format. It returns false if the message is malformed or changes no secret.
 func parse(message []byte) (Event, bool) {
 	var body struct {
 		Time time.Time `json:"time"`
@@ -191,7 +187,7 @@ func parse(message []byte) (Event, bool) {
 	case kind == "ldap":
 		return Event{Path: mount + "static-cred/" + text("name"), At: body.Time, Index: text("vault_index")}, what == "rotate"
 	case kind == "kv-v2":
-		// The path is the one that was called: secret/data/app, secret/undelete/app, secret/metadata/app, …
+		// path is the request's path, such as secret/undelete/app or secret/metadata/app.
 		if !below || mount == "" {
 			return Event{}, false
 		}

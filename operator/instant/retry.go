@@ -6,11 +6,11 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 )
 
-// retryDelay merges the retries that a batch of changes causes.
+// retryDelay coalesces the retries that a batch of changes causes.
 const retryDelay = time.Second
 
-// RetryRefused wakes the resources that a server has refused. Call it after a policy, role or mount was written:
-// resources that depend on each other then converge in seconds, however long they have been backing off.
+// RetryRefused wakes the resources whose requests a server refused. Call it after writing a policy, role or mount, so that dependent
+// resources converge in seconds, regardless of their backoff.
 func (h *Hub) RetryRefused() {
 	var refused []target
 	h.metrics.mu.Lock()

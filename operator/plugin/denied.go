@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/operator/denial"
 )
 
-// haltDenied stops at a missing capability that --login found, and adds the server's explanation if it has one.
+// haltDenied stops the walk at a missing capability that --login found, and adds the server's explanation, if any.
 func (w *walk) haltDenied(ctx context.Context, client *vault.Client, at *account, path, capability, message string) {
 	if w.stop <= atPolicy {
 		return

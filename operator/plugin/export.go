@@ -16,7 +16,6 @@ import (
 	"github.com/strongroom/strongroom/operator/serverconfig"
 )
 
-// maxListDepth bounds the slashes in a name that export follows.
 const maxListDepth = 16
 
 // exporter turns the policies and roles of one server namespace into manifests. It only reads.
@@ -29,7 +28,7 @@ type exporter struct {
 	notes   []string
 }
 
-// export prints the manifests. It prints none if the connection fails, and fails if any is omitted.
+// export prints nothing if the connection fails. If it must omit a manifest, it prints the others and then fails.
 func export(ctx context.Context, c *call) error {
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
@@ -78,7 +77,7 @@ func (e *exporter) omit(path, format string, args ...any) {
 	e.omitted = append(e.omitted, printable(path+": "+fmt.Sprintf(format, args...)))
 }
 
-// printable keeps text from the server on one line, so that it cannot leave a YAML comment or control a terminal.
+// printable keeps text from the server on one line, so that it cannot escape a YAML comment or control a terminal.
 func printable(text string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsPrint(r) {
@@ -88,7 +87,7 @@ func printable(text string) string {
 	}, text)
 }
 
-// omitIfRefused records the server's refusal of one path. Any other error ends the export.
+// omitIfRefused records the server's refusal of one path. Any other error aborts the export.
 func (e *exporter) omitIfRefused(path, capability string, err error) error {
 	var refused *vault.ResponseError
 	switch {
@@ -119,7 +118,7 @@ func (e *exporter) read(ctx context.Context, path string) (object, error) {
 	return response.Data, nil
 }
 
-// list returns the sorted names below a path, and those in its folders.
+// list returns the sorted names below a path, recursively.
 func (e *exporter) list(ctx context.Context, path string, depth int) ([]string, error) {
 	if depth > maxListDepth {
 		e.omit(path, "this path is nested more than %d levels deep, so its contents are not exported", maxListDepth)
@@ -163,7 +162,7 @@ func stringsOf(value any) []string {
 	return all
 }
 
-// each calls visit with every item below a path that can be read, except those in skip.
+// each calls visit for every readable item below path, except those in skip.
 func (e *exporter) each(ctx context.Context, path string, visit func(name string, data object), skip ...string) error {
 	names, err := e.list(ctx, path, 0)
 	if err != nil {
@@ -213,7 +212,7 @@ func (e *exporter) authMethods(ctx context.Context) error {
 	return nil
 }
 
-// noteNamespaces names the namespaces below the exported one. A server may have none, and a token need not see them.
+// noteNamespaces lists the child namespaces. It ignores errors: the server may lack namespaces, or the token may lack access.
 func (e *exporter) noteNamespaces(ctx context.Context) {
 	response, err := e.client.Logical().ListWithContext(ctx, "sys/namespaces")
 	if err != nil || response == nil {
@@ -224,7 +223,7 @@ func (e *exporter) noteNamespaces(ctx context.Context) {
 	}
 }
 
-// print writes the manifests. What is missing goes to stderr, and also into the file, which outlives the terminal.
+// print writes the manifests. Omissions go to stderr and also into the file, which outlives the terminal.
 func (e *exporter) print() error {
 	lines := e.notes
 	for _, each := range e.omitted {

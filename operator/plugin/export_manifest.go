@@ -21,9 +21,8 @@ const (
 	maxSlug     = 54  // with a hash, a name still fits a label value
 )
 
-// resourceName returns a Kubernetes name: NAME or MOUNT.NAME if that is valid, and otherwise a simplified name with a hash.
-// It does not depend on what else the server has, so a later export renames nothing. Only a name that imitates another's
-// hash changes that.
+// resourceName returns NAME or MOUNT.NAME if that is a valid Kubernetes name, and otherwise a slug with a hash. The result does not depend
+// on other roles or policies, so a later export renames nothing, unless one name imitates another's hash.
 func (e *exporter) resourceName(kind, mount, name string) string {
 	plain := name
 	if mount != "" {
@@ -42,13 +41,12 @@ func (e *exporter) resourceName(kind, mount, name string) string {
 	return chosen
 }
 
-// add appends the manifest for a path of the server.
 func (e *exporter) add(kind, name, path string, spec object) {
 	if len([]rune(text(spec, "name"))) > maxSpecName || len([]rune(text(spec, "mount"))) > maxSpecName {
 		e.omit(path, "its name is longer than %d characters", maxSpecName)
 		return
 	}
-	// The path existed before the file, so deleting or renaming the file must not delete it.
+	// The path predates the manifest, so deleting or renaming the manifest must not delete it.
 	spec["adopt"], spec["deletionPolicy"] = true, "Retain"
 	if e.authRef != "" {
 		spec["vaultAuthRef"] = e.authRef
@@ -65,8 +63,8 @@ func (e *exporter) add(kind, name, path string, spec object) {
 	e.out.Write(encoded)
 }
 
-// encodeExactly returns YAML that kubectl decodes to exactly the manifest. It prefers blocks for strings of several lines,
-// and quotes all strings if a block would change one.
+// encodeExactly returns YAML that round-trips through kubectl. It prefers block scalars for multi-line strings, and quotes all strings if
+// a block would alter one.
 func encodeExactly(manifest object) ([]byte, error) {
 	for _, style := range []yaml.Style{0, yaml.DoubleQuotedStyle} {
 		var out bytes.Buffer
@@ -100,7 +98,7 @@ func yamlNode(value any, style yaml.Style) *yaml.Node {
 		}
 	case string:
 		node.Tag, node.Value, node.Style = "!!str", value, style
-		// YAML 1.1, which kubectl reads, has more booleans. Its splitter of documents knows only \n as the end of a line.
+		// kubectl reads YAML 1.1, which has more booleans, and its document splitter recognizes only \n as a line break.
 		if slices.Contains([]string{"y", "n", "yes", "no", "on", "off"}, strings.ToLower(value)) || strings.ContainsAny(value, "\u0085\u2028\u2029") {
 			node.Style = yaml.DoubleQuotedStyle
 		}

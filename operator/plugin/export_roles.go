@@ -41,7 +41,6 @@ func exportableFields(method string) []string {
 	return nil
 }
 
-// roles exports the roles of one auth mount.
 func (e *exporter) roles(ctx context.Context, method, mount string) error {
 	prefix := "auth/" + mount + "/"
 	if exportableFields(method) == nil {
@@ -64,7 +63,7 @@ func (e *exporter) roles(ctx context.Context, method, mount string) error {
 	if err != nil || method != "ldap" {
 		return err
 	}
-	// A VaultAuthRole of LDAP is a group, but users can have policies too.
+	// For LDAP, a VaultAuthRole is a group, but users can have policies too.
 	return e.each(ctx, prefix+"users/", func(name string, data object) {
 		path := prefix + "users/" + name
 		if fields, err := roleFields(method, data); err != nil {
@@ -75,8 +74,8 @@ func (e *exporter) roles(ctx context.Context, method, mount string) error {
 	})
 }
 
-// roleFields returns the parameters that create the role again. It refuses a role with a field that it does not know:
-// printing the field might leak a secret, and leaving it out might widen access.
+// roleFields returns the parameters that recreate the role. It refuses a role with an unknown field: printing the field might leak a
+// secret, and omitting it might widen access.
 func roleFields(method string, data object) (object, error) {
 	known, fields := exportableFields(method), object{}
 	var unknown []string
@@ -125,7 +124,7 @@ func isEmpty(value any) bool {
 	return value == nil || value == "" || value == false || value == json.Number("0")
 }
 
-// readableDuration turns the seconds of a TTL or period into a string such as 24h, and leaves other values alone.
+// readableDuration formats a TTL or period in seconds as, for example, 24h. Other values are unchanged.
 func readableDuration(field string, value any) any {
 	number, _ := value.(json.Number)
 	seconds, err := number.Int64()
@@ -140,7 +139,7 @@ func readableDuration(field string, value any) any {
 	return fmt.Sprintf("%ds", seconds)
 }
 
-// roleSpec is the spec of a VaultAuthRole. Parameters with a field of their own go there, and the others into data.
+// roleSpec builds a VaultAuthRole's spec. Parameters without a dedicated field go into data.
 func roleSpec(method, mount, name, resource string, fields object) object {
 	spec := object{"method": method, "mount": mount, "name": name}
 	if strings.HasPrefix(mount, "auth/") {

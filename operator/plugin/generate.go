@@ -10,13 +10,12 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// generatedKey is one entry of a VaultSecret's generate.
+// generatedKey is one entry in a VaultSecret's generate list.
 type generatedKey struct {
 	source, key string
-	policyPath  string // that generates the value
+	policyPath  string // API path that generates the value
 }
 
-// generatedKeys returns the entries of generate of all sources.
 func generatedKeys(object *unstructured.Unstructured) []generatedKey {
 	parts, _, _ := unstructured.NestedSlice(object.Object, "spec", "sources")
 	if one, found, _ := unstructured.NestedMap(object.Object, "spec", "source"); found {
@@ -37,7 +36,7 @@ func generatedKeys(object *unstructured.Unstructured) []generatedKey {
 	return keys
 }
 
-// missingKeys returns the entries of generate for a source that its data lacks.
+// missingKeys returns the generated keys of source that are not in data.
 func missingKeys(object *unstructured.Unstructured, source string, data map[string]any) []generatedKey {
 	return slices.DeleteFunc(generatedKeys(object), func(g generatedKey) bool {
 		_, found := data[g.key]
@@ -52,7 +51,7 @@ func (w *walk) tryGenerate(ctx context.Context, client *vault.Client, at *accoun
 	}
 	data, err := read(ctx, client, w.object, source)
 	if err != nil {
-		return // the check of read reports it
+		return // the read check reports it
 	}
 	for _, missing := range missingKeys(w.object, source, data) {
 		write := "update"

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// plural returns the name of a kind's resources in the Kubernetes API.
+// plural returns a kind's resource name in the Kubernetes API.
 func plural(kind string) string {
 	if kind == "VaultPolicy" {
 		return "vaultpolicies"

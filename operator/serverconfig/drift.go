@@ -8,17 +8,17 @@ import (
 	"strings"
 )
 
-// Baseline is what a read showed right after the spec was written.
+// Baseline records the server's state right after the spec was written.
 type Baseline struct {
 	// Fields are those that the spec set.
 	Fields []string
 	// WriteOnly are those of Fields that the server does not return, or masks.
 	WriteOnly []string
-	// ServerFields has a hash of each watched field that the spec omits, and that the server has computed or kept.
+	// ServerFields has a hash of each watched field that the spec omits and the server computed or kept.
 	ServerFields map[string]string
 }
 
-// Baseline describes state, which must be read right after a write.
+// Baseline records state, which must have been read right after a write.
 func (o *Object) Baseline(state Values) Baseline {
 	baseline := Baseline{Fields: slices.Sorted(maps.Keys(o.Values))}
 	for _, field := range baseline.Fields {

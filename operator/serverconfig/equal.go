@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// equal reports whether the server's value got is what it stores for the written value want. Servers normalize:
-// "24h" becomes 86400, "a,b" a list, a name lower case, and a set is sorted.
+// equal reports whether got is the server's normalized form of want. "24h" becomes 86400, "a,b" becomes a list, names are lowercased, and
+// sets are sorted.
 func equal(want, got any, ordered bool) bool {
 	switch got := got.(type) {
 	case nil:
@@ -130,7 +130,7 @@ func scalar(value any) string {
 	return fmt.Sprint(value)
 }
 
-// parseDuration reads seconds, days ("7d"), Go's durations, and the words for zero.
+// parseDuration accepts seconds, days ("7d") and Go durations. "" and "system" mean zero.
 func parseDuration(text string) (time.Duration, bool) {
 	if text == "" || text == "system" {
 		return 0, true
@@ -146,7 +146,6 @@ func parseDuration(text string) (time.Duration, bool) {
 	return duration, err == nil
 }
 
-// isZero reports whether a value is empty, false or zero.
 func isZero(value any) bool {
 	switch value := value.(type) {
 	case []any:

@@ -6,10 +6,9 @@ import (
 	"strings"
 )
 
-// A mount is created with nested settings and changed at PATH/tune with flat ones. Here its fields are named
-// config.NAME and options.NAME.
+// A mount is created with nested settings, but tuned with flat ones. This package names them config.NAME and options.NAME.
 
-// lockoutField groups the lockout settings, which only a tune sets. Their fields are named lockoutField.NAME.
+// lockoutField is the prefix of the lockout settings, which only PATH/tune can set.
 const lockoutField = "config.user_lockout_config"
 
 func lockoutSettings() []string {
@@ -50,7 +49,7 @@ func flattenMount(values Values) Values {
 	if lockout, isMap := flat[lockoutField].(map[string]any); isMap {
 		delete(flat, lockoutField)
 		for key, value := range lockout {
-			flat[lockoutField+"."+strings.TrimPrefix(key, "user_")] = value // a read has this prefix
+			flat[lockoutField+"."+strings.TrimPrefix(key, "user_")] = value // reads return this prefix
 		}
 	}
 	if version, ok := strings.CutPrefix(scalar(flat["type"]), "kv-v"); ok {
@@ -65,7 +64,7 @@ func mountRequests(path string, values, current Values) ([]Request, error) {
 	for name, value := range values {
 		group, key, _ := strings.Cut(name, ".")
 		if strings.HasSuffix(name, "_ttl") || group == "options" {
-			value = scalar(value) // Vault takes no number here
+			value = scalar(value) // Vault requires a string here
 		}
 		switch {
 		case name == "options.version" && current != nil && value != cmp.Or(scalar(current[name]), "1"):

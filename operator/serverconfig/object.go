@@ -8,11 +8,11 @@ import (
 	"strings"
 )
 
-// Spec is what a resource asks for at one path.
+// Spec is the desired state of one path.
 type Spec struct {
 	Path   string
 	Values Values
-	// Secret has the fields of Values that came from a Secret. It maps to true if the field is sent only at creation.
+	// Secret has the fields that came from a Secret. The value is true if the field is sent only at creation.
 	Secret map[string]bool
 	// Complete resets omitted fields at adoption too, so that the object is exactly what the spec says.
 	Complete bool
@@ -47,7 +47,7 @@ func NewObject(spec Spec, schema Schema) (*Object, error) {
 	}
 	for _, name := range []string{"clock_skew_leeway", "expiration_leeway", "not_before_leeway"} {
 		if o.schema.has(name) {
-			o.schema.Fields[name] = nil // a JWT role stores 0; Vault's help names what that stands for, partly in nanoseconds
+			o.schema.Fields[name] = nil // a JWT role stores 0, but Vault's help shows the effective value, sometimes in nanoseconds
 		}
 	}
 	given := spec.Values
@@ -84,8 +84,8 @@ func (o *Object) currentName(field string) string {
 	return field
 }
 
-// IsAccessRule reports whether the path is a policy or a role, whose deletion loses no data. A static role of a
-// database is not: it holds a password. The default policy cannot be deleted.
+// IsAccessRule reports whether the path is a policy or a role, which is deleted with its resource by default. Every Complete spec counts,
+// even a userpass user. A database's static role does not, because it holds a password. The default policy cannot be deleted.
 func (o *Object) IsAccessRule() bool {
 	return o.Complete || o.schema.isItemOf("role", "roles", "policies/acl", "policies/password") && !strings.EqualFold(o.Path, PolicyPrefix+"default")
 }
@@ -125,7 +125,7 @@ func (o *Object) State(data Values) Values {
 	return state
 }
 
-// IsUnconfigured reports whether state is only the defaults of a configuration path, which a mount has from its start.
+// IsUnconfigured reports whether state is a configuration path that still has a new mount's defaults.
 func (o *Object) IsUnconfigured(state Values) bool {
 	if o.schema.Template != "/config" && !strings.HasPrefix(o.schema.Template, "/config/") || strings.Contains(o.schema.Template, "{") || o.isWrittenOnce() {
 		return false

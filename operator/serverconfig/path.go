@@ -10,8 +10,7 @@ import (
 // PolicyPrefix is the path of ACL policies.
 const PolicyPrefix = "sys/policies/acl/"
 
-// CleanPath returns a path of the API without outer slashes. It refuses what a client or server would resolve to
-// another path.
+// CleanPath trims the outer slashes of an API path. It refuses a path that a client or server would resolve to another one.
 func CleanPath(path string) (string, error) {
 	path = strings.Trim(path, "/")
 	if strings.ContainsFunc(path, func(r rune) bool { return !unicode.IsPrint(r) || strings.ContainsRune(`?#%\`, r) }) {
@@ -25,7 +24,7 @@ func CleanPath(path string) (string, error) {
 	return path, nil
 }
 
-// CheckConfigPath refuses second names of a path, so that two resources cannot manage one thing unnoticed.
+// CheckConfigPath refuses aliases of a path, so that two resources cannot manage the same object unnoticed.
 func CheckConfigPath(path string) error {
 	switch {
 	case strings.HasPrefix(path, "v1/"):
@@ -40,12 +39,12 @@ func CheckConfigPath(path string) error {
 	return nil
 }
 
-// MeansAbsent reports whether an error status of a read says that nothing is at the path yet.
+// MeansAbsent reports whether a read's error status means that the path does not exist yet.
 func MeansAbsent(path string, status int) bool {
 	return status == 404 || status == 400 && (isMount(path) || strings.HasSuffix(path, "/config/ca"))
 }
 
-// BuiltinSchema returns the schema of a path that needs no request for help.
+// BuiltinSchema returns the schema of a policy or mount, which needs no help request.
 func BuiltinSchema(path string) (Schema, bool) {
 	switch {
 	case strings.HasPrefix(path, PolicyPrefix):

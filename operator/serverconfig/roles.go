@@ -1,5 +1,6 @@
-// Package serverconfig compares a server's configuration with what a resource asks for, and decides what to write.
-// It makes no requests and imports only the standard library, so the kubectl plugin can use it too.
+// Package serverconfig compares a server's configuration with a resource's spec, and decides what to write. The server's OpenAPI help
+// supplies each path's fields and defaults. A [Baseline] taken after a write separates later drift from values that the server computes or
+// hides. The package sends no requests and imports only the standard library, so the kubectl plugin can use it too.
 package serverconfig
 
 // RoleCollection returns the path below an auth method's mount that lists its roles.
@@ -17,7 +18,7 @@ func RoleCollection(method string) string {
 	return "role"
 }
 
-// PoliciesField returns the parameter that has the policies of a role.
+// PoliciesField returns the name of a role's policies parameter.
 func PoliciesField(method string) string {
 	switch method {
 	case "ldap":

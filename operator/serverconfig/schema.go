@@ -11,11 +11,11 @@ import (
 // Values are the parameters of a request or the data of a response, decoded from JSON with json.Number.
 type Values = map[string]any
 
-// Schema describes a path, as the server's help does.
+// Schema is a path's description from the server's help.
 type Schema struct {
 	// Template is the route below the mount, such as /roles/{name}.
 	Template string
-	// Fields maps each parameter of a write to its default, which is nil if the server names none.
+	// Fields maps each write parameter to its default, or to nil if the help has none.
 	Fields Values
 }
 
@@ -92,11 +92,9 @@ func (s Schema) has(field string) bool {
 	return ok
 }
 
-// isKVSecret reports whether the path is a secret of a KV engine.
 func (s Schema) isKVSecret() bool { return s.Template == "/{path}" || s.Template == "/data/{path}" }
 
-// acceptsAnyField reports whether the path takes fields that its help does not list: the connection settings of Vault's
-// database plugins.
+// acceptsAnyField is true for Vault's database connections, whose plugins accept settings that the help does not list.
 func (s Schema) acceptsAnyField() bool {
 	return s.has("plugin_name") && !s.has("connection_url")
 }

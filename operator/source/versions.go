@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
-// ErrChanged means that somebody else wrote the secret after it was read. Nothing was written.
+// ErrChanged means that another client wrote the secret after it was read. Nothing was written.
 var ErrChanged = errors.New("the secret has a newer version")
 
 // Version is one version of a KV v2 secret, which may be deleted or absent. It must not be logged.
@@ -36,8 +36,8 @@ func (v *Version) Has(key string) bool {
 	return ok
 }
 
-// ReadVersion reads a version of a KV v2 secret; number 0 is the latest. A deleted or absent version is not an error.
-// Errors are Problems, as those of Read.
+// ReadVersion reads a version of a KV v2 secret, or the latest if number is 0. A deleted or absent version is not an error. Errors are
+// Problems, as for Read.
 func (r *Reader) ReadVersion(ctx context.Context, login vaultclient.Login, kv KV, number int64) (*Version, error) {
 	var query url.Values
 	if number > 0 {
@@ -72,7 +72,7 @@ func (r *Reader) ReadVersion(ctx context.Context, login vaultclient.Login, kv KV
 	return version, nil
 }
 
-// parse fills v from the response to a read, and reports whether that has the form of KV v2.
+// parse fills v from a read's response, and reports whether it is a KV v2 response.
 func (v *Version) parse(data map[string]any, body []byte) bool {
 	var response struct {
 		Data struct {
@@ -130,8 +130,8 @@ func (r *Reader) GeneratePassword(ctx context.Context, login vaultclient.Login, 
 	return password, err
 }
 
-// AddKeys writes a new version with the keys of latest and the added ones, if latest is still the latest version. A key of
-// latest keeps its value. Errors are ErrChanged or Problems. After ServerUnreachable the write may have happened.
+// AddKeys writes the keys of latest plus added as a new version, with check-and-set. Existing keys keep their values. Errors are
+// ErrChanged or Problems. After ServerUnreachable, the write may have succeeded.
 func (r *Reader) AddKeys(ctx context.Context, login vaultclient.Login, latest *Version, added map[string]string) error {
 	data := make(map[string]any, len(latest.values)+len(added))
 	for key, value := range added {
@@ -161,7 +161,7 @@ func (r *Reader) AddKeys(ctx context.Context, login vaultclient.Login, latest *V
 	if latest.Number > 0 || !condition.Is(err, v1beta1.ReasonPermissionDenied) {
 		return err
 	}
-	// A login that may only create is denied, before any check-and-set, if somebody else was faster.
+	// If another client created the secret first, a create-only login is denied before the check-and-set.
 	if now, err := r.ReadVersion(ctx, login, latest.kv, 0); err == nil && now.Number > 0 {
 		return ErrChanged
 	}

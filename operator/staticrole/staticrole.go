@@ -1,6 +1,5 @@
-// Package staticrole owns the response of a static role. Its field ttl counts down to the next rotation, so it differs at
-// every read although the credentials stay. Freezing that field before templates see it keeps a Secret unchanged, and its
-// workloads running, until the next rotation.
+// Package staticrole stabilizes a static role's response. Its ttl counts down to the next rotation, so every read differs although the
+// credentials do not. Freezing ttl before templates see it keeps the Secret unchanged, and avoids restarts, until the next rotation.
 package staticrole
 
 import (
@@ -18,8 +17,8 @@ const (
 	lastRotationField = "last_vault_rotation"
 )
 
-// IsResponse reports whether data is a static role's response. A ttl alone is not enough: in a KV secret or a role's
-// configuration it is a setting, whose change must arrive.
+// IsResponse reports whether data is a static role's response. A ttl alone is not enough: in a KV secret or a role's configuration, it is
+// a setting whose changes must be synced.
 func IsResponse(data map[string]any) bool {
 	_, hasTTL := data[ttlField].(json.Number)
 	_, rotates := data[lastRotationField]
@@ -36,8 +35,8 @@ func Metadata(data map[string]any) v1beta1.VaultStaticCredsMetaData {
 	return meta
 }
 
-// MetadataInSecret returns the rotation fields of the response that filled a Secret, for a status that does not record
-// them. It returns the zero value if the Secret does not have them.
+// MetadataInSecret recovers the rotation fields from a Secret's data, for a status that lacks them. It returns the zero value if the
+// Secret lacks them too.
 func MetadataInSecret(secret map[string][]byte) v1beta1.VaultStaticCredsMetaData {
 	var data map[string]any
 	decoder := json.NewDecoder(bytes.NewReader(secret[transform.RawKey]))
@@ -59,7 +58,7 @@ func MetadataInSecret(secret map[string][]byte) v1beta1.VaultStaticCredsMetaData
 func FreezeTTL(data map[string]any, earlier v1beta1.VaultStaticCredsMetaData) bool {
 	current := Metadata(data)
 	if current.LastVaultRotation == 0 && current.TTL > earlier.TTL {
-		return false // without a time of the last rotation, only a larger ttl shows one
+		return false // without a rotation time, a larger ttl is the only sign of a rotation
 	}
 	if current.TTL = earlier.TTL; current != earlier || earlier == (v1beta1.VaultStaticCredsMetaData{}) {
 		return false

@@ -16,8 +16,8 @@ import (
 
 // +kubebuilder:rbac:groups="",resources=namespaces,verbs=get;list;watch
 
-// copies makes and keeps a copy of the target in each namespace that is chosen and accepts it, and deletes those in
-// others. One that fails does not keep the others from being made, and is not forgotten: it may have been written.
+// copies syncs the target to each selected namespace that accepts it, and deletes the copies elsewhere. A failed copy does not block the
+// others. It stays in the status, because the write may have succeeded.
 func (r *syncRun) copies(ctx context.Context) error {
 	former := copiedTo(r.resource)
 	copier, ok := r.resource.(Copier)
@@ -31,7 +31,7 @@ func (r *syncRun) copies(ctx context.Context) error {
 			return err
 		}
 	}
-	if r.spec.Want.Data == nil { // only the primary was looked at by its metadata
+	if r.spec.Want.Data == nil { // the sync read only the target's metadata
 		live, err := r.liveTarget(ctx)
 		if err != nil || live == nil {
 			return err
@@ -52,7 +52,7 @@ func (r *syncRun) copies(ctx context.Context) error {
 				first = condition.Problemf(reason(err), "in namespace %s: %v", namespace, err)
 			}
 			if condition.Is(err, v1beta1.ReasonTargetConflict) && !slices.Contains(former, namespace) {
-				held = slices.DeleteFunc(held, func(each string) bool { return each == namespace }) // somebody else's
+				held = slices.DeleteFunc(held, func(each string) bool { return each == namespace }) // not our object
 			}
 		}
 	}
@@ -84,7 +84,7 @@ func (r *syncRun) copy(ctx context.Context, namespace string) error {
 	return err
 }
 
-// accepting are the namespaces that the selector chooses and that accept copies from this one.
+// accepting returns the selected namespaces that accept copies from the resource's namespace.
 func (r *syncRun) accepting(ctx context.Context) ([]string, error) {
 	if len(r.Namespaces) > 0 {
 		return nil, condition.Problemf(v1beta1.ReasonNamespaceNotAllowed,
@@ -110,7 +110,7 @@ func (r *syncRun) accepting(ctx context.Context) ([]string, error) {
 	return names, nil
 }
 
-// accepts tells whether a namespace takes copies from another. Nobody may write into it unasked.
+// accepts reports whether namespace has opted in to copies from another. Without that, a tenant could write to any namespace.
 func accepts(namespace metav1.Object, from string) bool {
 	for each := range strings.SplitSeq(namespace.GetAnnotations()[v1beta1.AcceptAnnotation], ",") {
 		if strings.TrimSpace(each) == from {

@@ -5,17 +5,17 @@ import (
 	"context"
 )
 
-// unedited tells whether the resource still has its first spec. It has then never named another target.
+// unedited reports whether the resource still has its first spec, and so has no former target.
 func unedited(resource Object) bool { return resource.GetGeneration() == 1 }
 
-// firstSync tells whether the resource is new, its target is probably absent, and a wrong guess would cost only a read.
+// firstSync reports whether the resource is new, so its target is probably absent, and a wrong guess would cost only a read.
 func firstSync(r *syncRun) bool {
 	return unedited(r.resource) && r.resource.CommonStatus().Status == "" && r.known.held == nil &&
 		!r.spec.Costly && !r.spec.Writes && !r.spec.Finalize && !r.spec.Want.DataOnly && !r.spec.Want.Overwrite && !r.dry()
 }
 
-// syncOrCreate is sync, but creates the target of a new resource without first asking whether it exists.
-// If that fails and the target does exist, the sync starts again.
+// syncOrCreate is sync, but skips the existence check for a new resource's target. If the sync fails and the target exists, it starts
+// over.
 func (r *syncRun) syncOrCreate(ctx context.Context) error {
 	if !firstSync(r) {
 		return r.sync(ctx)

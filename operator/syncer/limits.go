@@ -11,10 +11,10 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-// Every issuance and every restart of workloads passes through this file. The limits live in memory, so they also hold when
-// the API server drops or refuses a status.
+// Every issuance and workload restart passes through this file. The limits are kept in memory, so they apply even if the API server drops
+// or refuses a status.
 
-// revision is what is throttled: one spec of one resource. An edit starts afresh, so that a correction applies at once.
+// revision is the throttling key. It includes the generation, so that a corrected spec applies at once.
 type revision struct {
 	uid        types.UID
 	generation int64
@@ -24,14 +24,14 @@ type revision struct {
 type limits struct {
 	issues, restarts *throttle.Group[revision]
 	revision         revision
-	retry            time.Duration // until a throttled issuance may go ahead; 0: none was throttled
+	retry            time.Duration // remaining delay of a throttled issuance, or 0
 }
 
 func newLimits(m *memory, resource Object) limits {
 	return limits{issues: m.issues, restarts: m.restarts, revision: revision{resource.GetUID(), resource.GetGeneration()}}
 }
 
-// issue implements Held.Issue. A request that fails is not counted: package pace delays its retry.
+// issue implements Held.Issue. A failed request is not counted, because package pace delays its retry.
 func (l *limits) issue(request func() error) error {
 	if l.retry = l.issues.Delay(l.revision); l.retry > 0 {
 		return condition.Problemf(v1beta1.ReasonThrottled,
@@ -44,8 +44,8 @@ func (l *limits) issue(request func() error) error {
 	return err
 }
 
-// hidesCause reports whether this run was throttled because earlier ones could not use what they issued. The status already
-// says why, which helps more than Throttled.
+// hidesCause reports whether this run was throttled because earlier runs could not use their credentials. The stored status has that
+// cause, which is more useful than Throttled.
 func (l *limits) hidesCause(stored Object) bool {
 	status := stored.SyncStatus()
 	causes := []string{v1beta1.ReasonTemplateError, v1beta1.ReasonTargetRefused, v1beta1.ReasonInvalidSpec, v1beta1.ReasonNotFound}
@@ -53,8 +53,7 @@ func (l *limits) hidesCause(stored Object) bool {
 		status.LastSyncRequest == stored.GetAnnotations()[v1beta1.SyncNowAnnotation]
 }
 
-// admitRestart returns how long a restart must wait, given the wait that the resource's own policy asks for. If that is 0, the
-// restart is counted.
+// admitRestart returns how long a restart must wait, at least policy. If it returns 0, it counts the restart.
 func (l *limits) admitRestart(policy time.Duration) time.Duration {
 	wait := max(policy, l.restarts.Delay(l.revision))
 	if wait == 0 {

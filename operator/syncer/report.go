@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/operator/target"
 )
 
-// tellRepair records that someone else's change of the target was undone.
+// tellRepair emits an event if the sync reverted someone else's change to the target.
 func (r *syncRun) tellRepair(step target.Step) {
 	last := r.resource.SyncStatus().TargetResourceVersion
 	if step == target.Keep || r.edited || last == "" {
@@ -29,9 +29,8 @@ func (r *syncRun) tellRepair(step target.Step) {
 	r.Reporter.Events.Eventf(r.resource, nil, corev1.EventTypeNormal, "Repaired", "Sync", "%s %s", r.spec.Want.Called(), what)
 }
 
-// Synced writes to status that the target equals its source now, and is looked at again
-// after next. Both times move at once if changed, or if they said something else than
-// they have to say now, and otherwise every five minutes, to spare the API server.
+// Synced sets the times of the last and next sync in status. To spare the API server, it updates them only every five minutes, unless
+// changed is true, the status was not Valid, or nextSyncTime must be added or removed.
 func Synced(status *v1beta1.SyncStatus, changed bool, next time.Duration) {
 	now := time.Now()
 	if !changed && status.Status.Status == v1beta1.ReasonValid && status.LastSyncTime != nil && now.Sub(status.LastSyncTime.Time) < syncedEvery &&
@@ -45,7 +44,7 @@ func Synced(status *v1beta1.SyncStatus, changed bool, next time.Duration) {
 	}
 }
 
-// note writes what the target holds to the status.
+// note records the target's content in the status.
 func (r *syncRun) note(content *Content, resourceVersion string, step target.Step) {
 	status := r.resource.SyncStatus()
 	Synced(status, step != target.Keep || status.SecretVersion != content.Version, r.outcome.next)
@@ -61,7 +60,7 @@ func (r *syncRun) note(content *Content, resourceVersion string, step target.Ste
 	}
 }
 
-// kept says what a problem leaves in place, for its message. A target is never emptied or deleted because of one.
+// kept describes the target's state for a problem's message. A problem never empties or deletes a target.
 func (r *syncRun) kept() string {
 	status := r.resource.SyncStatus()
 	want := r.spec.Want

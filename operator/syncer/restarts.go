@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/operator/restart"
 )
 
-// restart restarts workloads if what they watch changed. The MAC that is remembered moves only after that.
+// restart restarts the workloads if the watched keys changed. It updates RestartedMAC last, so that a failed restart is retried.
 func (r *syncRun) restart(ctx context.Context, content *Content) error {
 	status := r.resource.SyncStatus()
 	if len(r.spec.Restarts) == 0 || r.spec.NoMAC {
@@ -30,7 +30,7 @@ func (r *syncRun) restart(ctx context.Context, content *Content) error {
 		data = live.Data
 	}
 	mark := restart.Mark{MAC: r.watched(data), Version: content.Version}
-	// Another choice of keys is no change of data.
+	// Watching different keys does not count as a change of data.
 	former, _, _ := strings.Cut(status.RestartedMAC, ":")
 	if chosen, _, _ := strings.Cut(mark.MAC, ":"); former != chosen || !restart.Due(status, mark, !r.known.drawn) {
 		status.RestartedMAC, status.RestartedVersion, status.RestartingMAC = mark.MAC, mark.Version, ""
@@ -44,7 +44,7 @@ func (r *syncRun) restart(ctx context.Context, content *Content) error {
 	if !restart.Resumes(status, mark) {
 		if wait = r.limits.admitRestart(wait); wait > 0 {
 			r.outcome.next, r.outcome.exact = min(r.outcome.next, wait), true
-			status.NextSyncTime = nil // so that a new operator does not wait for the source's next change
+			status.NextSyncTime = nil // a restarted operator must not wait for the source's next change
 			return nil
 		}
 	}
@@ -61,7 +61,7 @@ func (r *syncRun) restart(ctx context.Context, content *Content) error {
 	return nil
 }
 
-// watched is the MAC of the keys whose change restarts, and which choice of keys that is.
+// watched returns "SELECTION:MAC": a hash of restartPolicy.keys, and the MAC of the keys whose change triggers a restart.
 func (r *syncRun) watched(data map[string][]byte) string {
 	var keys []string
 	if r.spec.Restart != nil {

@@ -23,38 +23,38 @@ type syncRun struct {
 	*Engine
 	request  reconcile.Request
 	resource Object
-	before   Object // as it is stored
+	before   Object // resource as stored in the API server
 	started  time.Time
-	woken    bool // by an event, or because a server or a login is back
+	woken    bool // by an event, or because a server or login recovered
 	spec     Spec
-	edited   bool // the spec changed since the last good sync
+	edited   bool // the spec changed since the last successful sync
 	known    knownTarget
 	former   formerTargets
 	limits   limits
 	outcome  outcome
 }
 
-// knownTarget is what a run knows of the target before it writes it.
+// knownTarget is the target's state before the write.
 type knownTarget struct {
-	held   *metav1.PartialObjectMetadata // as the cache has it
-	live   *target.Live                  // as the API server has it, once asked
+	held   *metav1.PartialObjectMetadata // from the cache
+	live   *target.Live                  // from the API server; valid if asked
 	asked  bool
-	key    target.Key // of the target's MAC
-	drawn  bool       // and it is a new one
+	key    target.Key // for the target's MAC
+	drawn  bool       // key was generated in this run
 	salted bool       // the data has salts derived from key
 }
 
-// outcome is what a run has to report, beside its error.
+// outcome is a run's result, apart from its error.
 type outcome struct {
 	use     *consumers.Use
-	says    string        // where nothing is wrong
-	written bool          // the target holds what it should, though there is a problem
-	lacking error         // why not all copies hold it too
-	next    time.Duration // when to look again
-	exact   bool          // next is to be kept to the second
+	says    string        // status message on success
+	written bool          // the target is up to date, even if the run fails
+	lacking error         // why some copies are not up to date
+	next    time.Duration // delay until the next sync
+	exact   bool          // next is a deadline, not a polling interval
 }
 
-// rest tells whether there is nothing to do, and for how long.
+// rest reports whether the sync can be skipped, and for how long.
 func (r *syncRun) rest(ctx context.Context) (wait time.Duration, resting bool, err error) {
 	r.edited = edited(r.resource)
 	r.outcome.next = r.spec.interval(false)
@@ -65,11 +65,11 @@ func (r *syncRun) rest(ctx context.Context) (wait time.Duration, resting bool, e
 	return wait, resting, nil
 }
 
-// edited tells whether the spec changed since the last sync that went well: one that failed did not do what was changed.
+// edited reports whether the spec changed since the last successful sync. A failed sync has not applied the change.
 func edited(resource Object) bool {
 	status := resource.SyncStatus()
 	synced := status.SyncedGeneration
-	if synced == 0 { // by an operator that did not note it
+	if synced == 0 { // earlier releases did not record it
 		synced = status.ObservedGeneration
 	}
 	return synced != resource.GetGeneration()
@@ -88,8 +88,9 @@ func (r *syncRun) liveTarget(ctx context.Context) (*target.Live, error) {
 	return live, nil
 }
 
-// sync makes the target equal to the source, and notes in the resource's status what it holds. Errors are Problems, or of the
-// API server.
+// sync updates the target from the source, and records the result in the status. The order matters: it checks the target before the read,
+// which may issue a credential, and commits only after the write. Former targets are deleted, and workloads restarted, once the new data
+// is in place. Errors are Problems or API server errors.
 func (r *syncRun) sync(ctx context.Context) error {
 	if err := r.prepare(ctx); err != nil {
 		return err
@@ -123,7 +124,7 @@ func (r *syncRun) sync(ctx context.Context) error {
 	if content.Commit != nil {
 		content.Commit()
 	}
-	// Where copies go others have a say: what they refuse keeps nothing here from being done.
+	// Other namespaces can refuse a copy, which must not block the remaining steps.
 	lacking := r.copies(ctx)
 	if _, known := condition.As(lacking); lacking != nil && !known {
 		return lacking
@@ -144,7 +145,7 @@ func (r *syncRun) sync(ctx context.Context) error {
 	return lacking
 }
 
-// follow has changes at the source told, where they can be.
+// follow subscribes to the source's events, and sets the polling interval according to whether they are available.
 func (r *syncRun) follow(content *Content) {
 	status := r.resource.SyncStatus()
 	if content.Login.Address == "" {
@@ -158,7 +159,7 @@ func (r *syncRun) follow(content *Content) {
 		r.Watcher.Missed(r.request, r.started)
 	}
 	if len(content.Paths) == 0 {
-		return // only the end of the login is
+		return // only the login's expiry is watched
 	}
 	r.outcome.next, status.Updates = r.spec.interval(live), v1beta1.UpdatesPolling
 	if live {
@@ -168,8 +169,7 @@ func (r *syncRun) follow(content *Content) {
 
 func (r *syncRun) dry() bool { return r.resource.GetAnnotations()[v1beta1.DryRunAnnotation] == "true" }
 
-// prepare finds what would make the sync fail in the end, before the server is asked for anything: a credential that
-// cannot be stored must not be made.
+// prepare runs the checks that need no Vault request, so that no credential is issued that cannot be stored.
 func (r *syncRun) prepare(ctx context.Context) error {
 	if err := r.spec.Want.Check(); err != nil {
 		return err
@@ -179,7 +179,7 @@ func (r *syncRun) prepare(ctx context.Context) error {
 	}
 	if r.known.held != nil {
 		if err := target.Conflict(r.known.held, r.spec.Want); err != nil {
-			r.known.live, r.known.asked = nil, true // it is not ours to tell about
+			r.known.live, r.known.asked = nil, true // keep another owner's object out of the status message
 			return err
 		}
 		r.known.key = target.KeyOf(r.known.held)
@@ -211,7 +211,7 @@ func (r *syncRun) prepare(ctx context.Context) error {
 	return nil
 }
 
-// intact tells whether the target holds what the last sync left there.
+// intact reports whether the target is unchanged since the last sync.
 func (r *syncRun) intact(ctx context.Context) (bool, error) {
 	status := r.resource.SyncStatus()
 	if r.edited || status.TargetResourceVersion == "" {
@@ -227,8 +227,7 @@ func (r *syncRun) intact(ctx context.Context) (bool, error) {
 	return r.known.key.MAC(live.Data) == status.SecretMAC, nil
 }
 
-// store writes the status before its time. The resource stays as it was read: the answer may hold a spec that was edited
-// meanwhile, which this sync is not of.
+// store writes the status in the middle of a sync. It patches a copy, because the response may have a newer spec.
 func (r *syncRun) store(ctx context.Context) error {
 	sent, ok := r.resource.DeepCopyObject().(Object)
 	before, ok2 := r.resource.DeepCopyObject().(Object)
@@ -242,7 +241,7 @@ func (r *syncRun) store(ctx context.Context) error {
 	return nil
 }
 
-// saltKey implements Held.SaltKey. The resource's name is part of it, because a Secret that is copied by hand keeps its key.
+// saltKey implements Held.SaltKey. It mixes in the resource's name, because a manually copied Secret keeps its key.
 func (k *knownTarget) saltKey(owner target.Owner) func() []byte {
 	return func() []byte {
 		k.salted = true
@@ -250,7 +249,7 @@ func (k *knownTarget) saltKey(owner target.Owner) func() []byte {
 	}
 }
 
-// ours is the target if it is ours.
+// ours returns the live target, or nil if it is absent or this resource may not write it.
 func (r *syncRun) ours(ctx context.Context) (*target.Live, error) {
 	live, err := r.liveTarget(ctx)
 	if err != nil || live == nil || !r.spec.Want.DataOnly && !target.Owned(live, r.resource.GetUID()) {
@@ -259,7 +258,7 @@ func (r *syncRun) ours(ctx context.Context) (*target.Live, error) {
 	return live, nil
 }
 
-// write brings the target to what the content says, and returns its resourceVersion and what was done.
+// write updates the target, and returns its resourceVersion and the step taken.
 func (r *syncRun) write(ctx context.Context, content *Content) (string, target.Step, error) {
 	status := r.resource.SyncStatus()
 	same := r.known.held != nil && !r.edited && status.TargetResourceVersion != "" && r.known.held.ResourceVersion == status.TargetResourceVersion
@@ -294,7 +293,7 @@ func (r *syncRun) write(ctx context.Context, content *Content) (string, target.S
 	case !r.known.salted && (r.spec.NoMAC || want.DataOnly):
 		key = nil
 	case r.known.salted && step == target.Keep && target.KeyOf(live) == nil:
-		step = target.Apply // or the next operator would generate another key, and so other hashes
+		step = target.Apply // store the key, or a restarted operator would generate different hashes
 	}
 	version, err := r.Targets.Do(ctx, step, live, want, key)
 	return version, step, err

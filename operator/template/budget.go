@@ -9,23 +9,23 @@ import (
 
 const (
 	maxTurns = 10_000          // iterations of all loops
-	maxTime  = 2 * time.Second // of one Render; checked before each action, function call and iteration
+	maxTime  = 2 * time.Second // per Render; checked before each action, function call and iteration
 	maxMade  = 8 << 20         // bytes of all lists and maps that the templates copy
-	maxCalls = 2000            // of other templates
+	maxCalls = 2000            // calls of other templates
 	// maxNesting bounds the stack. It counts the blocks around an action, in its template and in the callers.
 	maxNesting = 12_000
-	// rangeNesting is what a loop counts as. After an error, nested loops take the square of their number to unwind.
+	// rangeNesting is a loop's weight in maxNesting. After an error, nested loops take quadratic time to unwind.
 	rangeNesting = 24
 
-	tickName = "__turn" // the call that every loop body starts with
-	callName = "__call" // the call that every template starts with
-	stepName = "__step" // the call before every action
-	nestName = "__nest" // the calls around every call of a template
+	tickName = "__turn" // called at the start of every loop body
+	callName = "__call" // called at the start of every template
+	stepName = "__step" // called before every action
+	nestName = "__nest" // called before and after every template call
 )
 
 var errTooDeep = errors.New("blocks and calls of templates are nested too deeply")
 
-// budget is what one Render may use.
+// budget tracks the resource limits of one Render.
 type budget struct {
 	deadline time.Time
 	turns    int
@@ -39,7 +39,6 @@ type budget struct {
 	holdsSlot bool
 }
 
-// step fails when the time is up.
 func (b *budget) step() (string, error) {
 	if time.Now().After(b.deadline) {
 		return "", fmt.Errorf("rendering takes longer than %s", maxTime)
@@ -68,7 +67,7 @@ func (b *budget) nest(levels int) (string, error) {
 	return "", nil
 }
 
-// guard makes a template report its calls, iterations and actions to the budget.
+// guard instruments a template to charge its calls, iterations and actions to the budget.
 func guard(root *parse.ListNode) error {
 	err := guardList(root, 0, action(tickName), action(stepName))
 	root.Nodes = append([]parse.Node{action(callName)}, root.Nodes...)
@@ -119,7 +118,7 @@ func action(call string) parse.Node {
 	tree := parse.New("count")
 	tree.Mode = parse.SkipFuncCheck
 	if _, err := tree.Parse("{{"+call+"}}", "", "", map[string]*parse.Tree{}); err != nil {
-		panic(err) // no user supplies the call
+		panic(err) // call is never user input
 	}
 	return tree.Root.Nodes[0]
 }

@@ -14,16 +14,16 @@ import (
 
 const (
 	maxRetained = 64 << 20 // bytes of the function results that one Render holds at once
-	maxShared   = 2 << 20  // a Render that holds more waits until no other one does
+	maxShared   = 2 << 20  // a Render that is charged more must acquire largeRender
 	minTracked  = 1 << 10  // a smaller allocation is never refunded, because tracking it costs too much
 	stringBytes = 16       // of a string's header
 )
 
-// largeRender has room for the one Render that may exceed maxShared. All workers share the process's memory, and one tenant
-// can keep them all busy.
+// largeRender is a semaphore that lets one Render at a time exceed maxShared. All workers share the process's memory, and one tenant can
+// keep them all busy.
 var largeRender = make(chan struct{}, 1)
 
-// charge accounts for a function's result. The time that it waits for other renders does not count.
+// charge accounts for a function's result. Time spent waiting for the slot extends the deadline.
 func (b *budget) charge(result any) (any, error) {
 	result, err := b.memory.charge(result)
 	if err == nil && b.memory.used > maxShared && b.slot != nil && !b.holdsSlot {
@@ -40,8 +40,8 @@ func (b *budget) release() {
 	}
 }
 
-// memory accounts for the results of functions. Variables can keep every result, but a loop that appends to a string
-// keeps only the last. text/template does not tell which are still in use, so weak pointers ask the garbage collector.
+// memory accounts for function results. Variables can retain every result, but a loop that appends to a string retains only the last.
+// text/template does not expose which are live, so weak pointers ask the garbage collector.
 type memory struct {
 	used    int
 	tracked []allocation
@@ -52,8 +52,8 @@ type allocation struct {
 	bytes   int
 }
 
-// charge fails if the results in use are too large. It copies strings and lists of strings, because a short result may
-// be part of a long string, and would keep all of it in memory. Other results are never refunded.
+// charge fails if the live results are too large. It copies strings and string lists, because a substring would pin its whole parent in
+// memory. Other results are never refunded.
 func (m *memory) charge(result any) (any, error) {
 	switch v := result.(type) {
 	case string:
@@ -92,7 +92,7 @@ func (m *memory) track(value any, bytes int) {
 	}
 }
 
-// refund takes back the charges for what the garbage collector has freed.
+// refund credits the allocations that the garbage collector has freed.
 func (m *memory) refund() {
 	m.tracked = slices.DeleteFunc(m.tracked, func(a allocation) bool {
 		freed := a.pointer.Value() == nil

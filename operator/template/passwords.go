@@ -19,11 +19,11 @@ const (
 	bcryptMaxBytes  = 72 // of a password; bcrypt would ignore the rest
 )
 
-// hasher implements bcrypt and htpasswd. A random salt would change the Secret at every sync, so salts are derived from
-// Set.SaltKey. The password is not an input of the salt: the salt would then test guesses without bcrypt's cost.
+// hasher implements bcrypt and htpasswd. A random salt would change the Secret at every sync, so salts are derived from Set.SaltKey. The
+// salt must not depend on the password, or it would let an attacker test guesses without bcrypt's cost.
 type hasher struct {
 	saltKey func() []byte
-	key     string         // of the Secret, whose template is executing
+	key     string         // the Secret key being rendered
 	calls   map[string]int // per key and user, so that adding a user leaves the others' hashes unchanged
 }
 
@@ -61,7 +61,7 @@ func (h *hasher) hash(user, password string) (string, error) {
 	return bcryptWithSalt(password, mac.Sum(nil)[:bcryptSaltBytes])
 }
 
-// bcryptWithSalt returns the hash in the format $2a$, as Provos and Mazières define it.
+// bcryptWithSalt returns a $2a$ hash, as defined by Provos and Mazières.
 func bcryptWithSalt(password string, salt []byte) (string, error) {
 	key := append([]byte(password), 0)
 	state, err := blowfish.NewSaltedCipher(key, salt)

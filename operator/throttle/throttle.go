@@ -1,6 +1,6 @@
-// Package throttle keeps clients out of tight loops. The operator, the agent and the CSI programs compute their schedules from
-// the server's responses, which can be wrong: a TTL of one second, a skewed clock, a flood of events. A Limiter is the floor
-// under each such schedule. It uses only this process's monotonic clock and memory, so no response or lost status can lower it.
+// Package throttle keeps clients out of tight loops. The operator, the agent and the CSI binaries schedule work from server responses,
+// which can be wrong: a one-second TTL, a skewed clock, a flood of events. A Limiter sets a minimum delay for each such schedule. It uses
+// only the process's monotonic clock and memory, so no response or lost status can shorten the delay.
 package throttle
 
 import (
@@ -9,9 +9,8 @@ import (
 	"time"
 )
 
-// Policy limits how often one action repeats. A repeat is early if it is requested less than Quiet after the previous one.
-// Burst early repeats go ahead at once. Each further one waits twice as long as the last, up to Max. An action that is not
-// early never waits.
+// Policy limits how often one action repeats. A repeat is early if it is requested less than Quiet after the previous one. The first Burst
+// early repeats run at once. After that, the delay doubles each time, up to Max. Only early repeats wait.
 type Policy struct {
 	Quiet time.Duration
 	Burst int
@@ -21,7 +20,7 @@ type Policy struct {
 // Issues is the policy for the certificates and credentials of one secret.
 func Issues() Policy { return Policy{Quiet: 3 * time.Second, Burst: 3, Max: 5 * time.Minute} }
 
-// Logins is the policy for the successful logins of one identity. Failed ones have the caller's backoff.
+// Logins is the policy for the successful logins of one identity. The caller backs off after failed ones.
 func Logins() Policy { return Policy{Quiet: 3 * time.Second, Burst: 5, Max: 30 * time.Second} }
 
 // Restarts is the policy for restarting a workload, or running a command, after a change.
@@ -38,7 +37,7 @@ type Limiter struct {
 	strikes int       // early repeats that quiet periods have not cancelled
 }
 
-// Delay requests the action, and returns how long it must wait. 0 means that it may go ahead: call Record when it has.
+// Delay requests the action, and returns how long it must wait. If the result is 0, perform the action and call Record.
 func (l *Limiter) Delay() time.Duration {
 	now := time.Now()
 	if l.asked.IsZero() {
@@ -50,7 +49,7 @@ func (l *Limiter) Delay() time.Duration {
 	return max(0, l.last.Add(l.gap()).Sub(now))
 }
 
-// Wait is Delay for callers that can block. It returns false if ctx ends first.
+// Wait is Delay for callers that can block. It returns false if ctx is done.
 func (l *Limiter) Wait(ctx context.Context) bool {
 	if delay := l.Delay(); delay > 0 {
 		timer := time.NewTimer(delay)
@@ -82,12 +81,11 @@ func (l *Limiter) Record() {
 
 func (l *Limiter) early() bool { return !l.last.IsZero() && l.asked.Sub(l.last) < l.Quiet }
 
-// gap is the least time between two actions once the burst is used up.
+// gap is the minimum interval between actions after the burst.
 func (l *Limiter) gap() time.Duration {
 	return min(min(l.Quiet, time.Second)<<(l.strikes-l.Burst), l.Max)
 }
 
-// idle reports whether the previous action is too long ago to matter.
 func (l *Limiter) idle() bool { return l.last.IsZero() || time.Since(l.last) > 4*l.Max }
 
 // Group holds one Limiter for each key, and drops idle ones. It is safe for concurrent use.

@@ -13,7 +13,7 @@ import (
 const (
 	maxRewritten   templatelimit.Limit = 64 << 10
 	maxPatternTime                     = 10 * time.Second
-	maxQuickKey                        = 253 // bytes; the search of a longer key may need to be interrupted
+	maxQuickKey                        = 253 // bytes; matching a longer key may need to be interrupted
 )
 
 // Budget limits the memory and time of all patterns of one resource, during one sync. The zero value is ready to use.
@@ -22,7 +22,7 @@ type Budget struct {
 	spent   time.Duration
 }
 
-// run charges the time that work takes. It fails if no time is left.
+// run charges the duration of work to the budget. It fails if no time is left.
 func (b *Budget) run(work func(deadline time.Time) error) error {
 	if b.spent > maxPatternTime {
 		return condition.Problemf(v1beta1.ReasonInvalidSpec, "includes, excludes and rewrite take longer than %s: use fewer or simpler patterns", maxPatternTime)
@@ -74,7 +74,7 @@ func (b *Budget) compileList(field string, patterns []string) ([]*regexp.Regexp,
 	return compiled, nil
 }
 
-// Filter returns the keys that match no exclude and, if there are includes, one of those. Its error is the problem InvalidSpec.
+// Filter returns the keys that match no exclude, and an include if there are any. Its error is the problem InvalidSpec.
 func (m KeyMapper) Filter(keys []string) (selected []string, err error) {
 	for _, key := range keys {
 		excluded, err := m.matchAny(m.excludes, key)

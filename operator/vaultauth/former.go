@@ -12,18 +12,18 @@ import (
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
-// formerFor is how long a login that nobody asks for is remembered, at the least. It is forgotten by twice that time.
+// formerFor is the minimum time for which an unused login is remembered. A later note sweeps it.
 const formerFor = 24 * time.Hour
 
-// Former remembers logins, so that resources can give back what they hold after their VaultAuth: helm uninstall deletes
-// that first. Safe for concurrent use.
+// Former remembers logins, so that resources can still revoke their credentials after helm uninstall has deleted their VaultAuth. It is
+// safe for concurrent use.
 type Former struct {
 	mu     sync.Mutex
 	logins map[user]former
-	swept  time.Time // when old ones were last forgotten
+	swept  time.Time // when unused logins were last removed
 }
 
-// user is who a login was resolved for.
+// user identifies the requester of a login.
 type user struct{ namespace, ref, account string }
 
 type former struct {
@@ -31,7 +31,7 @@ type former struct {
 	asked time.Time
 }
 
-// note remembers how a VaultAuth was resolved last. One that may be used no more is forgotten.
+// note records the latest resolution of a VaultAuth. It forgets a login that the namespace may no longer use.
 func (f *Former) note(of user, login vaultclient.Login, err error) {
 	if f == nil {
 		return
@@ -65,8 +65,8 @@ func (f *Former) get(of user) (vaultclient.Login, bool) {
 	return known.login, ok
 }
 
-// LoginToRelease is Login for a resource that is deleted. If its VaultAuth, or what that refers to, is already gone,
-// it returns the last login that this operator remembers. A namespace's objects are deleted in no particular order.
+// LoginToRelease is Login for a deleted resource. A namespace's objects are deleted in any order, so the VaultAuth or an object that it
+// references may be gone. It then returns the last remembered login.
 func (r Resolver) LoginToRelease(ctx context.Context, namespace, ref, account string) (vaultclient.Login, error) {
 	login, err := r.Login(ctx, namespace, ref, account)
 	if err == nil || r.Former == nil {
@@ -78,13 +78,13 @@ func (r Resolver) LoginToRelease(ctx context.Context, namespace, ref, account st
 	}
 	before, ok := r.Former.get(user{namespace, ref, account})
 	if tenant, failed := r.tenant(ctx, namespace); !ok || failed != nil || tenant != before.Tenant {
-		return login, err // a namespace that was made anew may be somebody else's
+		return login, err // a recreated namespace may belong to another tenant
 	}
 	return before, nil
 }
 
-// DependsOn reports whether the login that namespace refers to as ref needs object: its VaultAuth, VaultAuthGlobal or
-// VaultConnection. A login that cannot be resolved needs nothing.
+// DependsOn reports whether object is the VaultAuth, VaultAuthGlobal or VaultConnection of the login that ref names in namespace. It is
+// false if the login cannot be resolved.
 func (r Resolver) DependsOn(ctx context.Context, namespace, ref string, object client.Object) bool {
 	name, auth := r.AuthName(namespace, ref), &v1beta1.VaultAuth{}
 	found, err := r.get(ctx, name, auth)

@@ -20,7 +20,7 @@ const (
 	explanationTTL     = 15 * time.Minute
 )
 
-// explainScope is what a backoff applies to. It is not the whole server, because a 403 or 404 can also be about one token or namespace.
+// explainScope is the key of a backoff. It is narrower than the server, because a 403 or 404 may concern one token or namespace.
 type explainScope struct {
 	login     LoginKey
 	namespace string
@@ -40,20 +40,21 @@ type cachedExplanation struct {
 type explainer struct {
 	mu      sync.Mutex
 	retryAt map[explainScope]time.Time
-	last    map[explanationKey]cachedExplanation // keeps a status stable while the server cannot be asked
+	last    map[explanationKey]cachedExplanation // keeps a status stable during a backoff
 }
 
 func newExplainer() *explainer {
 	return &explainer{retryAt: make(map[explainScope]time.Time), last: make(map[explanationKey]cachedExplanation)}
 }
 
-// explain adds an explanation to the *Refused in err's chain, if a policy denied it. Without refresh, a cached one is enough.
+// explain adds an explanation to the *Refused in err's chain, if a policy denied the request. Unless refresh is set, it prefers a cached
+// one.
 func (e *explainer) explain(ctx context.Context, c *Client, err error, refresh bool) {
 	var refused *Refused
 	if !errors.As(err, &refused) || refused.Status != http.StatusForbidden || refused.BadToken() || refused.Request.Path == "" {
 		return
 	}
-	if c.limitedUses { // asking would spend a use, and the last use revokes the token's leases
+	if c.limitedUses { // the request would spend a use, and the last use revokes the token's leases
 		return
 	}
 	key := explanationKey{c.login.Key(), refused.Request}
@@ -89,7 +90,6 @@ func isUnsupported(err error) bool {
 	return errors.As(err, &refused) && !refused.BadToken() && refused.Status != http.StatusBadRequest
 }
 
-// removeExpired drops finished backoffs and unused explanations.
 func (e *explainer) removeExpired() {
 	e.mu.Lock()
 	defer e.mu.Unlock()

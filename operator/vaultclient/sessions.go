@@ -15,40 +15,40 @@ import (
 )
 
 const (
-	idleSession   = 15 * time.Minute // unused for so long: logged out
+	idleSession   = 15 * time.Minute // a session is logged out after this long without use
 	logoutTimeout = 5 * time.Second
 )
 
-// session is one login. The mutex of sessions guards all but client, login, id, accessor, state, born and limitedUses.
+// session is one login. sessions.mu guards every field except client, login, id, accessor, state, born and limitedUses.
 type session struct {
 	client    *vault.Client
 	login     Login
-	id        string // of the token, and not secret
-	accessor  string // of the token
+	id        string // identifies the token; not secret
+	accessor  string
 	state     seenState
 	born      time.Time
-	renewed   time.Time     // or born
+	renewed   time.Time     // born, until the first renewal
 	ttl       time.Duration // since renewed
 	full      time.Duration // the first ttl
 	renewable bool
 	used      time.Time
 	users     int
-	tried     time.Time // when another login was last tried beside it
+	tried     time.Time // when Pool.beside last tried a second login
 	worked    bool      // a request with its token has succeeded
-	retired   bool      // no longer held: logged out when its last user leaves
+	retired   bool      // removed from held; logged out when its last user releases it
 
 	limitedUses bool // the token has num_uses
 }
 
-// sessions are the logins that are held, at most one for each LoginKey.
+// sessions caches at most one session for each LoginKey.
 type sessions struct {
 	authenticator authenticator
-	replaced      func(LoginKey) // hears that a login was made anew; may be nil
+	replaced      func(LoginKey) // called when a session is replaced or expires; may be nil
 	limits        *throttle.Group[LoginKey]
 
 	flights singleflight.Group // logins and renewals
-	flying  sync.WaitGroup     // the same; none begins when closed
-	uses    sync.WaitGroup     // of sessions, with the logout of the last; none begins when closed
+	flying  sync.WaitGroup     // counts flights; none starts once closed
+	uses    sync.WaitGroup     // counts uses, including the final logout; none starts once closed
 
 	mu     sync.Mutex
 	closed bool
@@ -60,7 +60,7 @@ func newSessions(with authenticator) *sessions {
 	return &sessions{authenticator: with, limits: throttle.NewGroup[LoginKey](throttle.Logins()), held: make(map[LoginKey]*session)}
 }
 
-// acquire returns the session of login, in use; the caller releases it.
+// acquire returns a session for login, which the caller must release.
 func (ss *sessions) acquire(ctx context.Context, login Login) (*session, error) {
 	key := login.Key()
 	for {
@@ -68,7 +68,7 @@ func (ss *sessions) acquire(ctx context.Context, login Login) (*session, error) 
 			return s, err
 		}
 		flight := ss.flights.DoChan(string(key[:]), func() (any, error) {
-			// Not the first caller's context: the others must not fail when it gives up.
+			// Detach from the first caller's context, so that its cancellation does not fail the other callers.
 			if !ss.takeOff() {
 				return nil, context.Canceled
 			}
@@ -88,7 +88,7 @@ func (ss *sessions) acquire(ctx context.Context, login Login) (*session, error) 
 	}
 }
 
-// takeOff counts a login that begins, unless the sessions are closed. Whoever gets true calls flying.Done.
+// takeOff registers a flight, unless ss is closed. If it returns true, the caller must call flying.Done.
 func (ss *sessions) takeOff() bool {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
@@ -99,7 +99,6 @@ func (ss *sessions) takeOff() bool {
 	return true
 }
 
-// close refuses further use.
 func (ss *sessions) close() {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
@@ -139,7 +138,7 @@ func (ss *sessions) refresh(ctx context.Context, key LoginKey, login Login) erro
 	return nil
 }
 
-// open logs in, and returns a session that is not held yet. Every login passes here, and so through the throttle.
+// open logs in, and returns a session that is not in held yet. Every login passes through its throttle.
 func (ss *sessions) open(ctx context.Context, login Login) (*session, error) {
 	key := login.Key()
 	if ss.limits.Delay(key) > 0 {
@@ -158,13 +157,13 @@ func (ss *sessions) open(ctx context.Context, login Login) (*session, error) {
 	return fresh, nil
 }
 
-// replace holds a session in place of the one before it, which is logged out when nobody uses it any more.
+// replace stores fresh and retires the previous session.
 func (ss *sessions) replace(fresh *session) {
 	key := fresh.login.Key()
 	ss.mu.Lock()
 	former := ss.held[key]
 	if ss.closed {
-		former = fresh // too late: nobody may use it
+		former = fresh // nobody may use it after close
 	} else {
 		ss.held[key] = fresh
 	}
@@ -178,7 +177,7 @@ func (ss *sessions) replace(fresh *session) {
 	}
 }
 
-// due are the sessions to renew that are in use, or have leases.
+// due returns the sessions that need renewal and are in use or have leases.
 func (ss *sessions) due() (due []*session) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
@@ -190,8 +189,8 @@ func (ss *sessions) due() (due []*session) {
 	return due
 }
 
-// dropEnded forgets a session whose time is over, its leases with it, and which is in nobody's hands: it is not to be tried
-// for ever. Those whose leases they were hear of it, and ask for themselves.
+// dropEnded removes an unused session whose token, and so its leases, have expired. Otherwise its renewal would be retried forever. The
+// leases' owners are notified, and request new ones.
 func (ss *sessions) dropEnded(s *session) {
 	key := s.login.Key()
 	ss.mu.Lock()
@@ -205,7 +204,7 @@ func (ss *sessions) dropEnded(s *session) {
 	}
 }
 
-// renew extends the session's token, and tells whether that gave it at least half its first time.
+// renew renews the token, and reports whether the new TTL is at least half the original.
 func (ss *sessions) renew(ctx context.Context, s *session) bool {
 	ss.mu.Lock()
 	try := s.renewable && time.Since(s.renewed) < s.ttl
@@ -224,15 +223,14 @@ func (ss *sessions) renew(ctx context.Context, s *session) bool {
 	return s.ttl >= s.full/2
 }
 
-// markWorked notes that a request with the session's token has succeeded.
 func (ss *sessions) markWorked(s *session) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	s.worked = true
 }
 
-// release ends one use of a session, and drops the session if it was denied. Replacing a token that has worked is not a
-// loop: a role with token_num_uses needs a login for every few requests, and those have their own limits.
+// release ends one use of a session, and drops the session if it was denied. Dropping a token that has worked resets the login throttle: a
+// role with token_num_uses needs a login every few requests, and those requests have their own limits.
 func (ss *sessions) release(s *session, denied bool) {
 	defer ss.uses.Done()
 	key := s.login.Key()
@@ -253,7 +251,7 @@ func (ss *sessions) release(s *session, denied bool) {
 	}
 }
 
-// retire marks a session that is held no longer, and logs it out if nobody uses it.
+// retire marks a session that was removed from held, and logs it out if it is unused.
 func (ss *sessions) retire(s *session) {
 	ss.mu.Lock()
 	s.retired = true
@@ -264,7 +262,7 @@ func (ss *sessions) retire(s *session) {
 	}
 }
 
-// takeIdle forgets the idle sessions, or all of them, and returns those in nobody's use, which the caller logs out.
+// takeIdle removes the idle sessions, or all of them. It returns the unused ones, which the caller must log out.
 func (ss *sessions) takeIdle(all bool) (unused []*session) {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
@@ -281,7 +279,7 @@ func (ss *sessions) takeIdle(all bool) (unused []*session) {
 	return unused
 }
 
-// mayTryBeside tells whether another login may be tried beside a session, and notes that it is.
+// mayTryBeside allows one second login for s per besideEvery, and records the attempt.
 func (ss *sessions) mayTryBeside(s *session) bool {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
@@ -298,17 +296,17 @@ func (ss *sessions) count() int {
 	return len(ss.held)
 }
 
-// total counts the logins since the start.
+// total returns the number of successful logins so far.
 func (ss *sessions) total() int {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()
 	return ss.logins
 }
 
-// logout revokes the session's token. If that fails, the token ends with its time, as do those that have leases.
+// logout revokes the session's token, unless it has leases. A token that is not revoked expires with its TTL.
 func logout(s *session) {
 	if s.login.Leases {
-		return // what it leased must outlive this process
+		return // its leases must outlive this process
 	}
 	revoke(s)
 }

@@ -14,20 +14,19 @@ const (
 	indexHeader = "X-Vault-Index"
 	maxIndex    = 1 << 10 // bytes
 
-	// A standby of Vault Enterprise answers 412 while it lacks the state that a request names. The request is repeated
-	// after 0.2, 0.4, … seconds, 4.2 in all.
+	// A Vault Enterprise standby returns 412 until it has reached the requested index. The request is retried after 0.2, 0.4, … seconds,
+	// 4.2 in total.
 	behindRepeats = 6
 	behindPause   = 200 * time.Millisecond
 
-	// stateGrace is how long requests still name a state after its stream has ended. It covers the repeats of one request.
+	// stateGrace is how long requests still send an index after its stream has closed. It covers the retries of one request.
 	stateGrace = 5 * time.Second
 )
 
-// seenState is the latest state of a server that an event told of. Requests name it, so that no standby answers from
-// before the event. Safe for concurrent use.
+// seenState is the index of the latest event. Requests send it, so that a standby cannot return older data. It is safe for concurrent use.
 type seenState struct{ index atomic.Pointer[string] }
 
-// saw notes the state of an event, and returns it for expire. It returns nil if index cannot be a header's value.
+// saw stores an event's index, and returns it for expire. It returns nil if index is not a valid header value.
 func (s *seenState) saw(index string) *string {
 	if index == "" || len(index) > maxIndex || strings.ContainsFunc(index, func(r rune) bool { return r <= ' ' || r > '~' }) {
 		return nil
@@ -36,8 +35,8 @@ func (s *seenState) saw(index string) *string {
 	return &index
 }
 
-// expire drops the last state of a stream that has ended, unless a later event replaces it. The next server may have been
-// restored from a snapshot: its index starts again, and it would refuse every request that names the old one.
+// expire drops the last index of a closed stream, unless a later event replaces it. A server that was restored from a snapshot has a lower
+// index, and would refuse every request with the old one.
 func (s *seenState) expire(last *string) {
 	if last != nil {
 		time.AfterFunc(stateGrace, func() { s.index.CompareAndSwap(last, nil) })
@@ -50,8 +49,8 @@ func (s *seenState) ask(request *vault.Request) {
 	}
 }
 
-// isBehind has a request repeated that a standby could not answer yet. All else the reconcilers repeat, with backoff: a
-// client that does so too would only keep their workers waiting.
+// isBehind is the retry policy: it retries only a lagging standby's 412. The reconcilers retry everything else with backoff, so retries
+// here would only block their workers.
 func isBehind(_ context.Context, response *http.Response, err error) (bool, error) {
 	return err == nil && response.StatusCode == http.StatusPreconditionFailed, nil
 }

@@ -20,10 +20,10 @@ import (
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
-// claimIndex finds resources by the path that they claim.
+// claimIndex indexes resources by claimKey.
 const claimIndex = "status.claim"
 
-// fullPath returns the claimed path as the root namespace names it. A namespace can also be the start of claim.Path.
+// fullPath returns the claimed path relative to the root namespace. claim.Path may itself start with a namespace.
 func fullPath(claim *v1beta1.PathClaim) string {
 	return vaultclient.NamespacePrefix(claim.Namespace) + claim.Path
 }
@@ -31,8 +31,8 @@ func fullPath(claim *v1beta1.PathClaim) string {
 // claimKey is the same for all claims that might name the same object.
 func claimKey(claim *v1beta1.PathClaim) string { return strings.ToLower(fullPath(claim)) }
 
-// foldedName matches the paths that end in a name whose case servers ignore: that of a policy, identity, or an auth method's
-// role or user. Token roles (auth/token/roles/) are case-sensitive. An LDAP mount can be too, which the path does not show.
+// foldedName matches paths that end in a case-insensitive name: a policy, an identity, or an auth method's role or user. Token roles
+// (auth/token/roles/) are case-sensitive. An LDAP mount can be too, but its paths do not show that.
 var foldedName = regexp.MustCompile(`(?:^|/)(?:sys/policies/acl/(.+)|(?:auth/.+/(?:role|users|groups|certs)|identity/(?:entity|group)/name)/([^/]+))$`)
 
 // samePath reports whether two claims certainly name the same object. Namespaces, mounts and many names in a
@@ -52,7 +52,7 @@ func samePath(a, b *v1beta1.PathClaim) bool {
 // targetNamespace returns the namespace that a resource writes to, without outer slashes. A spec.namespace of only
 // slashes names no namespace, so the login's applies.
 func targetNamespace(spec *v1beta1.ManagedSpec, login vaultclient.Login) (string, error) {
-	// The client resolves "..", so such a mount could return a token of another namespace than the login names.
+	// The client resolves "..", so such a mount could return a token for a different namespace than the login's.
 	if _, err := serverconfig.CleanPath(login.Mount); err != nil {
 		return "", invalidSpec(fmt.Errorf("the mount of the VaultAuth: %w", err))
 	}
@@ -101,9 +101,8 @@ func sameServer(a, b *v1beta1.PathClaim) bool {
 type rival struct {
 	resource
 	kind string
-	// verified is false for a resource of another namespace whose claim is not authorized, or has another address. Its
-	// tenant may run a server that imitates the cluster ID and grants everything, so such a claim must not obstruct a
-	// resource that works.
+	// verified is false if the rival is in another Kubernetes namespace, and its claim is unauthorized or has another address. Its tenant
+	// may run a server that imitates the cluster ID and grants everything, so such a claim must not block a working resource.
 	verified bool
 }
 
@@ -154,9 +153,9 @@ func compareAge(a, b client.Object) int {
 	return cmp.Or(a.GetCreationTimestamp().Compare(b.GetCreationTimestamp().Time), cmp.Compare(a.GetUID(), b.GetUID()))
 }
 
-// arbitrate decides whether object may write, and what it reports about its rivals. The owner of a path keeps writing,
-// so that a second resource cannot switch off drift correction. Without an owner, nobody writes. Two owners can arise
-// between shards or after a change of address; the older one stays.
+// arbitrate decides whether object may write, and which conflict it reports. The owner of a path keeps writing, so that a second resource
+// cannot disable drift correction. If there is no owner, no claimant writes. Sharding or a change of address can produce two owners, and
+// then the older one wins.
 func arbitrate(object resource, rivals []rival, exists bool) (mayWrite bool, conflict *condition.Problem) {
 	claim := claimOf(object)
 	for _, other := range rivals {

@@ -1,5 +1,6 @@
-// Package vaultconfig owns the kinds VaultPolicy, VaultAuthRole and VaultConfig, which manage one path of a server
-// each (ADR 32). It writes with the resource's own login, so it grants nothing that the server's policies do not.
+// Package vaultconfig reconciles VaultPolicy, VaultAuthRole and VaultConfig, which each manage one path on a server (ADR 32). It writes
+// with the resource's own login, so it grants nothing beyond the server's policies. Each resource records a claim on its path in its
+// status. Claims detect conflicts, and ensure that a resource deletes only what it created or adopted.
 package vaultconfig
 
 import (
@@ -60,7 +61,7 @@ func kinds() []kind {
 	}
 }
 
-// Reconciler is what the controllers of the three kinds share.
+// Reconciler holds the dependencies that the three controllers share.
 type Reconciler struct {
 	Client   client.Client
 	Live     client.Reader
@@ -70,7 +71,6 @@ type Reconciler struct {
 	Hub      *instant.Hub
 }
 
-// controller reconciles one kind.
 type controller struct {
 	*Reconciler
 	kind    kind

@@ -20,12 +20,12 @@ import (
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
-// outageTimeout is how long a resource whose login was deleted waits for a server that is down.
+// outageTimeout is how long a deletion waits for an unavailable server once the resource's login is gone.
 const outageTimeout = 24 * time.Hour
 
-// finalize deletes the path if the resource says so, and then removes the finalizer.
+// finalize applies the deletion policy, and then removes the finalizer.
 func (c *controller) finalize(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
-	// The cache may still have a resource that is gone, while a new one has created the path again.
+	// Bypass the cache: it may still have a deleted resource whose path a new resource has recreated.
 	object := c.kind.newObject()
 	if err := c.Live.Get(ctx, request.NamespacedName, object); err != nil {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
@@ -48,7 +48,7 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 			}
 			return reconcile.Result{RequeueAfter: c.watcher.Next(request, waiting, defaultInterval)}, nil
 		}
-		// A namespace that is being deleted takes no events, so the log has it too.
+		// Log it too, because a terminating namespace accepts no events.
 		log.FromContext(ctx).Error(problem, "cannot delete the path on the server: delete it manually", "path", run.status.Claim.Path)
 		run.event(corev1.EventTypeWarning, "ReleaseFailed", "%s stays on the server, so delete it manually. Cause: %s", run.status.Claim.Path, problem.Message)
 	}
@@ -57,8 +57,8 @@ func (c *controller) finalize(ctx context.Context, request reconcile.Request) (r
 	return reconcile.Result{}, client.IgnoreNotFound(c.Client.Patch(ctx, object, client.MergeFromWithOptions(run.stored, client.MergeFromWithOptimisticLock{})))
 }
 
-// canRetry reports whether a failed deletion should wait. Giving up leaves access in place, so it does wait while its
-// VaultAuth exists. Without one, nobody can repair the login, and the namespace could never be deleted.
+// canRetry reports whether a failed deletion should be retried. Giving up leaves access in place, so it retries while the VaultAuth
+// exists. Without one, nobody can repair the login, and retries would block the namespace's deletion forever.
 func (s *syncRun) canRetry(ctx context.Context, problem *condition.Problem) bool {
 	if errors.Is(problem.Cause, errHandoverPending) { // it has its own timeout
 		return true
@@ -70,7 +70,6 @@ func (s *syncRun) canRetry(ctx context.Context, problem *condition.Problem) bool
 		time.Since(s.object.GetDeletionTimestamp().Time) < outageTimeout
 }
 
-// deletesPath reports whether the path is meant to be deleted with the resource.
 func deletesPath(object resource) bool {
 	spec, status := object.Managed()
 	claim, policy := status.Claim, spec.DeletionPolicy
@@ -113,7 +112,7 @@ func (s *syncRun) deletePath(ctx context.Context) error {
 	if auth != "" {
 		// The resource is released, because waiting would block kubectl, a prune or a namespace's deletion forever.
 		message := fmt.Sprintf("%s stays on the server, because the login of VaultAuth %s needs it. To remove it, make sure that an administrator can log in without it, then delete it with the vault CLI", claim.Path, auth)
-		log.FromContext(ctx).Info(message) // a namespace that is being deleted accepts no events
+		log.FromContext(ctx).Info(message) // a terminating namespace accepts no events
 		s.event(corev1.EventTypeWarning, "Retained", "%s", message)
 		return nil
 	}

@@ -24,11 +24,11 @@ func hasWritten(object resource) bool {
 	return status.Claim != nil && status.Claim.Owned && status.Applied != nil
 }
 
-// handOver reports whether another resource takes the path of a deleted one.
+// handOver reports whether another resource adopts the path of a deleted one.
 //
-// A tenant must not keep a policy or role alive by claiming it. So an adopter in another Kubernetes namespace must first
-// write it, because capabilities do not show whether its policy allows the values. Until then, handOver fails. An adopter
-// whose write fails withdraws its claim. Any other path may hold data, so it stays for any adopter.
+// A tenant must not keep an access rule alive just by claiming it. Capabilities do not show whether a policy allows the values, so an
+// adopter in another Kubernetes namespace must first write the rule. handOver fails until it does, withdraws its claim after an error, or
+// times out. Any other path may hold data, so it is kept for any adopter.
 func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 	rivals, err := s.rivals(ctx, s.object)
 	if err != nil {
@@ -51,7 +51,7 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 		s.event(corev1.EventTypeWarning, "Retained", "%s stays on the server, because %s adopts that path. If it should not, delete the path manually", s.status.Claim.Path, adopters[0])
 		return true, nil
 	}
-	// The time of the deletion would also count a period in which the operator was not running.
+	// The deletion timestamp would include the operator's downtime.
 	if since, _ := s.handovers.LoadOrStore(s.object.GetUID(), time.Now()); time.Since(since.(time.Time)) > handoverTimeout {
 		return false, nil
 	}
@@ -60,8 +60,8 @@ func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 	return false, problem
 }
 
-// acceptHandover returns rivals without the owners that wait in handOver for this resource. To prevent their deletion of
-// the path, the login must itself be allowed to delete it.
+// acceptHandover returns rivals without the owners that wait in handOver for this resource. Only a login that could delete the path itself
+// may prevent its deletion.
 func (s *syncRun) acceptHandover(ctx context.Context, rivals []rival) ([]rival, error) {
 	waits := func(other rival) bool {
 		return other.GetNamespace() != s.object.GetNamespace() && isDeleted(other) && deletesPath(other) && claimOf(other).AccessRule &&

@@ -8,7 +8,6 @@ import (
 	"github.com/strongroom/strongroom/api/v1beta1"
 )
 
-// policyText writes rules as HCL.
 func policyText(rules []v1beta1.PolicyRule) string {
 	blocks := make([]string, len(rules))
 	for i, rule := range rules {

@@ -38,7 +38,7 @@ func (s *syncRun) dependentAuth(ctx context.Context, own vaultclient.Login, read
 		}
 		name := s.Auths.AuthName(namespace, ref).String()
 		if needed, err := (loginProbe{s.Pool, login, readTarget}).needs(ctx, key); needed || err != nil {
-			// canRetry would take this login's reason for that of the resource's own.
+			// Replace the reason, or canRetry would attribute it to the resource's own login.
 			return name, checkFailed(err, name, v1beta1.ReasonLoginFailed)
 		}
 	}
@@ -73,11 +73,11 @@ func (s *syncRun) otherAuthRefs(ctx context.Context) ([]string, error) {
 	return slices.Compact(refs), nil
 }
 
-// loginProbe finds out what a login needs on its server. It sends requests only if the path alone does not decide.
+// loginProbe determines which paths a login depends on. It sends requests only if the path alone is not conclusive.
 type loginProbe struct {
 	pool  *vaultclient.Pool
 	login vaultclient.Login
-	// readTarget reads the path that is to be deleted. It uses the resource's own login, because this one may lack the permission.
+	// readTarget reads the path to be deleted. It uses the resource's own login, because the probed one may lack permission.
 	readTarget readFunc
 }
 
@@ -142,7 +142,7 @@ func (p loginProbe) policies(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Reading the role is preferred: a new login spends a use of a secret ID, and fails while the namespace is being deleted.
+	// Prefer reading the role: a new login spends a use of a secret ID, and fails in a terminating namespace.
 	next, err := p.read(ctx, p.pool.Do, path)
 	if condition.Is(err, v1beta1.ReasonPermissionDenied) {
 		next, err = p.token(ctx, p.pool.DoWithNewToken)

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/operator/condition"
 )
 
-// redactWindow is the shortest part of a secret value that is removed from a message.
+// redactWindow is the length of the shortest substring of a secret that is redacted.
 const redactWindow = 6
 
 // readSecrets fills in the values from Secrets, and returns the version of each Secret whose change needs a write.
@@ -51,7 +51,7 @@ func (s *syncRun) readSecrets(ctx context.Context, exists bool) (map[string]stri
 	return versions, nil
 }
 
-// redact removes secret values from a server's error. It looks for parts of them, because errors quote, escape and truncate.
+// redact removes secret values from a server's error. It matches substrings, because errors quote, escape and truncate values.
 func redact(message string, secrets []string) string {
 	hidden := make([]bool, len(message))
 	folded := asciiLower(message)
@@ -77,7 +77,7 @@ func redact(message string, secrets []string) string {
 	return strings.ToValidUTF8(b.String(), "")
 }
 
-// asciiLower keeps the length of text, unlike strings.ToLower.
+// asciiLower preserves byte offsets, unlike strings.ToLower.
 func asciiLower(text string) string {
 	lower := []byte(text)
 	for i, c := range lower {

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
-// server makes the requests about one path, and converts refusals to problems.
+// server sends the requests for one path, and converts refusals to problems.
 type server struct {
 	client    *vaultclient.Client // in the login's namespace
 	login     vaultclient.Login
@@ -23,12 +23,12 @@ type server struct {
 	path      string
 }
 
-// relativePath returns the path as the login's policies name it. They apply only in its namespace and below.
+// relativePath returns the path relative to the login's namespace. The login's policies apply only there and below.
 func (s server) relativePath() (path string, inside bool) {
 	return strings.CutPrefix(vaultclient.NamespacePrefix(s.namespace)+s.path, vaultclient.NamespacePrefix(s.login.Namespace))
 }
 
-// inNamespace returns a client for the path's namespace. Client.In would take "" for the login's namespace.
+// inNamespace returns a client for the path's namespace. Client.In would treat "" as the login's namespace.
 func (s server) inNamespace() *vaultclient.Client {
 	if s.namespace == "" && vaultclient.NamespacePrefix(s.login.Namespace) != "" {
 		return s.client.In("root")

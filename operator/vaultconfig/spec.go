@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/operator/serverconfig"
 )
 
-// desired is a resource of any of the three kinds, as a path with values. Values from Secrets are not read yet.
+// desired is the common form of the three kinds: a path with values. Values from Secrets are filled in later.
 type desired struct {
 	serverconfig.Spec
 	secretData []v1beta1.SecretField
@@ -124,7 +124,7 @@ func decodeData(data *runtime.RawExtension) (serverconfig.Values, error) {
 	return values, nil
 }
 
-// stringList returns items as decoded JSON has them, or nil if there are none.
+// stringList converts items to a decoded JSON array, or to nil if there are none.
 func stringList(items []string) any {
 	if len(items) == 0 {
 		return nil

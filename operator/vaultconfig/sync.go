@@ -21,14 +21,14 @@ import (
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
-// lastSyncInterval is how often status.lastSyncTime moves without a write.
+// lastSyncInterval is how often status.lastSyncTime is updated without a write.
 const lastSyncInterval = 5 * time.Minute
 
 // syncRun is one reconciliation of one resource.
 type syncRun struct {
 	*controller
 	object resource
-	stored resource // object as the API server has it
+	stored resource // object as stored in the API server
 	spec   *v1beta1.ManagedSpec
 	status *v1beta1.ManagedStatus
 
@@ -37,7 +37,8 @@ type syncRun struct {
 	secrets []string // values that no message may contain
 }
 
-// sync makes the server match the resource, and returns the message of the status Valid.
+// sync applies the resource to the server, and returns the message for the status Valid. It stores the claim before it writes, so that
+// rivals can see it.
 func (s *syncRun) sync(ctx context.Context) (message string, err error) {
 	if s.want, err = desiredBy(s.object); err != nil {
 		return "", err
@@ -61,8 +62,8 @@ func (s *syncRun) sync(ctx context.Context) (message string, err error) {
 	return message, err
 }
 
-// handleProblem returns the problem as it may be reported. A resource that does not own its path withdraws its claim
-// unless only that claim, or a lack of adopt, stands in its way: a broken resource must not block a working one.
+// handleProblem redacts a problem. It also withdraws a non-owner's claim, so that a broken resource cannot block a working one. Only
+// PathConflict and AlreadyExists keep that claim, and not in a dry run.
 func (s *syncRun) handleProblem(problem *condition.Problem) *condition.Problem {
 	if claim := s.status.Claim; claim != nil && !claim.Owned &&
 		(isDryRun(s.object) || !condition.Is(problem, v1beta1.ReasonPathConflict, v1beta1.ReasonAlreadyExists)) {
@@ -71,8 +72,7 @@ func (s *syncRun) handleProblem(problem *condition.Problem) *condition.Problem {
 	return &condition.Problem{Reason: problem.Reason, Message: redact(problem.Message, s.secrets), Cause: problem.Cause}
 }
 
-// claimFor identifies the path on the server and in the namespace that login leads to. It also completes a stored claim
-// that lacks its namespace.
+// claimFor builds the claim for path on the login's server. It also completes a stored claim that lacks its namespace.
 func (s *syncRun) claimFor(ctx context.Context, login vaultclient.Login, path string) (*v1beta1.PathClaim, error) {
 	namespace, err := targetNamespace(s.spec, login)
 	if err != nil {
@@ -85,8 +85,8 @@ func (s *syncRun) claimFor(ctx context.Context, login vaultclient.Login, path st
 	return &v1beta1.PathClaim{Address: login.Address, ClusterID: health.ClusterID, Namespace: namespace, Path: path}, err
 }
 
-// storeClaim records the path in the status, where other resources see it. Only a login that may write the path can
-// claim it, so a tenant cannot obstruct what is not theirs.
+// storeClaim publishes the claim in the status. Only a login that may write the path can claim it, so a tenant cannot block another
+// tenant's path.
 func (s *syncRun) storeClaim(ctx context.Context, claim *v1beta1.PathClaim) error {
 	old := s.status.Claim
 	unmoved := old != nil && samePath(old, claim) && sameServer(old, claim)
@@ -235,7 +235,7 @@ func (s *syncRun) write(ctx context.Context, object *serverconfig.Object, reques
 	return nil
 }
 
-// verify reads the path back, because a server may accept a value and keep another.
+// verify reads the path back, because a server may accept a value but store a different one.
 func (s *syncRun) verify(ctx context.Context, object *serverconfig.Object, versions map[string]string, newBaseline bool) error {
 	data, err := s.server.read(ctx)
 	if err != nil {
@@ -293,7 +293,7 @@ func (s *syncRun) markSynced(written bool) {
 	}
 }
 
-// storeStatus writes the status before the reconciliation ends. It patches a copy, because the response may have a newer spec.
+// storeStatus writes the status in the middle of a run. It patches a copy, because the response may have a newer spec.
 func (s *syncRun) storeStatus(ctx context.Context) error {
 	if reflect.DeepEqual(s.stored, s.object) {
 		return nil

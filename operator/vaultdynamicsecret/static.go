@@ -15,8 +15,8 @@ import (
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
-// Reading a static role creates nothing, and its password can be rotated by hand at any time. So it is synced like a KV
-// secret: on events, at refreshAfter and on request, besides at its scheduled rotation.
+// Reading a static role creates nothing, and its password can be rotated manually at any time. So it is synced like a KV secret (on
+// events, at refreshAfter and on request), and also at its scheduled rotation.
 
 const (
 	// staticInterval is the default time between reads of a static role if the server does not report rotations.
@@ -43,7 +43,6 @@ func mustReread(vds *v1beta1.VaultDynamicSecret) bool {
 	return holdsStaticRole(vds) || requested && static && vds.Status.SecretLease.ID == ""
 }
 
-// staticContent turns the response of a static role into the Secret's data.
 func staticContent(ctx context.Context, login vaultclient.Login, vds *v1beta1.VaultDynamicSecret, rules *transform.Rules, path string, response *vault.Secret, held syncer.Held) (*syncer.Content, error) {
 	meta, readAt := rotation(true, response.Data), time.Now()
 	next := overdueInterval
@@ -74,7 +73,7 @@ func staticContent(ctx context.Context, login vaultclient.Login, vds *v1beta1.Va
 	return content, nil
 }
 
-// deliveredRotation returns the rotation fields of the response that the Secret was filled from, or the zero value.
+// deliveredRotation returns the rotation fields of the response that the Secret holds, or the zero value.
 func deliveredRotation(ctx context.Context, vds *v1beta1.VaultDynamicSecret, path string, held syncer.Held) (none v1beta1.VaultStaticCredsMetaData, err error) {
 	if holdsStaticRole(vds) {
 		return vds.Status.StaticCredsMetaData, nil

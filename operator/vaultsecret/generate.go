@@ -17,9 +17,8 @@ import (
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
-// A generated value reaches the target only by being read back from the server, and every write is a check-and-set. So
-// after a crash, a lost response or a race, everybody ends up with the one value that the server stored.
-// once.go decides whether a value may be generated at all.
+// A generated value reaches the target only by being read back from the server, and every write is a check-and-set. So after a crash, a
+// lost response or a race, all clients converge on the stored value. once.go decides whether a value may be generated at all.
 
 // maxWrites bounds the rounds of reading and writing in one sync.
 const maxWrites = 5
@@ -45,7 +44,6 @@ func (s *generatedSecret) keys() []string { return slices.Sorted(maps.Keys(s.pol
 
 func (s *generatedSecret) missing() []string { return slices.DeleteFunc(s.keys(), s.latest.Has) }
 
-// generatingParts returns the sources that have generate.
 func generatingParts(vs *v1beta1.VaultSecret) []v1beta1.VaultSecretPart {
 	var parts []v1beta1.VaultSecretPart
 	if one := vs.Spec.Source; one != nil && len(one.Generate) > 0 {
@@ -129,7 +127,8 @@ func (g *generator) readLatest(ctx context.Context) (incomplete []*generatedSecr
 	return incomplete, nil
 }
 
-// generate writes the missing keys, after all secrets have passed all checks. Losing a race is not an error.
+// generate writes the missing keys only after every secret has passed every check, because a write cannot be undone. Losing a race is not
+// an error.
 func (g *generator) generate(ctx context.Context, incomplete []*generatedSecret) error {
 	for _, s := range incomplete {
 		if err := g.checkNeverSet(ctx, s); err != nil {
@@ -180,7 +179,7 @@ func (g *generator) known() map[string]*source.Secret {
 	return known
 }
 
-// record notes in the status which versions the target now holds.
+// record stores the versions that the target now holds in the status.
 func (g *generator) record() {
 	g.vs.Status.Generated = nil
 	for _, s := range g.secrets {

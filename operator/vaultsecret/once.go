@@ -16,13 +16,13 @@ import (
 	"github.com/strongroom/strongroom/operator/template"
 )
 
-// A database that was initialised with a password breaks if another appears. Three places can show that a key has had a
-// value: the secret's versions on the server, the resource's status, and the target. Any two of them may be lost.
+// A database breaks if the password that initialized it is generated again. Three places can show that a key has had a value: the secret's
+// versions on the server, the resource's status, and the target. Any two of them may be lost.
 
 // maxHistory bounds the earlier versions that are read before a key is generated.
 const maxHistory = 100
 
-// recorded returns what the status knows of a key, or nil.
+// recorded returns the status entry for a key, or nil.
 func (g *generator) recorded(s *generatedSecret, key string) *v1beta1.GeneratedStatus {
 	for i, record := range g.vs.Status.Generated {
 		if record.Path == s.latest.Name && slices.Contains(record.Keys, key) {
@@ -32,7 +32,7 @@ func (g *generator) recorded(s *generatedSecret, key string) *v1beta1.GeneratedS
 	return nil
 }
 
-// writeCommand is the command that sets a key from standard input, and keeps the other keys.
+// writeCommand returns the CLI command that sets key from stdin and keeps the other keys.
 func writeCommand(latest *source.Version, key string) string {
 	if latest.Number == 0 || latest.Deleted {
 		return fmt.Sprintf("`vault kv put %s %s=-`", latest.Name, key)
@@ -85,8 +85,8 @@ func (g *generator) checkNeverSet(ctx context.Context, s *generatedSecret) error
 	return nil
 }
 
-// continuesHistory reports whether the latest version descends from the one that last supplied the key to the target.
-// A different value is then a deliberate change, and not the result of a restore or of a secret that was created again.
+// continuesHistory reports whether the latest version descends from the one that last supplied the key to the target. If so, a different
+// value is a deliberate change, not the result of a restore or a recreated secret.
 func (g *generator) continuesHistory(ctx context.Context, s *generatedSecret, key string, read map[int64]*source.Version) (bool, error) {
 	record := g.recorded(s, key)
 	if record == nil || record.Version > s.latest.Number {
@@ -144,8 +144,8 @@ func (g *generator) conflict(s *generatedSecret, key string, lost []string) erro
 		holds, key, s.latest.Name, writeCommand(s.latest, key), g.targetName())
 }
 
-// lostKeys returns the keys of the target that may hold another value for a generated key, and that the sync would change
-// or remove. To follow the key through rewrites and templates, it renders the target again with a different value.
+// lostKeys returns the target's keys that may hold another value for a generated key, and that the sync would change or remove. To trace
+// the key through rewrites and templates, it renders the target again with a random value.
 func (g *generator) lostKeys(ctx context.Context, s *generatedSecret, key string, live *target.Live) ([]string, error) {
 	known := g.known()
 	wanted, err := g.render(ctx, known)

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/operator/transform"
 )
 
-// pathSource is the response of a source with a path, which may be of any engine.
+// pathSource is the response for a path source, which can use any engine.
 type pathSource struct {
 	mapper transform.KeyMapper
 	part   v1beta1.VaultSecretPart

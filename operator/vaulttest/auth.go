@@ -13,26 +13,26 @@ import (
 
 // Role is a role of auth/kubernetes.
 type Role struct {
-	Namespace, Account string   // bound
-	Paths              []string // that its tokens may read, with a * at the end
+	Namespace, Account string   // the bound service account
+	Paths              []string // readable paths; a trailing * is a wildcard
 	TTL                time.Duration
 }
 
-// Auth is the auth method kubernetes, with the tokens that it gave.
+// Auth fakes the kubernetes auth method and its tokens.
 type Auth struct {
 	mu     sync.Mutex
 	roles  map[string]Role
 	tokens map[string]*token
 	issued int
-	logins map[string]int // tried, by role
+	logins map[string]int // attempts by role
 }
 
-// token is one that lives. The mutex of Auth guards all but name and role.
+// token is an issued token. Auth.mu guards every field except name and role.
 type token struct {
 	name    string
 	role    Role
 	expires time.Time
-	leases  bool // it asked for credentials with a lease
+	leases  bool // it requested leased credentials
 }
 
 func newAuth() *Auth {
@@ -53,14 +53,14 @@ func (a *Auth) RevokeAll() {
 	clear(a.tokens)
 }
 
-// Tokens counts the tokens that live.
+// Tokens counts the unrevoked tokens. An expired token counts until it is next used.
 func (a *Auth) Tokens() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return len(a.tokens)
 }
 
-// Leasing counts those of them that asked for credentials with a lease.
+// Leasing counts the tokens that requested leased credentials.
 func (a *Auth) Leasing() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -73,7 +73,7 @@ func (a *Auth) Leasing() int {
 	return count
 }
 
-// Logins counts the logins tried with a role so far, those that were refused too.
+// Logins counts the login attempts for a role, including failed ones.
 func (a *Auth) Logins(role string) int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -111,7 +111,7 @@ func (a *Auth) login(w http.ResponseWriter, r *http.Request, path string) {
 	made.answer(w)
 }
 
-// self answers a request of a token for itself.
+// self serves the requests under auth/token/.
 func (a *Auth) self(w http.ResponseWriter, r *http.Request, path string, bearer *token) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -137,7 +137,7 @@ func (a *Auth) self(w http.ResponseWriter, r *http.Request, path string, bearer 
 	}
 }
 
-// bearer is the token of a name; nil if it does not live.
+// bearer looks up a token, and returns nil if it is unknown or expired.
 func (a *Auth) bearer(name string) *token {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -149,14 +149,13 @@ func (a *Auth) bearer(name string) *token {
 	return found
 }
 
-// lives tells whether a token is valid.
+// lives reports whether a token is valid.
 func (a *Auth) lives(bearer *token) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return bearer != nil && a.tokens[bearer.name] == bearer && time.Now().Before(bearer.expires)
 }
 
-// leases notes that a token asked for credentials with a lease.
 func (a *Auth) leases(bearer *token) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -176,13 +175,13 @@ func (t *token) may(path string) bool {
 	})
 }
 
-// Token makes something that reads like a token of a service account.
+// Token returns a service account JWT with a fake signature.
 func Token(namespace, account string) string {
 	claims := fmt.Sprintf(`{"sub":"system:serviceaccount:%s:%s"}`, namespace, account)
 	return "e30." + base64.RawURLEncoding.EncodeToString([]byte(claims)) + ".c2ln"
 }
 
-// Subject reads the subject of a token, without checking anything.
+// Subject returns a JWT's subject without verifying it.
 func Subject(jwt string) string {
 	parts := strings.Split(jwt, ".")
 	if len(parts) != 3 {

@@ -9,10 +9,10 @@ import (
 	"sync"
 )
 
-// KV is the KV engines. Secrets are named as the CLI does: secret/app.
+// KV fakes the KV engines. Secrets have their CLI names, such as secret/app.
 type KV struct {
 	mu      sync.Mutex
-	mounts  map[string]int // path with a slash at the end → KV version
+	mounts  map[string]int // path with trailing slash → KV version
 	secrets map[string][]version
 	custom  map[string]map[string]string // custom_metadata, by the secret's name
 }
@@ -33,7 +33,7 @@ func (k *KV) Put(name string, data map[string]any) {
 	k.secrets[name] = append(k.secrets[name], version{data: data})
 }
 
-// Delete deletes or destroys the last version of a KV 2 secret.
+// Delete deletes or destroys the latest version of a KV v2 secret.
 func (k *KV) Delete(name string, destroy bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -42,14 +42,14 @@ func (k *KV) Delete(name string, destroy bool) {
 	last.deleted, last.destroyed = !destroy, destroy
 }
 
-// Remove removes all of a secret.
+// Remove removes all versions of a secret.
 func (k *KV) Remove(name string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	delete(k.secrets, name)
 }
 
-// Versions lists the data of a secret's versions, the first one first.
+// Versions returns the data of a secret's versions, oldest first.
 func (k *KV) Versions(name string) []map[string]any {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -71,7 +71,7 @@ func (k *KV) SetMount(path string, version int) {
 	k.mounts[path] = version
 }
 
-// mountOf is the mount of a path, and its KV version. The caller holds the mutex.
+// mountOf returns a path's mount and KV version. The caller holds k.mu.
 func (k *KV) mountOf(path string) (string, int) {
 	for mount, version := range k.mounts {
 		if strings.HasPrefix(path, mount) {
@@ -81,7 +81,7 @@ func (k *KV) mountOf(path string) (string, int) {
 	return "", 0
 }
 
-// describeMount says of which mount a path is, to whoever may do anything there.
+// describeMount returns a path's mount to a token with any access to that mount.
 func (k *KV) describeMount(w http.ResponseWriter, bearer *token, path string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -131,7 +131,6 @@ func (k *KV) read(w http.ResponseWriter, bearer *token, path string) {
 	answer(w, status, map[string]any{"data": map[string]any{"data": last.data, "metadata": metadata}})
 }
 
-// list answers the names in a folder.
 func (k *KV) list(w http.ResponseWriter, bearer *token, path string) {
 	if !bearer.may(path) {
 		refuse(w, http.StatusForbidden, "1 error occurred:\n\t* permission denied\n\n")

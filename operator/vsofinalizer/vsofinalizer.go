@@ -1,8 +1,8 @@
-// Package vsofinalizer owns the finalizers that the Vault Secrets Operator left on resources. Nothing else would remove
-// them once that operator is gone, so they would block every deletion.
+// Package vsofinalizer removes the finalizers that the Vault Secrets Operator left on resources. Once that operator is gone, they would
+// block every deletion.
 //
-// Such a finalizer promises that a lease or certificate is revoked. A resource that needs this gets syncer.Finalizer in the
-// same write. If it is already being deleted it cannot get one: package syncer then revokes, and removes the old finalizer.
+// Such a finalizer guarantees that a lease or certificate is revoked. A resource that needs this gets syncer.Finalizer in the same write.
+// A resource that is already being deleted cannot get one, so package syncer revokes and then removes the old finalizer.
 package vsofinalizer
 
 import (
@@ -31,10 +31,10 @@ import (
 )
 
 const (
-	// removalInterval is the minimum time between two removals from one resource. An old operator that still runs adds its
-	// finalizer again, and the two must not keep the API server busy.
+	// removalInterval is the minimum time between removals from one resource. If the old operator still runs, it adds its finalizer again,
+	// and the two must not flood the API server.
 	removalInterval = 10 * time.Minute
-	// revocationPoll is how often a deleted login checks whether revocations still need it.
+	// revocationPoll is how often to check whether pending revocations still need a deleted login object.
 	revocationPoll = 2 * time.Second
 )
 
@@ -117,7 +117,7 @@ func (r *Remover) remove(ctx context.Context, object client.Object) error {
 	return nil
 }
 
-// needsFinalizer reports whether the spec asks for something to be done at the resource's deletion.
+// needsFinalizer reports whether the spec asks for cleanup on deletion.
 func needsFinalizer(object client.Object) bool {
 	switch resource := object.(type) {
 	case *v1beta1.VaultDynamicSecret:
