@@ -7,34 +7,32 @@ import (
 )
 
 const (
-	// maxHandshakes bounds the connections that have not proven anything yet, and
-	// maxFrom those of one client. A client that opens connections and sends nothing must
-	// not keep the nodes out.
+	// maxHandshakes limits unauthenticated connections, and maxFrom those from one client. A client that opens idle
+	// connections must not lock the nodes out.
 	maxHandshakes = 128
 	maxFrom       = 32
 )
 
-// handshakes counts those under way, so that they stay bounded.
+// handshakes counts the handshakes in flight.
 type handshakes struct {
 	mu   sync.Mutex
 	all  int
 	from map[netip.Addr]int
 }
 
-// Source is the part of a client's address that it cannot choose: an IPv6 host has all
-// addresses of its /64.
+// Source returns the part of a client's address that it cannot choose: an IPv6 host controls its whole /64.
 func Source(client netip.Addr) netip.Addr {
 	client = client.Unmap().WithZone("")
 	if client.Is6() {
-		network, _ := client.Prefix(64) // 64 bits are within its 128
+		network, _ := client.Prefix(64) // cannot fail for IPv6
 		return network.Addr()
 	}
 	return client
 }
 
-// begin says whether the handshake of c may begin; if so, end must be called after it.
+// begin reports whether c may start its handshake. If so, the caller must call end afterwards.
 func (h *handshakes) begin(c net.Conn) (end func(), ok bool) {
-	at, _ := netip.ParseAddrPort(c.RemoteAddr().String()) // the zero Addr is one for all that have none
+	at, _ := netip.ParseAddrPort(c.RemoteAddr().String()) // clients without an IP address share the zero Addr
 	host := Source(at.Addr())
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -1,6 +1,6 @@
-// Package active owns the Session: everything that exists only while a node is
-// unsealed and leads. It is built whole when both become true and dropped whole
-// when either ends, so no lock guards a state that may be gone.
+// Package active defines the Session, which holds everything that exists only while a node is unsealed and leads.
+// The node builds a whole Session when both become true, and drops it when either stops. So no lock has to guard
+// state that may be gone. An unsealed standby has a read-only Session.
 package active
 
 import (
@@ -37,32 +37,29 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Config is what a Session is built from.
 type Config struct {
-	Store   storage.Store // the open barrier
-	Types   map[string]mount.Type
-	Limits  mount.Limits
-	Plugins catalog.Catalog
-	Node    sys.Node
-	Logger  hclog.Logger
-	Audit   *audit.Log        // nil: no device can be enabled
-	Metrics *metrics.Registry // nil: nothing is measured
-	History sys.HistoryFunc   // nil: there is no history
-	Inspect sys.Inspect
-	Lockout lockout.Defaults
-	Scratch func() (Scratch, error) // opens the temporary store of an import
-	Host    schedule.Host           // of scheduled snapshots
-	Loading loaded.Config
-	Reads   *stale.Recorder // the node's; nil: reads are stored only before each scan
-	// Version and BuildDate are this server's own.
+	Store              storage.Store // the unsealed barrier
+	Types              map[string]mount.Type
+	Limits             mount.Limits
+	Plugins            catalog.Catalog
+	Node               sys.Node
+	Logger             hclog.Logger
+	Audit              *audit.Log        // nil: no device can be enabled
+	Metrics            *metrics.Registry // nil: nothing is measured
+	History            sys.HistoryFunc   // nil: there is no history
+	Inspect            sys.Inspect
+	Lockout            lockout.Defaults
+	Scratch            func() (Scratch, error) // opens the temporary store of an import
+	Host               schedule.Host           // for scheduled snapshots
+	Loading            loaded.Config
+	Reads              *stale.Recorder // shared with the node; nil: reads are stored only before each scan
 	Version, BuildDate string
-	APIAddr            string // URL at which clients reach this node; "": nobody knows
-	// Standby: the node does not lead. The Session answers reads only and does
-	// nothing by itself.
+	APIAddr            string // URL at which clients reach this node; "" if unknown
+	// Standby makes the Session read-only, with no background work.
 	Standby bool
 }
 
-// lockedNames is how many names' failed logins are remembered: 10 MB at the most.
+// lockedNames limits how many names have their failed logins tracked, which takes at most 10 MB.
 const lockedNames = 20_000
 
 // Session serves requests until it is closed.
@@ -71,7 +68,7 @@ type Session struct {
 	Stale *stale.Monitor
 	store storage.Store
 	bus   *events.Bus // nil on a standby
-	usage usage       // of an active node
+	usage usage       // active node only
 	stop  context.CancelFunc
 	done  sync.WaitGroup
 
@@ -83,10 +80,10 @@ type Session struct {
 	importer importer
 	loaded   *loaded.Slot
 
-	leaseCounter leaseCounter // of an active node
+	leaseCounter leaseCounter // active node only
 }
 
-// Browser is what operators set for web browsers, as this node knows it.
+// Browser returns the browser settings in this node's copy of the state.
 func (s *Session) Browser(ctx context.Context) (browser.Settings, error) {
 	return s.browsers.Get(ctx, storage.Begin(s.store))
 }
@@ -137,7 +134,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	return s, nil
 }
 
-// openRoot opens what the root namespace has for itself.
+// openRoot opens the root namespace's token, identity and policy stores.
 func openRoot(ctx context.Context, store storage.Store) (call.Realm, error) {
 	tokens, err := token.Open(ctx, store, namespace.RootID)
 	if err != nil {
@@ -147,8 +144,7 @@ func openRoot(ctx context.Context, store storage.Store) (call.Realm, error) {
 	return call.Realm{Tokens: tokens, Identities: identities, ACLs: acl.Open(namespace.RootID, identities)}, nil
 }
 
-// completeMounts adds the mounts that the stored table has not yet, on the active node,
-// and sees that the root namespace's mounts can be opened.
+// completeMounts adds missing system mounts on the active node, and checks that the root namespace's mounts open.
 func completeMounts(ctx context.Context, c Config, mounts *mount.Manager) error {
 	if !c.Standby {
 		if err := mount.Complete(ctx, c.Store, namespace.RootID); err != nil {
@@ -159,8 +155,7 @@ func completeMounts(ctx context.Context, c Config, mounts *mount.Manager) error 
 	return err
 }
 
-// Close stops the Session's background work, waits for it, and has engines let go of what they hold. Requests that
-// are being served end by themselves: their commits fail.
+// Close stops background work, waits for it, and closes the engines. It does not wait for requests in flight: their commits fail.
 func (s *Session) Close() {
 	s.stop()
 	s.plugins.Close(storage.ErrNotLeader) // first, because background work may be waiting for a plugin
@@ -169,8 +164,7 @@ func (s *Session) Close() {
 	s.loaded.Close()
 }
 
-// Initialize fills an empty, open store with what every server begins with and
-// returns the initial root token; raw is that token if it is not empty.
+// Initialize calls Fill and returns the initial root token. If raw is not empty, it is used as the token.
 func Initialize(ctx context.Context, store storage.Store, raw string) (secret.Bytes, error) {
 	if err := Fill(ctx, store); err != nil {
 		return nil, err
@@ -178,7 +172,7 @@ func Initialize(ctx context.Context, store storage.Store, raw string) (secret.By
 	return IssueRoot(ctx, store, raw)
 }
 
-// Fill is Initialize without a root token.
+// Fill writes the initial mounts, token store and policies to an empty, unsealed store.
 func Fill(ctx context.Context, store storage.Store) error {
 	const ns = namespace.RootID
 	tx := storage.Begin(store)

@@ -8,7 +8,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// ImportFounding imports from directly into c.Store, which Fill has filled and nobody uses yet. After an error the caller discards the store.
+// ImportFounding imports a snapshot directly into c.Store, which must be fresh from Fill and unused. After an
+// error, the caller must discard the store.
 func ImportFounding(ctx context.Context, c Config, from *foreign.Snapshot, o migrate.Options) (*takeover.Report, error) {
 	c.Standby = true // no background work: it must not revoke leases for a cluster that may be discarded
 	s, err := Open(ctx, c)

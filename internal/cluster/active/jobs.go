@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
 
-// start starts what the active node does by itself, until s is closed.
+// start starts the active node's background work, which runs until s is closed.
 func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker, consumers *consumer.Registry) {
 	ctx, stop := context.WithCancel(context.Background())
 	s.stop = stop
@@ -33,7 +33,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 	s.done.Go(func() { s.plugins.Run(ctx) })
 }
 
-// storageJobs are the jobs that only change what is stored.
+// storageJobs returns the jobs that touch only storage.
 func (s *Session) storageJobs(c Config, root call.Realm, consumers *consumer.Registry) map[string]lease.Job {
 	return map[string]lease.Job{
 		"expire tokens and engine records": func(ctx context.Context) (int, error) {
@@ -49,8 +49,7 @@ func (s *Session) storageJobs(c Config, root call.Realm, consumers *consumer.Reg
 	}
 }
 
-// leaseJobs are the jobs that have engines revoke secrets at other systems, and those
-// that wait for them.
+// leaseJobs returns the jobs that revoke secrets in external systems, or wait for such revocations.
 func leaseJobs(c Config, root call.Realm, leases *gateway.LeaseRevoker) map[string]lease.Job {
 	namespaces := gateway.NewNamespaceDeleter(c.Store, root.Tokens, leases, c.Logger)
 	return map[string]lease.Job{

@@ -9,8 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// openJournal is c's audit log beside the stored state, which the first active
-// node makes.
+// openJournal opens the root namespace's audit journal. The first active node creates its stored state.
 func openJournal(ctx context.Context, c Config) (*audit.Journal, error) {
 	log := c.Audit
 	if log == nil {

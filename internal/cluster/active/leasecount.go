@@ -14,15 +14,15 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// countPause is how many times its own duration the next count waits. It limits counting to 1% of a core.
+// countPause is the interval between counts, as a multiple of a count's duration. It limits counting to 1% of a core.
 const countPause = 100
 
-// leaseCounter counts leases for the history. Unlike usage, it runs although nobody reads the result.
-// So it skips the scan while no lease has changed, and scans a large index less often.
+// leaseCounter counts leases for the metrics history. Unlike usage, it runs even if nobody reads the result. So it
+// skips the scan while no lease has changed, and scans a large index less often.
 type leaseCounter struct {
 	store  storage.Store
 	logger hclog.Logger
-	ctx    context.Context // of the Session
+	ctx    context.Context // canceled when the Session closes
 
 	mu        sync.Mutex
 	last      *history.Leases // nil: unknown
@@ -54,7 +54,7 @@ func (c *leaseCounter) refresh(ctx context.Context) <-chan struct{} {
 	unchanged := err == nil && version != 0 && version == c.version && c.last != nil
 	if c.running == nil && !unchanged && !time.Now().Before(c.notBefore) {
 		c.running = make(chan struct{})
-		go c.count(version) // it only reads, and ends with the Session
+		go c.count(version) // read-only; exits when the Session closes
 	}
 	return c.running
 }

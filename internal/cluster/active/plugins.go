@@ -20,5 +20,4 @@ func (s *Session) MayReachPlugin(ctx context.Context, namespace, path string) bo
 	return m == nil || s.plugins.MayCall(ctx, m)
 }
 
-// Plugins returns the host of the Session's plugins.
 func (s *Session) Plugins() *pluginmount.Host { return s.plugins }

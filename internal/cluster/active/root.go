@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// IssueRoot makes a root token in one batch; raw is that token if it is not empty.
+// IssueRoot creates a root token in one batch. If raw is not empty, it is used as the token.
 func IssueRoot(ctx context.Context, store storage.Store, raw string) (secret.Bytes, error) {
 	return issueRoot(ctx, store, token.Spec{Raw: raw, NeverExpires: true}, "root")
 }

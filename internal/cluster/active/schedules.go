@@ -22,10 +22,10 @@ func newScheduler(c Config) *schedule.Scheduler {
 		}})
 }
 
-// FlushBackups takes a snapshot for every schedule that lacks changes; see schedule.Scheduler.Flush.
+// FlushBackups takes a snapshot for every schedule that has pending changes; see schedule.Scheduler.Flush.
 func (s *Session) FlushBackups(ctx context.Context) error { return s.schedules.Flush(ctx) }
 
-// PendingBackups names the schedules that lack changes.
+// PendingBackups returns the schedules that have pending changes.
 func (s *Session) PendingBackups(ctx context.Context) ([]string, error) {
 	names, err := schedule.Names(ctx, storage.Begin(s.store))
 	return slices.DeleteFunc(names, func(name string) bool { return !s.schedules.HasPending(name) }), err

@@ -20,14 +20,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// usage counts what only a look at all of it tells. It looks when somebody
-// asks, seldom, and behind the answer; nothing is counted that nobody asks for.
+// usage caches the counts that need a full scan. It scans only on demand, at most once per period, and in the background.
 type usage struct {
 	store  storage.Store
 	mounts *mount.Manager
 	every  time.Duration
 	logger hclog.Logger
-	ctx    context.Context // of the Session
+	ctx    context.Context // canceled when the Session closes
 
 	mu      sync.Mutex
 	last    *counts // nil: not counted yet
@@ -40,18 +39,17 @@ type counts struct {
 	byMount        []mountLeases
 }
 
-// mountLeases is how many leases and tokens a mount has given that have not ended.
+// mountLeases is the number of live leases and tokens that a mount has issued.
 type mountLeases struct {
-	namespace, mount string // "root", or its path; "auth/kubernetes/"
+	namespace, mount string // such as "root" and "auth/kubernetes/"
 	leases           int
 }
 
-// maxLabelled is how many mounts are told of one by one, those with the most leases: each is a series in whatever scrapes.
+// maxLabelled limits how many mounts get their own label, because each is a time series in the scraper.
 const maxLabelled = 500
 
-// Usage emits what the events' bus tells of itself, and how many leases and tokens there are, as of at most the
-// configuration's usage_gauge_period ago. The first time it waits for the count
-// until ctx ends.
+// Usage emits the gauges for events, snapshot schedules, stale secrets, leases and tokens. It serves cached lease and token counts, and
+// refreshes them once they are older than usage_gauge_period. The first call waits for the count until ctx is done.
 func (s *Session) Usage(ctx context.Context, emit metrics.Emit) {
 	if s.bus != nil {
 		st := s.bus.Stats()
@@ -74,7 +72,7 @@ func (u *usage) get(ctx context.Context) *counts {
 	u.mu.Lock()
 	if u.running == nil && u.ctx.Err() == nil && (u.last == nil || time.Since(u.last.at) >= u.every) {
 		u.running = make(chan struct{})
-		go u.count(u.ctx) // it only reads, and ends with the Session
+		go u.count(u.ctx) // read-only; exits when the Session closes
 	}
 	last, running := u.last, u.running
 	u.mu.Unlock()
@@ -90,9 +88,8 @@ func (u *usage) get(ctx context.Context) *counts {
 	return u.last
 }
 
-// count walks the due index, and the ids of leases and tokens: two million keys take some seconds. They are counted here, and not
-// as they come and go: a counter that is written with each lease is one more key that all who lend at once conflict over, and one that
-// is not has to be made anew by this very walk after each failover.
+// count scans the due index and the IDs of leases and tokens, which takes seconds for two million keys. A stored counter would make all
+// concurrent lease writes conflict. One in memory would need this scan after every failover.
 func (u *usage) count(ctx context.Context) {
 	c := &counts{at: time.Now()}
 	var err error
@@ -111,8 +108,8 @@ func (u *usage) count(ctx context.Context) {
 	u.running = nil
 }
 
-// countByMount walks the ids of all leases and tokens, each of which begins with its mount's path. Those of a mount that was disabled, and that
-// are being ended, are nobody's.
+// countByMount scans the IDs of all leases and tokens, which start with their mount's path. It skips those of
+// disabled mounts, which are being revoked.
 func (u *usage) countByMount(ctx context.Context) ([]mountLeases, error) {
 	tx := storage.Begin(u.store)
 	tree, err := namespace.Load(ctx, tx)
@@ -144,7 +141,7 @@ func (u *usage) countByMount(ctx context.Context) ([]mountLeases, error) {
 	return mostLeases(all, maxLabelled), nil
 }
 
-// mostLeases are the mounts with the most leases; those beyond are one together.
+// mostLeases keeps the mounts with the most leases, and sums the rest as "other".
 func mostLeases(all []mountLeases, most int) []mountLeases {
 	slices.SortFunc(all, func(a, b mountLeases) int {
 		return cmp.Or(cmp.Compare(b.leases, a.leases), cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.mount, b.mount))

@@ -1,6 +1,6 @@
-// Package ceremony owns what key holders do together at the active node: they rekey
-// the cluster, change its seals and generate root tokens. It also rotates the encryption key, for which
-// one request is enough. Shares stay in memory and are never stored.
+// Package ceremony implements the operations that need a quorum of key holders: rekeying, changing seals and
+// generating root tokens. They run on the active node and keep shares only in memory, so a failover cancels them.
+// The package also rotates the encryption key, which takes only one request.
 package ceremony
 
 import (
@@ -22,8 +22,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Ceremonies are those under way on the active node, one of a kind at a time. All who
-// take part share them. They end with the node's leadership.
+// Ceremonies holds the ceremonies in progress, at most one of each kind, shared by all participants.
 type Ceremonies struct {
 	Rekey *Rekey
 	Root  *RootToken
@@ -42,8 +41,8 @@ type Node interface {
 	SealReport() sys.NodeSeals
 }
 
-// New creates the ceremonies of one node. active returns its member while it leads and
-// serves, and otherwise storage.ErrNotLeader. ctx is done when the node stops.
+// New creates the ceremonies of one node. active returns the member while the node is active, and otherwise
+// storage.ErrNotLeader. ctx is done when the node stops.
 func New(ctx context.Context, node Node, active func() (*member.Member, error), logger hclog.Logger) *Ceremonies {
 	l := &leadership{active: active}
 	c := &Ceremonies{leadership: l, Rekey: &Rekey{leadership: l, node: node, ctx: ctx, logger: logger}, Root: &RootToken{leadership: l, logger: logger},
@@ -52,8 +51,8 @@ func New(ctx context.Context, node Node, active func() (*member.Member, error), 
 	return c
 }
 
-// End forgets what was under way: this node is active no more. It does not wait for a
-// rekey that finds out what became of its last batch: that one ends itself.
+// End drops all ceremonies when the node stops being active. It does not wait for a rekey that is resolving the
+// outcome of its last batch: that rekey cleans up after itself.
 func (c *Ceremonies) End() {
 	l := c.leadership
 	if l.mu.TryLock() {
@@ -61,24 +60,23 @@ func (c *Ceremonies) End() {
 		l.mu.Unlock()
 		return
 	}
-	go func() { // ends with the call that holds the lock
+	go func() { // exits once the current holder releases the lock
 		if _, release, err := l.hold(); err == nil {
 			release()
 		}
 	}()
 }
 
-// leadership is that of the active node, to which its ceremonies belong.
+// leadership ties the ceremonies to one Raft term.
 type leadership struct {
 	active func() (*member.Member, error)
-	drop   func() // what is under way; the caller holds mu
+	drop   func() // drops all ceremonies; the caller holds mu
 
 	mu   sync.Mutex // guards the ceremonies too
 	term uint64
 }
 
-// hold locks what is under way while this node leads; a term that is over has taken
-// its ceremonies with it. On another node it is storage.ErrNotLeader.
+// hold locks the ceremonies, and drops those of an earlier term. It returns storage.ErrNotLeader unless this node is active.
 func (l *leadership) hold() (m *member.Member, release func(), err error) {
 	l.mu.Lock()
 	var term uint64
@@ -96,7 +94,7 @@ func (l *leadership) hold() (m *member.Member, release func(), err error) {
 	return m, l.mu.Unlock, nil
 }
 
-// holdSeal is hold, with the seal that the cluster has.
+// holdSeal is hold, and also returns the cluster's seal.
 func (l *leadership) holdSeal() (*member.Member, seal.Config, func(), error) {
 	m, release, err := l.hold()
 	if err != nil {
@@ -113,8 +111,8 @@ func (l *leadership) holdSeal() (*member.Member, seal.Config, func(), error) {
 	return m, c, release, nil
 }
 
-// newNonce names a ceremony: a UUID (version 8, RFC 9562) whose first 48 bits are the
-// term of leadership. By them, a share that comes too late can be told why.
+// newNonce returns a version 8 UUID (RFC 9562) whose first 48 bits are the Raft term. The term lets checkNonce
+// explain why a late share is refused.
 func newNonce(term uint64) string {
 	var u uuid.UUID
 	rand.Read(u[:])
@@ -125,7 +123,7 @@ func newNonce(term uint64) string {
 	return u.String()
 }
 
-// nonceTerm is the term that newNonce put into a nonce; false for any other text.
+// nonceTerm returns the term that newNonce encoded, or false for any other string.
 func nonceTerm(nonce string) (uint64, bool) {
 	u, err := uuid.Parse(nonce)
 	if err != nil || u.Version() != 8 {
@@ -134,8 +132,8 @@ func nonceTerm(nonce string) (uint64, bool) {
 	return binary.BigEndian.Uint64(append([]byte{0, 0}, u[:6]...)), true
 }
 
-// checkNonce says why a share that comes with given is not for the ceremony called
-// what, whose nonce is "" if there is none.
+// checkNonce returns an error unless given matches nonce, which is "" if no ceremony is in progress. what names
+// the ceremony, and again is the command that restarts it.
 func (l *leadership) checkNonce(what, given, nonce, again string) error {
 	term, ours := nonceTerm(given)
 	switch {
@@ -151,7 +149,7 @@ func (l *leadership) checkNonce(what, given, nonce, again string) error {
 	return engine.Invalidf("incorrect nonce supplied; the nonce for this %s is %q", what, nonce)
 }
 
-// take adds one share to given; the key, once there are threshold of them.
+// take adds a share to given, and returns the key once the threshold is reached.
 func take(given *seal.Ceremony, share []byte, threshold int) (seal.Key, error) {
 	key, err := given.AddNew(share, threshold)
 	if err != nil {
@@ -162,8 +160,7 @@ func take(given *seal.Ceremony, share []byte, threshold int) (seal.Key, error) {
 
 var errWrongShares = errors.New("wrong shares")
 
-// prove checks that key is what the cluster's people hold: the unseal key, or with
-// an auto seal the recovery key. It returns the seal and its version.
+// prove checks that key is the cluster's unseal key, or its recovery key with an auto seal. It returns the seal and its version.
 func prove(ctx context.Context, m *member.Member, key seal.Key) (c seal.Config, version uint64, err error) {
 	stored, err := readSeals(ctx, m, storage.Begin(m.Store))
 	defer stored.zero()

@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/sys"
 )
 
-// LacksHolders reports whether the cluster has recorded that nobody received its current recovery key.
-// The record is that key's verifier, so it is void after any rekey, also one by a release that does not know it.
+// LacksHolders reports whether the cluster has recorded that nobody received its current recovery key. The record
+// is that key's verifier, so any rekey invalidates it, even on a release that ignores the record.
 func LacksHolders(ctx context.Context, m *member.Member) (bool, error) {
 	discarded, err := m.Barrier.Get(ctx, member.NoRecoveryKeyPath)
 	if err != nil || !discarded.Exists() {
@@ -29,8 +29,8 @@ func requireHolders(ctx context.Context, m *member.Member) error {
 	return err
 }
 
-// First creates the first recovery keys of a cluster that initialized itself. The caller's token is the only authority.
-// The keys always need verification: this works only once, and a lost response must not use that up.
+// First creates the first recovery keys of a self-initialized cluster. Only the caller's token authorizes it. The
+// keys always need verification: First works only once, and a lost response must not use that up.
 func (k *Rekey) First(ctx context.Context, req RekeyRequest) (*sys.RekeyResult, error) {
 	m, _, release, err := k.hold(true)
 	if err != nil {

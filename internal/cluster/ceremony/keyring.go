@@ -12,9 +12,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 )
 
-// Keyring rotates the key that data is encrypted with, on the active node.
+// Keyring rotates the data encryption key on the active node.
 type Keyring struct {
-	Member func() *member.Member // of this node; not nil while it serves
+	Member func() *member.Member // never returns nil while the node serves
 	Logger hclog.Logger
 }
 
@@ -49,14 +49,14 @@ func (k Keyring) PutRotatePolicy(ctx context.Context, p barrier.RotatePolicy) er
 	return k.Member().Barrier.PutRotatePolicy(ctx, p)
 }
 
-// TendKey implements sys.Keyring: a lease.Job.
+// TendKey implements sys.Keyring. It runs as a lease.Job.
 func (k Keyring) TendKey(ctx context.Context) (int, error) {
 	n, err := k.Member().Barrier.Tend(ctx)
 	if n > 0 {
 		term, _ := k.Member().Barrier.KeyTerm()
 		k.Logger.Info("rotated the encryption key automatically, as configured in sys/rotate/config", "term", term)
 	}
-	if errors.Is(err, storage.ErrConflict) { // the next second
+	if errors.Is(err, storage.ErrConflict) { // the next run retries
 		err = nil
 	}
 	return n, err

@@ -18,7 +18,7 @@ import (
 
 const rekeyAgain = "\"vault operator rekey -init\""
 
-// RekeyRequest is what a rekey is to make.
+// RekeyRequest holds the parameters of a new rekey.
 type RekeyRequest struct {
 	SecretShares        int      `json:"secret_shares"`
 	SecretThreshold     int      `json:"secret_threshold"`
@@ -28,22 +28,21 @@ type RekeyRequest struct {
 	RequireVerification bool     `json:"require_verification"`
 }
 
-// rekey is a rekey under way.
 type rekey struct {
 	nonce          string
-	recovery       bool        // its target
+	recovery       bool        // the target is the recovery key
 	to             seal.Config // Shares and Threshold of the new key
 	pgp            []seal.PGPKey
 	fingerprints   []string
 	backup, verify bool
-	given          seal.Ceremony // of the present shares
+	given          seal.Ceremony // the current shares entered so far
 
-	// Between the shares and the end of the verification:
-	key         seal.Key // the new one, not in force yet
-	proven      uint64   // version of core/seal that the present shares opened
+	// Set once the current shares are accepted, until verification completes.
+	key         seal.Key // the new key, not yet in effect
+	proven      uint64   // version of core/seal that the current shares were checked against
 	saved       *sys.RekeyBackup
 	verifyNonce string
-	verified    seal.Ceremony // of the new shares
+	verified    seal.Ceremony // the new shares entered so far
 }
 
 func (r *rekey) zero() {
@@ -61,11 +60,11 @@ func (r *rekey) status(required int) sys.RekeyStatus {
 		PGPFingerprints: r.fingerprints, Backup: r.backup, VerificationRequired: r.verify, VerificationNonce: r.verifyNonce}
 }
 
-// Rekey replaces the keys that people hold. Safe for concurrent use.
+// Rekey replaces the unseal or recovery key. It is safe for concurrent use.
 type Rekey struct {
 	leadership *leadership
 	node       Node
-	ctx        context.Context // ends with the node
+	ctx        context.Context // done when the node stops
 	logger     hclog.Logger
 
 	now *rekey // nil: none; guarded by leadership
@@ -78,8 +77,8 @@ func (k *Rekey) drop() {
 	}
 }
 
-// hold locks the ceremonies and reads the seal. recovery says whose shares the caller
-// means: the recovery key's, or the unseal key's. Where shares are one of several seals, they are both.
+// hold locks the ceremonies and reads the seal. recovery selects the recovery key instead of the unseal key. If
+// Shamir is one of several seals, its shares serve as both.
 func (k *Rekey) hold(recovery bool) (*member.Member, seal.Config, func(), error) {
 	m, c, release, err := k.leadership.holdSeal()
 	switch {
@@ -97,7 +96,7 @@ func (k *Rekey) hold(recovery bool) (*member.Member, seal.Config, func(), error)
 	return m, c, release, nil
 }
 
-// Status says how far a rekey is.
+// Status returns the rekey's progress.
 func (k *Rekey) Status(recovery bool) (sys.RekeyStatus, error) {
 	_, c, release, err := k.hold(recovery)
 	if err != nil {
@@ -107,7 +106,6 @@ func (k *Rekey) Status(recovery bool) (sys.RekeyStatus, error) {
 	return k.now.status(c.Threshold), nil
 }
 
-// Init begins a rekey.
 func (k *Rekey) Init(ctx context.Context, recovery bool, req RekeyRequest) (sys.RekeyStatus, error) {
 	m, c, release, err := k.hold(recovery)
 	if err != nil {
@@ -147,8 +145,8 @@ func (k *Rekey) prepare(recovery bool, req RekeyRequest) (r *rekey, err error) {
 	return r, nil
 }
 
-// Cancel forgets the rekey under way, whichever keys it is of. The stock client cancels
-// a recovery key's rekey at the path of the other. nonce may be empty.
+// Cancel drops the rekey in progress, whatever its target: Vault's CLI cancels a recovery rekey at the unseal
+// key's path. nonce may be empty.
 func (k *Rekey) Cancel(nonce string) error {
 	_, release, err := k.leadership.hold()
 	if err != nil {
@@ -168,8 +166,8 @@ func (k *Rekey) Cancel(nonce string) error {
 	return nil
 }
 
-// Update takes one present share, which it owns. With the last of them the
-// result is not nil: the new key is in force, unless it is to be verified first.
+// Update takes ownership of one current share. The last share yields a result, and the new key takes effect unless
+// it needs verification.
 func (k *Rekey) Update(ctx context.Context, recovery bool, nonce string, share []byte) (sys.RekeyStatus, *sys.RekeyResult, error) {
 	m, c, release, err := k.hold(recovery)
 	if err != nil {
@@ -195,7 +193,7 @@ func (k *Rekey) Update(ctx context.Context, recovery bool, nonce string, share [
 	return r.status(c.Threshold), res, err
 }
 
-// deal makes the new key and its shares, and puts it in force if that is all.
+// deal generates the new key and its shares, and commits the key unless it needs verification.
 func (k *Rekey) deal(ctx context.Context, m *member.Member, r *rekey) (*sys.RekeyResult, error) {
 	key, shares, err := seal.Deal(r.to)
 	if err != nil {
@@ -228,8 +226,8 @@ func (k *Rekey) deal(ctx context.Context, m *member.Member, r *rekey) (*sys.Reke
 	return res, nil
 }
 
-// finish puts the new key in force and ends the ceremony, however that went. Nobody but
-// the caller has shares of the new key; if it fails, nobody has any.
+// finish commits the new key, and drops the ceremony even if that fails. Without verification, the new shares are
+// returned only after it succeeds.
 func (k *Rekey) finish(ctx context.Context, m *member.Member, r *rekey) error {
 	wrote, err := rewriteKeys(ctx, m, r, k.node.ConfiguredSeals())
 	if errors.Is(err, storage.ErrUnknownOutcome) {

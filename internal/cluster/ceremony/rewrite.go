@@ -18,9 +18,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// rewriteKeys stores, in one batch, what puts r's key in force. Where shares unseal, that is a new unseal key,
-// root key and join key; the data stays as it is. Otherwise it is a new recovery key alone.
-// It returns one of the writes, for settle.
+// rewriteKeys commits r's key in one batch. If shares unseal, it replaces the unseal, root and join keys, without
+// re-encrypting data. Otherwise it replaces only the recovery key. It returns one of the writes, for settle.
 func rewriteKeys(ctx context.Context, m *member.Member, r *rekey, configured []seal.Named) (marker storage.Write, err error) {
 	tx := storage.Begin(m.Store)
 	stored, err := readSeals(ctx, m, tx)
@@ -49,7 +48,7 @@ func rewriteKeys(ctx context.Context, m *member.Member, r *rekey, configured []s
 	return marker, tx.Commit(ctx)
 }
 
-// putNewKeys replaces the unseal key and the root key, for the same seals and r's key.
+// putNewKeys replaces the unseal key and the root key, and keeps the same seals.
 func putNewKeys(ctx context.Context, tx *storage.Tx, m *member.Member, stored storedSeals, r *rekey, configured []seal.Named) (storage.Write, error) {
 	seals, err := stored.rekeySeals(ctx, configured)
 	if err != nil {
@@ -89,7 +88,7 @@ func (s storedSeals) rekeySeals(ctx context.Context, configured []seal.Named) ([
 	return seals, nil
 }
 
-// checkRekey refuses at the start a rekey that would fail after the last share.
+// checkRekey refuses up front a rekey that would fail after the last share.
 func checkRekey(ctx context.Context, m *member.Member, configured []seal.Named) error {
 	if err := requireHolders(ctx, m); err != nil {
 		return err
@@ -113,13 +112,11 @@ func refuseRekey(err error) error {
 	return engine.Invalidf("nothing was rekeyed, and the current key shares stay valid. A rekey needs every enrolled seal, but one of them cannot be used: %v. Repair that seal, or use %s to change or remove it. Then start the rekey again", err, applyAgain)
 }
 
-// settleLimit is how long a ceremony waits for a leader if this node lost its role while
-// the result was stored. Only a leader knows what became of it.
+// settleLimit is how long a ceremony waits for a leader after losing leadership during its commit. Only a leader knows the outcome.
 const settleLimit = 20 * time.Second
 
-// settle finds out what became of a batch whose outcome is unknown. Once any leader has
-// had an entry applied, every batch before is in its state or will never be. If there is
-// none in time, settle returns unknown. ctx is the node's, because the client may have gone.
+// settle resolves a batch whose outcome is unknown. Once any leader has applied an entry, every earlier batch is in its state or never
+// will be. On timeout, settle returns unknown. ctx is the node's, because the client may have disconnected.
 func settle(ctx context.Context, m *member.Member, wrote storage.Write, unknown error) error {
 	ctx, cancel := context.WithTimeout(ctx, settleLimit)
 	defer cancel()

@@ -16,10 +16,10 @@ import (
 
 const generateAgain = "\"vault operator generate-root -init\""
 
-// generation is the generation of a root token under way.
+// generation is a generate-root ceremony in progress.
 type generation struct {
 	nonce string
-	otp   secret.Bytes // with which the token is XORed; nil with pgp
+	otp   secret.Bytes // XORed with the token; nil with pgp
 	pgp   *seal.PGPKey
 	given seal.Ceremony
 }
@@ -56,7 +56,7 @@ func (t *RootToken) drop() {
 	}
 }
 
-// Status says how far the generation of a root token is.
+// Status returns the generation's progress.
 func (t *RootToken) Status() (sys.RootStatus, error) {
 	_, c, release, err := t.leadership.holdSeal()
 	if err != nil {
@@ -66,9 +66,8 @@ func (t *RootToken) Status() (sys.RootStatus, error) {
 	return t.now.status(c.Threshold), nil
 }
 
-// Init begins to generate a root token. The token is handed out XORed with otp, or
-// encrypted for the holder of a PGP key. With neither, Init makes an OTP, which the
-// status then holds.
+// Init starts generating a root token. The token will be XORed with otp, or encrypted for pgpKey. With neither,
+// Init generates an OTP and returns it in the status.
 func (t *RootToken) Init(otp, pgpKey string) (sys.RootStatus, error) {
 	_, c, release, err := t.leadership.holdSeal()
 	if err != nil {
@@ -103,7 +102,7 @@ func (t *RootToken) Init(otp, pgpKey string) (sys.RootStatus, error) {
 	return st, nil
 }
 
-// Cancel forgets the generation under way.
+// Cancel drops the generation in progress.
 func (t *RootToken) Cancel() error {
 	_, _, release, err := t.leadership.holdSeal()
 	if err != nil {
@@ -118,8 +117,7 @@ func (t *RootToken) Cancel() error {
 	return nil
 }
 
-// Update takes one share, which it owns. With the last of them the status is
-// complete and holds the token, encoded.
+// Update takes ownership of one share. After the last share, the status is complete and contains the encoded token.
 func (t *RootToken) Update(ctx context.Context, nonce string, share []byte) (sys.RootStatus, error) {
 	m, c, release, err := t.leadership.holdSeal()
 	if err != nil {
@@ -155,7 +153,7 @@ func (t *RootToken) Update(ctx context.Context, nonce string, share []byte) (sys
 	return st, nil
 }
 
-// encode makes what only whoever has the OTP or the PGP key can read.
+// encode encrypts the token with the OTP or the PGP key.
 func (g *generation) encode(root secret.Bytes) (string, error) {
 	if g.pgp != nil {
 		box, err := g.pgp.Encrypt(root)

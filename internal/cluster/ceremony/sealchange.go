@@ -32,14 +32,14 @@ const (
 	reasonRewrite  = "after the plan was created, the stored seals were changed by a rekey, a migration or a new version of a seal's key"
 )
 
-// change is a change of seals in progress. Holders approve exactly this.
+// change is a seal change in progress, exactly as key holders approve it.
 type change struct {
 	nonce    string
 	seals    []seal.Named // to enroll, without their Auto, which a reload replaces
 	plan     sealPlan
 	warnings []string
 	version  uint64 // of core/seal
-	pinned   probe  // only the keys that the plan was made with open it
+	pinned   probe  // opens only with the seal keys that the plan was created with
 	given    seal.Ceremony
 }
 
@@ -51,7 +51,7 @@ func (c *change) status(required int) sys.SealChange {
 	return sys.SealChange{Nonce: c.nonce, Started: true, Progress: progress, Required: required, Plan: c.plan, Warnings: c.warnings}
 }
 
-// describe returns what of the enabled seals a plan shows, in an order that priorities do not change.
+// describe returns the fields of the enabled seals that a plan shows. It sorts by name, so that priorities do not affect it.
 func describe(configured []seal.Named) []seal.Named {
 	var out []seal.Named
 	for _, n := range seal.Enabled(configured) {
@@ -126,7 +126,7 @@ func (s *SealChange) Status(ctx context.Context) (sys.SealChange, error) {
 	return st, nil
 }
 
-// Init makes the plan, and tries it on every member. It starts no change if there is nothing to do.
+// Init creates the plan, and tests it on every member. It starts no change if there is nothing to do.
 func (s *SealChange) Init(ctx context.Context) (sys.SealChange, error) {
 	m, _, release, err := s.hold(ctx)
 	if err != nil {
@@ -176,7 +176,7 @@ func trial(ctx context.Context, seals []seal.Named) (probe, error) {
 	return newProbe(ctx, s, seal.Enabled(seals))
 }
 
-// Cancel forgets the change in progress. nonce may be empty.
+// Cancel drops the change in progress. nonce may be empty.
 func (s *SealChange) Cancel(nonce string) error {
 	_, release, err := s.leadership.hold()
 	if err != nil {
@@ -193,7 +193,7 @@ func (s *SealChange) Cancel(nonce string) error {
 	return nil
 }
 
-// Update takes one share, which it owns. With the last share, the change is committed and the status is complete.
+// Update takes ownership of one share. The last share commits the change and completes the status.
 func (s *SealChange) Update(ctx context.Context, nonce string, share []byte) (sys.SealChange, error) {
 	st, err := s.takeShare(ctx, nonce, share)
 	if st.Complete { // without the lock

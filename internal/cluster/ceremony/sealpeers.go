@@ -40,7 +40,7 @@ type probe struct {
 	Copies  []seal.Copy `json:"seals,omitempty"`
 }
 
-// probeResult is a member's response. It holds no key.
+// probeResult is a member's response. It contains no key.
 type probeResult struct {
 	sys.NodeSeals
 	Failures []string `json:"failures"` // one for each copy; empty if the member can use it
@@ -55,7 +55,7 @@ func newProbe(ctx context.Context, s seal.Sealing, seals []seal.Named) (p probe,
 	return p, err
 }
 
-// try has each configured seal unwrap its copy, all at once.
+// try unwraps each copy with its configured seal, concurrently.
 func (p probe) try(ctx context.Context, configured []seal.Named) []error {
 	errs := make([]error, len(p.Copies))
 	var all sync.WaitGroup
@@ -66,7 +66,7 @@ func (p probe) try(ctx context.Context, configured []seal.Named) []error {
 	return errs
 }
 
-// firstFailure is try, and returns the first error with its seal's name.
+// firstFailure calls try, and returns the first error with its seal's name.
 func (p probe) firstFailure(ctx context.Context, configured []seal.Named) error {
 	for i, err := range p.try(ctx, configured) {
 		if err != nil {
@@ -132,7 +132,7 @@ type peerResponse struct {
 	err error
 }
 
-// askPeers sends p to all of peers at once.
+// askPeers sends p to all peers concurrently.
 func askPeers(ctx context.Context, m *member.Member, peers []raftstore.Server, p probe, timeout time.Duration) []peerResponse {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -194,7 +194,7 @@ func checkPeers(ctx context.Context, m *member.Member, p probe, plan sealPlan) (
 	return warnings, nil
 }
 
-// judge decides whether the member would open after a power cut right behind the commit.
+// judge decides whether the member could unseal after a power cut right after the commit.
 func (r peerResponse) judge(p probe, plan sealPlan) (warnings []string, refusal string) {
 	switch {
 	case errors.Is(r.err, errOldRelease):

@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// storedSeals is what opens the cluster now. The enrollment and the root key change only together with core/seal,
-// so a batch that has version as a condition covers all three.
+// storedSeals is the cluster's current seal state. The enrollment and the root key change only together with
+// core/seal, so a check on version covers all three.
 type storedSeals struct {
 	config     seal.Config
 	version    uint64
@@ -25,7 +25,7 @@ type storedSeals struct {
 	root       secret.Bytes
 }
 
-// readSeals reads core/seal in tx, and the rest from the barrier. The caller calls zero.
+// readSeals reads core/seal in tx, and the rest from the barrier. The caller must call zero.
 func readSeals(ctx context.Context, m *member.Member, tx *storage.Tx) (s storedSeals, err error) {
 	if _, err = storage.GetJSON(ctx, tx, member.SealPath, &s.config); err != nil {
 		return s, err
@@ -62,8 +62,8 @@ func (s storedSeals) checkUnsealKey(ctx context.Context, key seal.Key) error {
 	return err
 }
 
-// checkCopy returns nil if n unwraps its stored copy, and secret.ErrOpen if that is missing or of another key.
-// A name and a key ID do not prove that a seal is the enrolled one: whoever edits the configuration chooses both.
+// checkCopy returns nil if n unwraps its stored copy, and secret.ErrOpen if the copy is missing or wrapped with another key. A name and
+// a key ID do not prove that a seal is the enrolled one: whoever edits the configuration chooses both.
 func (s storedSeals) checkCopy(ctx context.Context, n seal.Named) (err error) {
 	p := seal.Copy{Type: s.config.Type, Sealed: s.config.Sealed}
 	if s.config.Type == seal.Multi {
@@ -176,7 +176,7 @@ func (s storedSeals) identify(ctx context.Context, configured []seal.Named) seal
 	return e
 }
 
-// unusableSeal explains that a seal of the plan failed on the active node. Clients would retry a 5xx by themselves.
+// unusableSeal reports that a seal failed on the active node. It is a 400, because clients retry a 5xx automatically.
 func unusableSeal(err error) error {
 	if errors.Is(err, seal.ErrOnlyPerNode) {
 		return engine.Invalidf("%v", err)
@@ -184,7 +184,7 @@ func unusableSeal(err error) error {
 	return engine.Invalidf("nothing was changed, because a seal fails on the active node: %v. Repair that seal, or remove its seal stanza and reload the configuration", err)
 }
 
-// hostWarnings names the service of each seal that gets a new copy. Its key's name is the same on anybody's server.
+// hostWarnings names the service of each seal that gets a new copy, because anybody's server can have a key of the same name.
 func (p sealPlan) hostWarnings(configured []seal.Named) (out []string) {
 	for _, n := range seal.Enabled(configured) {
 		if n.Host != "" && !p.keeps(n.Name) {

@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// putSealing adds everything that belongs to a new set of seals to tx, a transaction below the barrier.
-// It returns one of the writes, which no other batch can contain.
+// putSealing adds all records of a new set of seals to tx, a transaction below the barrier. It returns one of the
+// writes, which no other batch can contain.
 func putSealing(tx *storage.Tx, m *member.Member, s seal.Sealing, held seal.Key) (marker storage.Write, err error) {
 	tx.Delete(member.RecoveryKeyPath)
 	tx.Delete(member.EnrollmentPath)
@@ -42,7 +42,7 @@ func putMarker(tx *storage.Tx, m *member.Member, path string, value []byte) (sto
 	return storage.Write{Key: path, Value: box}, err
 }
 
-// checkProbe returns nil if n unwraps the unseal key of a Config that seal.Enroll has made.
+// checkProbe returns nil if n unwraps sealed to a key that opens wrapped.
 func checkProbe(ctx context.Context, n seal.Named, sealed, wrapped []byte) error {
 	key, err := n.Auto.Unwrap(ctx, sealed)
 	defer clear(key)

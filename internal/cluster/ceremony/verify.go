@@ -10,8 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// holdVerification locks a rekey whose new shares are to be verified; r is nil if
-// there is none.
+// holdVerification locks the ceremonies, and returns the rekey that awaits verification, or nil.
 func (k *Rekey) holdVerification(recovery bool) (m *member.Member, r *rekey, release func(), err error) {
 	m, _, release, err = k.hold(recovery)
 	if err != nil {
@@ -31,7 +30,7 @@ func (r *rekey) verifyStatus() sys.VerifyStatus {
 	return sys.VerifyStatus{Nonce: r.verifyNonce, Started: true, T: r.to.Threshold, N: r.to.Shares, Progress: progress}
 }
 
-// VerifyStatus says how far the verification of new shares is.
+// VerifyStatus returns the progress of verifying the new shares.
 func (k *Rekey) VerifyStatus(recovery bool) (sys.VerifyStatus, error) {
 	_, r, release, err := k.holdVerification(recovery)
 	if err != nil {
@@ -44,8 +43,7 @@ func (k *Rekey) VerifyStatus(recovery bool) (sys.VerifyStatus, error) {
 	return r.verifyStatus(), nil
 }
 
-// VerifyCancel forgets the new shares given so far, and gives the
-// verification a new nonce; the rekey goes on.
+// VerifyCancel restarts the verification with a new nonce. The rekey continues.
 func (k *Rekey) VerifyCancel(recovery bool) (sys.VerifyStatus, error) {
 	_, r, release, err := k.holdVerification(recovery)
 	if err != nil {
@@ -59,8 +57,7 @@ func (k *Rekey) VerifyCancel(recovery bool) (sys.VerifyStatus, error) {
 	return r.verifyStatus(), nil
 }
 
-// Verify takes one of the new shares, which it owns. With the last of them the
-// new key is in force and the status complete.
+// Verify takes ownership of one new share. With the last share, the new key takes effect and the status is complete.
 func (k *Rekey) Verify(ctx context.Context, recovery bool, nonce string, share []byte) (sys.VerifyStatus, error) {
 	m, r, release, err := k.holdVerification(recovery)
 	if err != nil {

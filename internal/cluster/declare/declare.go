@@ -1,7 +1,5 @@
-// Package declare owns what the configuration declares of a new cluster: API
-// requests that the first active node makes by itself, in their order, once a
-// cluster (ADR 20). It decides nothing about a request: the gateway admits,
-// records and commits each as it does a client's.
+// Package declare applies the configuration's initialize stanzas: API requests that a new cluster sends to itself,
+// in order and only once (ADR 20). The gateway authorizes, audits and commits each request like a client's.
 package declare
 
 import (
@@ -16,19 +14,17 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Plan is the declared requests in their order. nil: none.
+// Plan is the ordered list of declared requests. A nil Plan is empty.
 type Plan struct{ requests []*Request }
 
-// Request is one of them, as OpenBao documents it
-// (openbao.org/docs/configuration/self-init).
+// Request is a request block, as OpenBao documents it (openbao.org/docs/configuration/self-init).
 type Request struct {
-	Stanza, Name string // of its initialize and request blocks
-	At           string // where it stands, FILE:LINE:COLUMN
-	// Operation, Path, Token, Data and AllowFailure are values: plain ones, or maps
-	// with eval_source. Token nil: the server asks itself, and may do everything.
+	Stanza, Name string // labels of its initialize and request blocks
+	At           string // FILE:LINE:COLUMN
+	// Each is a literal, or a map with eval_source. Without a Token, the request runs with root privileges.
 	Operation, Path, Token, Data, AllowFailure any
 
-	keep bool // a later request asks what became of this one
+	keep bool // a later request refers to this one
 }
 
 // key names a request in the stored progress.
@@ -40,7 +36,7 @@ func (r *Request) errorf(format string, args ...any) error {
 
 var blockName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)
 
-// Add appends r after checking all that can be known before the server runs.
+// Add validates r as far as possible before the server runs, and appends it.
 func (p *Plan) Add(r Request) error {
 	for _, name := range []string{r.Stanza, r.Name} {
 		if !blockName.MatchString(name) {
@@ -84,7 +80,7 @@ func (p *Plan) find(stanza, name string) *Request {
 	return nil
 }
 
-// check walks a value, and marks the requests whose outcome it asks for.
+// check validates the sources in value, and marks the requests that they refer to.
 func (p *Plan) check(value any) error {
 	switch value := value.(type) {
 	case []any:
@@ -118,10 +114,9 @@ func (p *Plan) check(value any) error {
 	return nil
 }
 
-// Empty says whether nothing is declared.
+// Empty reports whether the plan has no requests.
 func (p *Plan) Empty() bool { return p == nil || len(p.requests) == 0 }
 
-// Len is the number of requests.
 func (p *Plan) Len() int {
 	if p == nil {
 		return 0
@@ -129,19 +124,19 @@ func (p *Plan) Len() int {
 	return len(p.requests)
 }
 
-// hash tells one text of a plan from another.
+// hash detects a change to the plan.
 func (p *Plan) hash() string {
 	h := sha256.New()
 	e := json.NewEncoder(h)
 	for _, r := range p.requests {
-		_ = e.Encode([]any{r.Stanza, r.Name, r.Operation, r.Path, r.Token, r.Data, r.AllowFailure}) // what a configuration holds always encodes
+		_ = e.Encode([]any{r.Stanza, r.Name, r.Operation, r.Path, r.Token, r.Data, r.AllowFailure}) // configuration values always encode
 	}
 	return hex.EncodeToString(h.Sum(nil))
 }
 
 func operation(text string) (engine.Operation, error) {
 	switch op := engine.Operation(strings.ToLower(text)); op {
-	case engine.Create: // the gateway tells it from an update
+	case engine.Create: // the gateway distinguishes create from update
 		return engine.Update, nil
 	case engine.Read, engine.Update, engine.Delete, engine.List, engine.Patch, engine.Scan:
 		return op, nil
@@ -149,8 +144,8 @@ func operation(text string) (engine.Operation, error) {
 	return "", errors.New("operation must be create, read, update, delete, list, patch or scan")
 }
 
-// cleanPath is path as the router has it: below /v1/, of segments that are not
-// empty, "." or "..", so that there is one spelling of each.
+// cleanPath returns path relative to /v1/, as the router expects. It rejects empty, "." and ".." segments, so that
+// each path has one spelling.
 func cleanPath(path string) (string, error) {
 	path = strings.TrimPrefix(strings.TrimPrefix(path, "/"), "v1/")
 	for _, segment := range strings.Split(strings.TrimSuffix(path, "/"), "/") {

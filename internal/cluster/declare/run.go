@@ -23,23 +23,21 @@ import (
 // (docs/format/core.md).
 const statePath = "core/declared"
 
-// state is how far a cluster's plan has come. A cluster without one was made
-// before there were any, and takes none.
+// state is the plan's stored progress. A cluster without it was not created to accept a plan, and never applies one.
 type state struct {
 	Complete bool                `json:"complete"`
-	Plan     string              `json:"plan,omitempty"` // hash of the text that was completed
-	Done     map[string]string   `json:"done,omitempty"` // STANZA/REQUEST → "applied" or "failed", which was allowed
-	Kept     map[string]exchange `json:"kept,omitempty"` // what later requests ask of those done
+	Plan     string              `json:"plan,omitempty"` // hash of the completed plan
+	Done     map[string]string   `json:"done,omitempty"` // STANZA/REQUEST → "applied", or "failed" with allow_failure
+	Kept     map[string]exchange `json:"kept,omitempty"` // requests that later ones refer to
 }
 
-// exchange is what became of a request, for the sources request and response.
-// It may hold secrets; it goes when the plan is complete.
+// exchange backs the "request" and "response" sources. It may contain secrets, so it is deleted when the plan completes.
 type exchange struct {
 	Request  map[string]any `json:"request"`
 	Response map[string]any `json:"response"`
 }
 
-// Await marks a new cluster as one that takes a plan.
+// Await marks a new cluster as accepting a plan.
 func Await(tx *storage.Tx) error { return storage.PutJSON(tx, statePath, state{}) }
 
 func load(ctx context.Context, r storage.Reader) (*state, bool, error) {
@@ -53,15 +51,13 @@ func load(ctx context.Context, r storage.Reader) (*state, bool, error) {
 	return s, true, d.Decode(s)
 }
 
-// Server serves requests; a Session is one.
+// Server is implemented by active.Session.
 type Server interface {
 	Serve(ctx context.Context, req *gateway.Request) (*gateway.Response, error)
 }
 
-// Run makes the requests of p that this cluster has not had yet, until one
-// fails. That a request is done is committed together with what it does, so
-// that a node which goes on after a crash repeats none. An error says where the
-// failed request stands and what to do, and shows no value.
+// Run sends the requests that this cluster has not applied yet, until one fails. Each request commits together with its progress
+// record, so none is repeated after a crash. An error gives the failed request's location and the next step, but no values.
 func (p *Plan) Run(ctx context.Context, store storage.Store, server Server, logger hclog.Logger) error {
 	s, known, err := load(ctx, store)
 	switch {
@@ -93,7 +89,7 @@ func (p *Plan) Run(ctx context.Context, store storage.Store, server Server, logg
 	return nil
 }
 
-// update changes the progress in a commit of its own.
+// update changes the stored progress in its own transaction.
 func update(ctx context.Context, store storage.Store, change func(*state)) error {
 	tx := storage.Begin(store)
 	s, _, err := load(ctx, tx)
@@ -114,7 +110,7 @@ func (s *state) note(key, outcome string) {
 	s.Done[key] = outcome
 }
 
-// apply makes r, unless it is done.
+// apply sends r, unless it is already done.
 func (r *Request) apply(ctx context.Context, store storage.Store, server Server, logger hclog.Logger) error {
 	s, _, err := load(ctx, store)
 	if err != nil {
@@ -137,7 +133,7 @@ func (r *Request) apply(ctx context.Context, store storage.Store, server Server,
 		return ctx.Err()
 	}
 	if undecided(err) {
-		return err // whoever leads tries again
+		return err // the active node retries
 	}
 	if allowed {
 		logger.Warn("a request in an initialize stanza failed; continuing because allow_failure is set", "at", r.At, "initialize", r.Stanza, "request", r.Name, "error", err)
@@ -146,9 +142,8 @@ func (r *Request) apply(ctx context.Context, store storage.Store, server Server,
 	return &Failure{r.errorf("%w; later requests were not applied. Correct the failed request in every node's configuration, then restart the active node. Initialization resumes at that request", err)}
 }
 
-// undecided says whether err is not about the request, but about the server as it
-// is now: without a leader, over a rate limit (which may be declared too), or with no
-// audit device that records.
+// undecided reports whether err is a temporary server condition, not a fault of the request: no leader, a rate
+// limit (which the plan itself may have declared), or no working audit device.
 func undecided(err error) bool {
 	if answered, ok := errors.AsType[*engine.Error](err); ok {
 		return slices.Contains([]engine.Kind{engine.Unavailable, engine.TooMany, engine.Internal}, answered.Kind)
@@ -156,18 +151,17 @@ func undecided(err error) bool {
 	return !errors.Is(err, errValue)
 }
 
-// Failure is a request that will not succeed as it stands: trying again is of no use.
+// Failure is a permanent error: retrying the request will not help.
 type Failure struct{ Err error }
 
 func (f *Failure) Error() string { return f.Err.Error() }
 
-// Unwrap returns the cause.
 func (f *Failure) Unwrap() error { return f.Err }
 
-// errValue marks what is wrong with a request before it is made.
+// errValue marks an error found before the request is sent.
 var errValue = errors.New("invalid request")
 
-// build is r as the gateway takes it.
+// build evaluates r, and returns its gateway request and its allow_failure.
 func (r *Request) build(ctx context.Context, s *state) (*gateway.Request, bool, error) {
 	all, err := s.evaluate(ctx, map[string]any{"operation": r.Operation, "path": r.Path, "token": r.Token, "data": r.Data, "allow_failure": r.AllowFailure})
 	if err != nil {
@@ -224,14 +218,13 @@ func (r *Request) build(ctx context.Context, s *state) (*gateway.Request, bool, 
 	return q, allowed, nil
 }
 
-// caller is the server itself. It has no token: a batch token's kind keeps
-// handlers from making it anybody's parent.
+// caller returns the server's own identity. No such token is stored, so the batch type keeps handlers from using it as a parent.
 func (r *Request) caller() *token.Token {
 	return &token.Token{Type: token.Batch, Policies: []string{"root"}, DisplayName: "initialize", Created: time.Now().Unix(),
 		Meta: map[string]string{"initialize": r.Stanza, "request": r.Name}}
 }
 
-// answer is resp with the names that the API gives its parts.
+// answer converts resp to a map with the API's field names.
 func answer(resp *gateway.Response) map[string]any {
 	out := map[string]any{"data": resp.Data, "lease_id": resp.LeaseID}
 	if a := resp.Auth; a != nil {

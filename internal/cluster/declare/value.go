@@ -14,17 +14,16 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// maxFile bounds a file that a value is read from, in bytes.
+// maxFile limits the size of a file source, in bytes.
 const maxFile = 1 << 20
 
-// source is a value that is found when its request is made
-// (openbao.org/docs/concepts/profiles).
+// source is a value that is resolved when its request is sent (openbao.org/docs/concepts/profiles).
 type source struct {
 	kind, becomes   string   // eval_source, eval_type
 	name            string   // env: the variable; file: the path
 	required        bool     // env: require_present
 	stanza, request string   // request and response
-	selector        []string // of the field
+	selector        []string // field_selector
 }
 
 func isSource(m map[string]any) bool {
@@ -83,8 +82,7 @@ func parseSource(m map[string]any) (source, error) {
 	return s, err
 }
 
-// otherName is request_name, which the documentation's own example spells
-// response_name once.
+// otherName parses request_name. It also accepts response_name, which an example in OpenBao's documentation uses.
 func (s *source) otherName(m map[string]any, known *[]string) error {
 	for _, key := range []string{"request_name", "response_name"} {
 		*known = append(*known, key)
@@ -98,8 +96,7 @@ func (s *source) otherName(m map[string]any, known *[]string) error {
 	return nil
 }
 
-// evaluate is value with everything found that has a source. No error shows
-// what was found.
+// evaluate resolves every source in value. Errors never contain a resolved value.
 func (s *state) evaluate(ctx context.Context, value any) (any, error) {
 	switch value := value.(type) {
 	case []any:
@@ -163,9 +160,9 @@ func (s *state) find(ctx context.Context, m map[string]any) (any, error) {
 	return src.convert(found)
 }
 
-// decodeValue returns the text of a file, or of an environment variable, which Kubernetes may have filled from a file.
-// A single line, such as a password, loses its line ending and the spaces around it, which nobody types at a login prompt.
-// Several lines keep theirs: some parsers of private keys require the last one.
+// decodeValue decodes a file, or an environment variable, which Kubernetes may have filled from a file. A single
+// line, such as a password, loses its line ending and trailing spaces, which nobody types at a login prompt.
+// Multi-line values keep theirs: some private key parsers require the final newline.
 func decodeValue(content []byte) (string, error) {
 	text, err := usertext.Decode(content)
 	if line := strings.TrimRight(text, " \t\r\n"); strings.ContainsAny(text, "\r\n") && !strings.ContainsAny(line, "\r\n") {
@@ -181,7 +178,7 @@ func readFile(ctx context.Context, path string) ([]byte, error) {
 		err  error
 	}
 	read := make(chan result, 1)
-	go func() { // ends with the read
+	go func() { // exits when the read returns
 		f, err := os.Open(path)
 		if err != nil {
 			read <- result{nil, err}
@@ -202,7 +199,7 @@ func readFile(ctx context.Context, path string) ([]byte, error) {
 	}
 }
 
-// selected walks from a kept request or response down to the field asked for.
+// selected returns the field of a stored request or response that src selects.
 func selected(at any, src source) (any, error) {
 	for _, part := range src.selector {
 		var next any
@@ -223,7 +220,7 @@ func selected(at any, src source) (any, error) {
 	return at, nil
 }
 
-// convert makes found what eval_type says.
+// convert converts found to eval_type.
 func (s source) convert(found any) (any, error) {
 	wrong := fmt.Errorf("the value from eval_source = %q cannot be converted to eval_type %q", s.kind, s.becomes)
 	text, isText := found.(string)

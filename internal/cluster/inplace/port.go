@@ -50,7 +50,6 @@ type status struct {
 	raftState
 }
 
-// joinRequest gives a peer the address of the new cluster.
 type joinRequest struct {
 	APIAddr string `json:"api_addr"`
 }
@@ -126,7 +125,6 @@ func (v *Volume) Listen(address string, self Self, join func(ctx context.Context
 	}, nil
 }
 
-// Self is this server's configured node ID and cluster address.
 type Self struct{ NodeID, ClusterAddr string }
 
 // status describes this node. It reports the node ID from Vault's Raft configuration, even if this server is configured with a
@@ -173,7 +171,6 @@ func (d *vaultData) doRequest(ctx context.Context, method, address, path string,
 	return resp.Body, nil
 }
 
-// fetchStatus gets the status of a member of Vault's cluster.
 func (d *vaultData) fetchStatus(ctx context.Context, m raftMember) (status, error) {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()

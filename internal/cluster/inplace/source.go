@@ -17,7 +17,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Keys holds the keys that unseal Vault's data and authorize its import.
 type Keys struct {
 	Shares [][]byte  // shares of the unseal key or of the recovery key
 	Auto   seal.Auto // the configured seal; nil for Shamir
@@ -99,9 +98,9 @@ func (d *vaultData) unseal(ctx context.Context, snapshot *foreign.Snapshot, keys
 	return seal.Key(combined), err
 }
 
-// FindNewest polls the other members of Vault's cluster to find the newest data. The lost argument lists the IDs of nodes that are
-// permanently lost. Until the returned Source is closed, this node tells its peers that an import is running. The node announces the
-// import before it polls the peers. This ensures that at most one of two concurrent imports proceeds.
+// FindNewest polls the other members of Vault's cluster for the newest data. lost lists the IDs of permanently
+// lost nodes. From before the poll until the Source is closed, this node tells its peers that it is importing. So
+// at most one of two concurrent imports proceeds.
 func (v *Volume) FindNewest(ctx context.Context, self Self, lost []string) (*Source, error) {
 	v.importing.Store(true)
 	s := &Source{volume: v, survey: v.pollMembers(ctx, self)}

@@ -61,8 +61,7 @@ func (v *Volume) pollMembers(ctx context.Context, self Self) *survey {
 	}
 }
 
-// check returns an error if the import might miss newer data or create a second cluster. The lost argument lists the
-// node IDs that the operator passed with -lost-node.
+// check returns an error if the import might miss newer data or create a second cluster. lost lists the -lost-node IDs.
 func (s *survey) check(lost []string) error {
 	var blockers, missing, flags []string
 	dataDiffers := false

@@ -16,8 +16,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// TLS is how a joining node trusts the API of the one it asks: by the CAs in
-// ca (PEM; "": the system's), showing the client certificate in cert and key.
+// TLS returns the configuration for calling a target's API. ca, cert and key are PEM. An empty ca selects the system's CAs.
 func TLS(serverName, ca, cert, key string) (*tls.Config, error) {
 	t := &tls.Config{ServerName: serverName, MinVersion: tls.VersionTLS12}
 	if ca != "" {
@@ -41,13 +40,13 @@ func TLS(serverName, ca, cert, key string) (*tls.Config, error) {
 	return t, nil
 }
 
-// client is for one request to the target's API.
+// client returns a client for a single request.
 func (t Target) client() *http.Client {
 	transport := &http.Transport{TLSClientConfig: t.TLS, Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true}
 	return &http.Client{Transport: transport, Timeout: 5 * time.Second}
 }
 
-// callAPI posts in to path of target and decodes "data" of the answer.
+// callAPI sends in to path on target, and decodes the response's "data" into out.
 func callAPI(ctx context.Context, target Target, path string, in, out any) error {
 	body, err := json.Marshal(in)
 	if err != nil {
@@ -69,18 +68,16 @@ func callAPI(ctx context.Context, target Target, path string, in, out any) error
 	}{out})
 }
 
-// apiError is an answer of this API to a request that failed.
+// apiError is an error response from a target.
 type apiError struct {
 	status int
 	text   string
 }
 
-// Error implements error.
 func (e *apiError) Error() string { return e.text }
 
-// readError is what this API says of a request that failed. Of any other server's answer
-// it shows the status alone. Whoever tells this node where to ask must not read through
-// it what only this node can reach.
+// readError returns the errors in a Vault API response. For any other body, it returns only the status. Otherwise,
+// whoever chooses the join address could read services that only this node can reach (SSRF).
 func readError(resp *http.Response) error {
 	defer resp.Body.Close()
 	var said struct {

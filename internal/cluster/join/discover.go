@@ -13,23 +13,20 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
-// Defaults of auto_join_scheme and auto_join_port, and how long a provider is
-// asked at most.
+// Defaults of auto_join_scheme and auto_join_port, and the timeout for a provider.
 const (
 	autoJoinScheme = "https"
 	autoJoinPort   = 8200
 	autoJoinLimit  = 5 * time.Second
 )
 
-// Discover makes a target that stands for whatever nodes a provider finds, asked
-// anew at every attempt to join, as pods come and go. spec is go-discover's text
-// form, such as
+// Discover returns a target for auto_join. It is resolved again at every attempt, because pods come and go. spec
+// uses go-discover's syntax:
 //
 //	provider=k8s label_selector="app.kubernetes.io/name=vault,component=server" namespace=vault
 //
-// scheme "" is https and port 0 is 8200; t is as in Target. The provider k8s
-// is the only one; its parameters are namespace (the server's own by default),
-// label_selector, field_selector, host_network and kubeconfig (in a pod not needed).
+// scheme defaults to https, and port to 8200. The only provider is k8s. Its parameters are namespace (the server's
+// own by default), label_selector, field_selector, host_network and kubeconfig (not needed in a pod).
 // https://developer.hashicorp.com/vault/docs/configuration/storage/raft#retry_join-stanza
 func Discover(spec, scheme string, port int, t *tls.Config) (Target, error) {
 	p, err := parsePods(spec)
@@ -82,14 +79,13 @@ func Discover(spec, scheme string, port int, t *tls.Config) (Target, error) {
 	return Target{Resolve: resolve}, nil
 }
 
-// CheckDiscovery says what is wrong with spec, as far as that can be known
-// without a provider.
+// CheckDiscovery validates spec without contacting the provider.
 func CheckDiscovery(spec string) error {
 	_, err := parsePods(spec)
 	return err
 }
 
-// ReadsFile says whether spec has the server read a file that it names.
+// ReadsFile reports whether spec names a file for the server to read.
 func ReadsFile(spec string) bool {
 	p, err := parsePods(spec)
 	return err == nil && p.kubeconfig != ""
@@ -102,7 +98,6 @@ type pods struct {
 	hostNetwork               bool
 }
 
-// parsePods reads an auto_join text.
 func parsePods(spec string) (pods, error) {
 	p := pods{}
 	values, err := parseDiscover(spec)
@@ -139,14 +134,13 @@ func parsePods(spec string) (pods, error) {
 	return p, nil
 }
 
-// parseDiscover reads go-discover's text form: key=value pairs between spaces.
-// Keys and values with spaces, quotes or backslashes are in double quotes, in
-// which a backslash takes what follows it as it is.
+// parseDiscover parses go-discover's space-separated key=value pairs. A key or value with spaces, quotes or
+// backslashes must be in double quotes, where a backslash escapes the next character.
 // https://github.com/hashicorp/go-discover#readme
 func parseDiscover(spec string) (map[string]string, error) {
 	const space = " \t\r\n"
 	values := map[string]string{}
-	at := func(rest string) int { return len(spec) - len(rest) + 1 } // errors show no values: they may be secret
+	at := func(rest string) int { return len(spec) - len(rest) + 1 } // errors omit values, which may be secret
 	for rest := strings.TrimLeft(spec, space); rest != ""; rest = strings.TrimLeft(rest, space) {
 		key, after, err := discoverWord(rest, space+"=")
 		if err != nil {
@@ -171,7 +165,7 @@ func parseDiscover(spec string) (map[string]string, error) {
 	return values, nil
 }
 
-// discoverWord reads one word, quoted or up to any of end.
+// discoverWord reads a quoted word, or a bare word up to any character in end.
 func discoverWord(text, end string) (word, rest string, err error) {
 	if !strings.HasPrefix(text, `"`) {
 		i := strings.IndexAny(text, end)

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 )
 
-// An invitation expires after this many polls in a row that no node has renewed it.
+// An invitation expires after renewalMisses consecutive polls fail to renew it.
 const (
 	renewalPoll   = 2 * time.Second
 	renewalMisses = 3
@@ -17,10 +17,10 @@ const (
 // The node is then as it would be after a restart: empty, and looking for a cluster.
 func (j *Joiner) ExpireInvitations(ctx context.Context) {
 	for misses := 0; j.node.Member() == nil && wait.Pause(ctx, renewalPoll, nil); {
-		if j.pending.Load() == nil || j.order.Load() != nil { // a cluster that somebody has named may be outside retry_join
+		if j.pending.Load() == nil || j.order.Load() != nil { // a cluster named in a join request may be outside retry_join
 			continue
 		}
-		release, err := j.lock.Acquire(ctx) // Enter needs its invitation to stay
+		release, err := j.lock.Acquire(ctx) // Enter's invitation must not expire while it runs
 		if err != nil {
 			return
 		}

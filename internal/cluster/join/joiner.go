@@ -1,6 +1,9 @@
-// Package join owns how this node comes into a cluster: it looks for one that invites
-// it, and joins that with the key that opens its seal. Who is let in, the active node
-// decides; see package membership.
+// Package join brings a new node into a cluster. The node requests a challenge, called an invitation, from the API
+// of a node in retry_join. It solves the challenge with the unseal key, which proves that it can unseal the
+// cluster. It then receives a certificate for the cluster port, and becomes a non-voter.
+//
+// It asks for a vote only once it is unsealed and has caught up, so a node that dies while joining never costs the
+// quorum. The active node's side is in package membership.
 package join
 
 import (
@@ -26,19 +29,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// How a node comes into a cluster: it asks the API of a node named in retry_join for a
-// challenge. It opens that with the key that the unseal shares combine to, which proves
-// that it holds what unseals the cluster. It gets a certificate for the cluster port and
-// becomes a non-voter.
-//
-// When it has caught up and is unsealed, it asks to be a voter. So a node that dies
-// while it joins never costs the cluster its quorum.
-
 // Target is a node that may know the cluster to join.
 type Target struct {
 	LeaderAPIAddr string
 	TLS           *tls.Config // nil: the system's roots
-	// Resolve, if set, finds the targets that this one stands for; see Discover.
+	// Resolve, if set, expands this target into actual nodes; see Discover.
 	Resolve func(ctx context.Context) ([]Target, error)
 	// Err is set by Resolve for a node that cannot be asked, such as a pod that is not running. Such a node may have data.
 	Err error
@@ -47,26 +42,25 @@ type Target struct {
 // Options say which cluster a new node joins, and as what.
 type Options struct {
 	Targets  []Target // retry_join
-	NonVoter bool     // join without a vote, for good
+	NonVoter bool     // stay a non-voter permanently
 }
 
-// Config is what a Joiner works with.
 type Config struct {
 	Options
 	Files       member.Files
-	Volume      *inplace.Volume // nil in memory, and for a member with its data in the storage directory itself
-	ClusterAddr string          // where other nodes reach this one; "" for a node that stays alone
-	APIAddr     string          // where clients do
+	Volume      *inplace.Volume // nil without a storage directory, or if the member's data is at its top level
+	ClusterAddr string          // "" for a node without a cluster port
+	APIAddr     string
 	Logger      hclog.Logger
 }
 
 // Node is what a Joiner needs of the node.
 type Node interface {
-	// Member is its part in the cluster; nil as long as it belongs to none.
+	// Member is nil while the node belongs to no cluster.
 	Member() *member.Member
-	// Enter makes it a running member.
+	// Enter starts the node as a member.
 	Enter(*cluster.Identity) (*member.Member, error)
-	// Go runs a task that ends with the node.
+	// Go runs task until the node stops.
 	Go(task func(context.Context))
 }
 
@@ -81,19 +75,18 @@ type Joiner struct {
 	surveyed  atomic.Pointer[Survey]
 
 	pending atomic.Pointer[invitation]
-	order   atomic.Pointer[Order]  // what sys/storage/raft/join has asked for
-	looked  atomic.Int64           // when no target invited this node, Unix nanoseconds
-	failed  atomic.Pointer[string] // the last failure to resolve a target that was logged
-	refused atomic.Pointer[string] // the last reason to refuse an invitation that was logged
+	order   atomic.Pointer[Order]  // set by sys/storage/raft/join
+	looked  atomic.Int64           // time of the last failed Look, in Unix nanoseconds
+	failed  atomic.Pointer[string] // the last logged failure to resolve a target
+	refused atomic.Pointer[string] // the last logged reason to refuse an invitation
 	waiting atomic.Pointer[string] // a target that had Vault's data at the last Look
 }
 
-// New makes the Joiner of node.
 func New(node Node, lock member.Lock, c Config) *Joiner {
 	return &Joiner{node: node, lock: lock, config: c, emptyID: rand.Text()}
 }
 
-// Invitation is the seal of the cluster that has invited this node; false if none has.
+// Invitation returns the seal of the cluster that invited this node, or false if none has.
 func (j *Joiner) Invitation() (seal.Config, bool) {
 	if inv := j.pending.Load(); inv != nil {
 		return inv.Seal, true
@@ -101,7 +94,7 @@ func (j *Joiner) Invitation() (seal.Config, bool) {
 	return seal.Config{}, false
 }
 
-// Opens says whether key is the unseal key of the cluster that has invited this node.
+// Opens reports whether key is the unseal key of the cluster that invited this node.
 func (j *Joiner) Opens(key seal.Key) bool {
 	inv := j.pending.Load()
 	if inv == nil {
@@ -118,16 +111,15 @@ type invitation struct {
 	target Target
 }
 
-// Order is what sys/storage/raft/join asks for.
+// Order is a sys/storage/raft/join request.
 type Order struct {
 	Target   Target
 	NonVoter bool
-	Retry    bool // go on looking for the cluster if it does not answer
+	Retry    bool // keep trying if the cluster does not respond
 }
 
-// Join makes this node look for the cluster of order's target, besides those of
-// retry_join, and says whether it was found. The cluster is joined when its seal
-// is opened at this node: by enough shares, or by itself.
+// Join adds order's target to those of retry_join, and reports whether it invited this node. The node joins once
+// it has the unseal key, from shares or an auto seal.
 func (j *Joiner) Join(ctx context.Context, order Order) (found bool, err error) {
 	end, err := j.lock.Acquire(ctx)
 	if err != nil {
@@ -149,14 +141,14 @@ func (j *Joiner) Join(ctx context.Context, order Order) (found bool, err error) 
 	case err == nil:
 		j.pending.Store(inv)
 		return true, nil
-	case !again: // nobody looks yet
+	case !again: // Seek is not running yet
 		j.node.Go(j.Seek)
 	}
 	j.config.Logger.Warn("the cluster to join is not responding yet; retrying in the background", "error", err)
 	return false, nil
 }
 
-// askAny asks the nodes that t stands for, one after the other.
+// askAny resolves t, and returns the first invitation from its nodes.
 func (j *Joiner) askAny(ctx context.Context, t Target) (*invitation, error) {
 	targets := []Target{t}
 	if t.Resolve != nil {
@@ -176,7 +168,6 @@ func (j *Joiner) askAny(ctx context.Context, t Target) (*invitation, error) {
 	return nil, err
 }
 
-// targets are the nodes that may know the cluster to join.
 func (j *Joiner) targets() []Target {
 	if o := j.order.Load(); o != nil {
 		return append([]Target{o.Target}, j.config.Targets...)
@@ -184,7 +175,7 @@ func (j *Joiner) targets() []Target {
 	return j.config.Targets
 }
 
-// resolve replaces each auto_join in named by the nodes that its provider finds.
+// resolve expands each auto_join in named.
 func (j *Joiner) resolve(ctx context.Context, named []Target) []Target {
 	var targets []Target
 	for _, t := range named {
@@ -201,20 +192,19 @@ func (j *Joiner) resolve(ctx context.Context, named []Target) []Target {
 		}
 		targets = append(targets, Target{LeaderAPIAddr: "auto_join", Err: err})
 		text := err.Error()
-		if last := j.failed.Swap(&text); ctx.Err() == nil && (last == nil || *last != text) { // once, not every time
+		if last := j.failed.Swap(&text); ctx.Err() == nil && (last == nil || *last != text) { // log each error once
 			j.config.Logger.Warn("cannot find nodes to join; trying again", "error", err)
 		}
 	}
 	return targets
 }
 
-// wantsNoVote says whether this node joins as a non-voter.
 func (j *Joiner) wantsNoVote() bool {
 	o := j.order.Load()
 	return j.config.NonVoter || o != nil && o.NonVoter
 }
 
-// Seek looks for the cluster to join until it is found or made.
+// Seek polls until a cluster invites this node, or the node becomes a member.
 func (j *Joiner) Seek(ctx context.Context) {
 	tick := time.NewTicker(2 * time.Second)
 	defer tick.Stop()
@@ -231,8 +221,7 @@ func (j *Joiner) Seek(ctx context.Context) {
 	}
 }
 
-// Invited says whether a cluster has invited this node; it asks for an
-// invitation four times a second at the most, whoever asks.
+// Invited reports whether a cluster has invited this node. If none has, it polls again, no sooner than 250 ms after the last poll.
 func (j *Joiner) Invited(ctx context.Context) bool {
 	if j.pending.Load() != nil {
 		return true
@@ -245,8 +234,7 @@ func (j *Joiner) Invited(ctx context.Context) bool {
 	}
 }
 
-// Look asks every node of retry_join once, all together, and says
-// whether one invited this node.
+// Look asks all targets concurrently, and reports whether one invited this node.
 func (j *Joiner) Look(ctx context.Context) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -259,7 +247,7 @@ func (j *Joiner) Look(ctx context.Context) bool {
 			continue
 		}
 		asked++
-		go func() { // ends with the call, at most 5 s
+		go func() { // exits with Look, or after 5 s
 			inv, err := j.ask(ctx, t)
 			if err != nil {
 				j.config.Logger.Debug("cannot get a join challenge from the cluster", "leader_api_addr", t.LeaderAPIAddr, "error", err)
@@ -285,7 +273,7 @@ func (j *Joiner) isSelf(t Target) bool {
 	return strings.TrimSuffix(t.LeaderAPIAddr, "/") == strings.TrimSuffix(j.config.APIAddr, "/")
 }
 
-// ask asks one node for an invitation.
+// ask requests an invitation from t.
 func (j *Joiner) ask(ctx context.Context, t Target) (*invitation, error) {
 	if t.Err != nil {
 		return nil, t.Err
@@ -304,7 +292,7 @@ func (j *Joiner) ask(ctx context.Context, t Target) (*invitation, error) {
 	return inv, nil
 }
 
-// VaultDataAt returns the address of a node that waited with Vault's data at the last Look, or "".
+// VaultDataAt returns the address of a node that had unimported Vault data at the last Look, or "".
 func (j *Joiner) VaultDataAt() string {
 	if address := j.waiting.Load(); address != nil {
 		return *address
@@ -312,9 +300,9 @@ func (j *Joiner) VaultDataAt() string {
 	return ""
 }
 
-// Enter enters the cluster of the invitation with the unseal key.
+// Enter joins the inviting cluster with the unseal key.
 func (j *Joiner) Enter(ctx context.Context, key seal.Key) (*member.Member, error) {
-	if !j.Look(ctx) { // a fresh challenge: the first has long run out
+	if !j.Look(ctx) { // the first challenge has probably expired
 		return nil, engine.Errorf(engine.Unavailable, "the cluster to join does not respond: check that its active node is unsealed and reachable. The address comes from retry_join or \"operator raft join\". Then unseal this node again")
 	}
 	inv := j.pending.Load()
@@ -324,7 +312,7 @@ func (j *Joiner) Enter(ctx context.Context, key seal.Key) (*member.Member, error
 	if err != nil {
 		return nil, engine.Invalidf("unseal failed: at least one of these %d keys is wrong, but the server cannot tell which; enter them again", inv.Seal.Threshold)
 	}
-	if inv.Origin != nil { // Vault may return to this volume, and then needs raft/ for itself
+	if inv.Origin != nil { // Vault needs raft/ if it returns to this volume
 		j.config.Volume.UseSubdirectory()
 	}
 	if err := j.config.Volume.Prepare(j.config.Files.NodeID); err != nil {
@@ -344,9 +332,8 @@ func (j *Joiner) Enter(ctx context.Context, key seal.Key) (*member.Member, error
 	return j.node.Enter(identity)
 }
 
-// admitLimit is for how long a node that has proven itself asks to be admitted. The
-// cluster may not be able to at the moment: during a failover, or until its CA is
-// replaced after a restore. People have typed shares for it.
+// admitLimit is how long a node retries its solved challenge, so that people need not enter their shares again.
+// The cluster cannot admit nodes during a failover, or until its CA is replaced after a restore.
 const admitLimit = 15 * time.Second
 
 func sendAnswer(ctx context.Context, to Target, answer *cluster.Answer, welcome *cluster.Welcome) error {
@@ -359,8 +346,8 @@ func sendAnswer(ctx context.Context, to Target, answer *cluster.Answer, welcome 
 	}
 }
 
-// AskForVote asks the leader to make this node a voter, until it is one. Only the leader knows: while this node catches up, its own configuration
-// is one of the past.
+// AskForVote asks the leader to promote this node, for up to ten minutes. Only the leader knows whether it is a
+// voter: the node's own Raft configuration is stale while it catches up.
 func (j *Joiner) AskForVote(ctx context.Context, m *member.Member) {
 	err := wait.Until(ctx, 10*time.Minute, func() (bool, error) {
 		l, ok := m.Leader()
@@ -373,7 +360,7 @@ func (j *Joiner) AskForVote(ctx context.Context, m *member.Member) {
 		if m.NonVoter(ctx, j.config.Files.NodeID) {
 			return true, nil
 		}
-		// With a vote but without its own entry in the configuration, it would keep the others from electing anybody while it is behind.
+		// A lagging voter that is missing from its own configuration would block elections.
 		if !m.CaughtUp() {
 			return false, nil
 		}

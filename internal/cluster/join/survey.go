@@ -18,7 +18,7 @@ const EmptyHeader = "X-Strongroom-Empty"
 
 // Survey is what the nodes of retry_join report about their data.
 type Survey struct {
-	Empty    int      // different nodes without data, this one included
+	Empty    int      // distinct nodes without data, including this one
 	WithData []string // addresses of nodes that have data, sealed or not, or that a cluster has invited
 	Unknown  []string // the other addresses, each with its error
 	// DataSeen is true if a node has data now, or had data at an earlier survey and may be the one that does not respond.
@@ -114,7 +114,7 @@ func askInitialized(ctx context.Context, t Target) (initialized bool, emptyID st
 	return false, emptyID, nil
 }
 
-// Addresses returns how many different addresses retry_join names. known is false if it also uses auto_join.
+// Addresses returns the number of distinct addresses in retry_join. known is false if it uses auto_join.
 func (j *Joiner) Addresses() (n int, known bool) {
 	seen := map[string]bool{}
 	for _, t := range j.config.Targets {

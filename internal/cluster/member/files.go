@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster"
 )
 
-// Files is a node's data folder: its copy of the state, and which member it is.
+// Files is a node's data directory, which holds its Raft state and its identity.
 type Files struct {
 	Dir    string // "" keeps everything in memory
 	NodeID string
@@ -25,16 +25,16 @@ func (f Files) Path(name ...string) string {
 	return filepath.Join(append([]string{dir}, name...)...)
 }
 
-// RejoinSteps tells the operator how a member becomes a new node. It must not suggest deleting Vault's files, which are the way back.
+// RejoinSteps tells the operator how to reset a member. It must not suggest deleting Vault's files, which a rollback needs.
 const RejoinSteps = "stop the node, delete its data and start it again. If the storage directory has a subdirectory \"strongroom\", delete only that subdirectory; otherwise delete the whole directory"
 
-// Raft is the folder of the replicated state.
+// Raft returns the directory of the replicated state.
 func (f Files) Raft() string { return f.Path("raft") }
 
-// Identity is the file by which the node is a member after a restart.
+// Identity returns the path of the file that makes the node a member after a restart.
 func (f Files) Identity() string { return f.Path("node-identity.pem") }
 
-// LoadIdentity reads the node's identity; nil if it belongs to no cluster.
+// LoadIdentity returns nil if the node belongs to no cluster.
 func (f Files) LoadIdentity() (*cluster.Identity, error) {
 	if f.Dir == "" {
 		return nil, nil
@@ -51,7 +51,7 @@ func (f Files) LoadIdentity() (*cluster.Identity, error) {
 	return id, nil
 }
 
-// SaveIdentity makes id the node's after a restart.
+// SaveIdentity stores id for the next start.
 func (f Files) SaveIdentity(id *cluster.Identity) error {
 	if f.Dir == "" {
 		return nil

@@ -11,32 +11,30 @@ import (
 )
 
 const (
-	// candidateLimit is how long a node that hands over waits for another to say that it
-	// can take leadership. candidateGrace is how long it then waits for a better one.
+	// candidateLimit is how long a handover waits for the first candidate. candidateGrace is how long it then waits for a better one.
 	candidateLimit = 500 * time.Millisecond
 	candidateGrace = 20 * time.Millisecond
-	// transferLimit bounds one attempt: no write is taken meanwhile.
+	// transferLimit bounds one attempt, because a transfer blocks writes.
 	transferLimit = time.Second
-	// lagLimit is how many entries a node may lack to be given leadership. Raft takes no write until the node has them
-	// all, which may take as long as a whole state does.
+	// lagLimit is how many entries a candidate may lag. Raft blocks writes until it catches up, which may take a full
+	// snapshot transfer.
 	lagLimit = 1024
 )
 
-// ErrNobodyElse: no other node can lead.
+// ErrNobodyElse means that no other node can lead.
 var ErrNobodyElse = engine.Errorf(engine.Unavailable, "no other node is unsealed: nothing was changed")
 
-// ErrBehind: other nodes could lead, and still lack too much.
+// ErrBehind means that every other eligible node lags too far.
 var ErrBehind = engine.Errorf(engine.Unavailable, "the other unsealed nodes are still receiving the cluster's data: nothing was changed; try again when \"vault operator raft autopilot state\" reports them as healthy")
 
-// CanServe says whether the node may be given leadership.
+// CanServe reports whether the node could lead and serve requests.
 func CanServe(st PeerState) bool { return CanLead(st) && !st.Sealed }
 
-// CanLead is CanServe of a node that may be sealed: it leads, but serves nobody.
+// CanLead is like CanServe, but also accepts a sealed node.
 func CanLead(st PeerState) bool { return !st.Leaving }
 
-// HandOver gives leadership to whoever has the newest log and is fit, such as
-// CanServe; those that do not answer hold nobody up. ErrNobodyElse if there is none,
-// and ErrBehind if all that are fit lack much of the log.
+// HandOver transfers leadership to the voter with the newest log that satisfies fit, without waiting long for
+// unresponsive nodes. It returns ErrNobodyElse if there is none, and ErrBehind if all of them lag.
 func (m *Member) HandOver(ctx context.Context, fit func(PeerState) bool) error {
 	if m.Port == nil {
 		return ErrNobodyElse
@@ -60,7 +58,7 @@ func (m *Member) HandOver(ctx context.Context, fit func(PeerState) bool) error {
 	return nil
 }
 
-// transfer gives leadership to the first of these nodes that takes it.
+// transfer tries each node in order, until one accepts leadership.
 func transfer(ctx context.Context, m *Member, ids []string) error {
 	for _, id := range ids {
 		if ctx.Err() != nil { // the drain may be incomplete
@@ -77,8 +75,7 @@ func transfer(ctx context.Context, m *Member, ids []string) error {
 	return engine.Errorf(engine.Unavailable, "no other node accepted leadership, so this node remains the leader")
 }
 
-// HandOverSealed gives leadership to an unsealed node, if there is one: a sealed
-// leader serves nobody.
+// HandOverSealed transfers leadership to an unsealed node, if there is one: a sealed leader cannot serve requests.
 func (m *Member) HandOverSealed(ctx context.Context) {
 	if m.Port == nil {
 		return
@@ -98,17 +95,17 @@ func (m *Member) HandOverSealed(ctx context.Context) {
 	}
 }
 
-// near says whether a node lacks so little of a log that ends at last that it can lead in a moment.
+// near reports whether a node is close enough to the index last to take over quickly.
 func near(st PeerState, last uint64) bool { return st.LastIndex+lagLimit >= last }
 
-// candidates are the voters that answer, are fit and near, the one with the newest log first.
+// candidates returns the responding voters that are fit and near, newest log first.
 func candidates(ctx context.Context, m *Member, fit func(PeerState) bool) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, candidateLimit)
 	defer cancel()
 	others := slices.DeleteFunc(m.Others(), func(s raftstore.Server) bool { return !s.Voter })
 	answers := make(chan PeerState, len(others))
 	for _, s := range others {
-		go func() { // ends with ctx
+		go func() { // exits when ctx is done
 			st, err := m.AskState(ctx, s.Address)
 			if err != nil || st.NodeID != s.ID {
 				st = PeerState{Sealed: true, Leaving: true}

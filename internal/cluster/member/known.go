@@ -8,8 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// known is what the node reads of its own state to say how it is, decoded. Health
-// checks ask for all of them, and Pebble and JSON were most of what these cost.
+// known caches the decoded records that health checks read. Without it, Pebble and JSON dominated their cost.
 type known struct {
 	names   *storage.Cache[Name]
 	leaders *storage.Cache[leaderRecord]
@@ -20,7 +19,7 @@ func newKnown() *known {
 	return &known{storage.NewCache[Name](2), storage.NewCache[leaderRecord](2), storage.NewCache[seal.Config](2)}
 }
 
-// record is what m's state has at path now, and its version; 0: it has none.
+// record returns the current value at path and its version, which is 0 if there is none.
 func record[T any](ctx context.Context, m *Member, known *storage.Cache[T], path string) (T, uint64, error) {
 	return known.Get(ctx, m.Store, path, path, func(b []byte) (out T, err error) {
 		err = json.Unmarshal(b, &out)

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Stored outside the barrier, being what a sealed node must know.
+// Stored outside the barrier, because a sealed node needs them.
 const (
 	NamePath   = "core/name"   // Name
 	LeaderPath = "core/leader" // leaderRecord
@@ -21,7 +21,7 @@ type Name struct {
 	ID   string `json:"id"`
 }
 
-// Name reads the cluster's. It is an error if this node does not have it yet.
+// Name returns the cluster's name, or an error if this node has not received it yet.
 func (m *Member) Name(ctx context.Context) (Name, error) {
 	name, version, err := record(ctx, m, m.known.names, NamePath)
 	if err == nil && version == 0 {
@@ -33,7 +33,7 @@ func (m *Member) Name(ctx context.Context) (Name, error) {
 	return name, nil
 }
 
-// leaderRecord is what the active node says of itself to all others.
+// leaderRecord is what the active node publishes about itself.
 type leaderRecord struct {
 	NodeID      string    `json:"node_id"`
 	APIAddr     string    `json:"api_addr"`
@@ -42,14 +42,13 @@ type leaderRecord struct {
 	TracksReads bool      `json:"tracks_reads"` // earlier releases omit it
 }
 
-// Leader is where the active node is.
+// Leader describes the node that leads.
 type Leader struct {
 	leaderRecord
 	Self bool
 }
 
-// RecordLeadership tells all others that this node leads, and where clients and nodes
-// reach it.
+// RecordLeadership publishes that this node leads, and its addresses.
 func (m *Member) RecordLeadership(ctx context.Context, apiAddr, clusterAddr string) error {
 	rec := leaderRecord{NodeID: m.id, APIAddr: apiAddr, ClusterAddr: clusterAddr, Since: time.Now().UTC(), TracksReads: true}
 	tx := storage.Begin(m.Store)
@@ -68,8 +67,7 @@ func LeaderTrackedReads(ctx context.Context, m *Member) (bool, error) {
 	return rec.TracksReads, err
 }
 
-// Leader returns the node that leads, if one is known. APIAddr and Since are
-// empty as long as this node has not heard the leader's own word.
+// Leader returns the leader, if one is known. APIAddr and Since are empty until its record reaches this node.
 func (m *Member) Leader() (Leader, bool) {
 	if m == nil {
 		return Leader{}, false
@@ -85,7 +83,7 @@ func (m *Member) Leader() (Leader, bool) {
 	return info, true
 }
 
-// Leaderless is for how long this node has heard of no leader; 0 while it knows one.
+// Leaderless returns how long this node has had no leader, or 0 if it has one.
 func (m *Member) Leaderless() time.Duration {
 	if m == nil {
 		return 0
@@ -93,20 +91,20 @@ func (m *Member) Leaderless() time.Duration {
 	if _, _, ok := m.Store.Leader(); ok {
 		return 0
 	}
-	heard := m.Store.Stats().LastContact // when it lost the lead, of a node that led
+	heard := m.Store.Stats().LastContact // on a former leader, when it stepped down
 	if heard.IsZero() {
 		heard = m.since
 	}
 	return time.Since(heard)
 }
 
-// knownID is the cluster's id, which only a restore can change.
+// knownID caches the cluster ID, which only a restore can change.
 type knownID struct {
 	id       string
 	replaced uint64 // raftstore.Store.Replaced when it was read
 }
 
-// Position is the cluster's id and how far this node's state goes; "" if unknown.
+// Position returns the cluster ID, or "" if it is unknown, and this node's applied index.
 func (m *Member) Position() (clusterID string, index uint64) {
 	if m == nil {
 		return "", 0

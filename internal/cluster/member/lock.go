@@ -6,14 +6,12 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Lock is held by whoever changes whether this node is a member, or unsealed: one
-// initialization, unseal, join or restore at a time.
+// Lock serializes the changes of a node's membership or seal state: init, unseal, join and restore.
 type Lock chan struct{}
 
-// NewLock makes a Lock that nobody holds.
 func NewLock() Lock { return make(Lock, 1) }
 
-// Acquire waits for the Lock as long as ctx.
+// Acquire waits for the lock until ctx is done.
 func (l Lock) Acquire(ctx context.Context) (release func(), err error) {
 	select {
 	case l <- struct{}{}:

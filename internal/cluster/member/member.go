@@ -1,7 +1,6 @@
-// Package member owns this node's part in its cluster: the copy of the state, the
-// barrier over it, the port to the other nodes, and the files that say which member it
-// is. It says who leads and what is stored of the members. It does not decide who is a
-// member, or when this node serves.
+// Package member holds a node's share of its cluster: the Raft store, the barrier over it, the cluster port and
+// the identity files. It reports who leads, and reads the members' records. Package membership decides who is a
+// member, and package node decides when this node serves.
 package member
 
 import (
@@ -23,11 +22,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
-// Config is what a Member is opened from.
 type Config struct {
 	Files    Files
-	Bind     string // address the cluster port listens on; "" for a node that stays alone
-	Address  string // the same as other nodes reach it, host:port
+	Bind     string // listen address of the cluster port; "" for none
+	Address  string // advertised host:port
 	Identity *cluster.Identity
 	Handler  http.Handler     // serves the other nodes
 	Raft     raftstore.Config // timeouts only; the rest is filled in
@@ -36,30 +34,29 @@ type Config struct {
 	Drain func(context.Context) (resume func())
 }
 
-// Member is a node in its cluster. Safe for concurrent use. A nil Member is that of a
-// node without a cluster: it knows no leader and no other node.
+// Member is a node in its cluster. It is safe for concurrent use. A nil Member stands for a node without a
+// cluster, and has no leader and no peers.
 type Member struct {
 	Store   *raftstore.Store
 	Barrier *barrier.Barrier  // sealed at first
-	Port    *cluster.Listener // nil for a node that stays alone
+	Port    *cluster.Listener // nil without a cluster port
 
 	id      string
 	address string // in the Raft configuration
 	logger  hclog.Logger
 	reads   *reads.Guard
 	drain   func(context.Context) (resume func())
-	opened  atomic.Bool // Store can be asked
+	opened  atomic.Bool // Store is ready
 	since   time.Time   // when it was opened
 
-	term     atomic.Uint64 // of this node's leadership; 0 without
-	replaced atomic.Uint64 // how often the state had been replaced when somebody last asked
+	term     atomic.Uint64 // 0 unless this node leads
+	replaced atomic.Uint64 // Store.Replaced at the last call of StateReplaced
 
 	clusterID atomic.Pointer[knownID]
 	known     *known
 }
 
-// Open starts the cluster port, Raft and a sealed barrier over it. ctx ends with the
-// node.
+// Open starts the cluster port, Raft and a sealed barrier. ctx is done when the node stops.
 func Open(ctx context.Context, c Config) (*Member, error) {
 	m := &Member{known: newKnown(), id: c.Files.NodeID, address: c.Address, logger: c.Logger, drain: c.Drain, since: time.Now()}
 	cfg := c.Raft
@@ -72,7 +69,7 @@ func Open(ctx context.Context, c Config) (*Member, error) {
 	}
 	if c.Bind == "" {
 		m.address = m.id
-		cfg.Heartbeat = 50 * time.Millisecond // nobody to hear from: lead at once
+		cfg.Heartbeat = 50 * time.Millisecond // no peers to wait for, so lead at once
 		_, cfg.Transport = raft.NewInmemTransport(raft.ServerAddress(m.address))
 	} else {
 		port, err := cluster.Listen(cluster.Config{Listen: c.Bind, Advertise: c.Address, Identity: c.Identity,
@@ -98,12 +95,12 @@ func Open(ctx context.Context, c Config) (*Member, error) {
 	m.reads = reads.New(ctx, guard)
 	m.opened.Store(true)
 	if m.Port != nil {
-		m.Port.Recheck() // whoever came before the store could be asked
+		m.Port.Recheck() // for peers that connected before the store was ready
 	}
 	return m, nil
 }
 
-// Close ends Raft and the cluster port. What was acknowledged is on disk.
+// Close stops Raft and the cluster port. Every acknowledged write is on disk.
 func (m *Member) Close() error {
 	err := m.Store.Close()
 	if m.Port != nil {
@@ -115,21 +112,20 @@ func (m *Member) Close() error {
 // Bootstrap makes this node the first of a new cluster.
 func (m *Member) Bootstrap() error { return m.Store.Bootstrap(m.address) }
 
-// Term is that of this node's leadership; 0 while it does not lead.
+// Term returns the term in which this node leads, or 0.
 func (m *Member) Term() uint64 { return m.term.Load() }
 
-// SetTerm takes over what Store.Leadership said, and says whether it is news.
+// SetTerm records a value from Store.Leadership, and reports whether it changed.
 func (m *Member) SetTerm(term uint64) (changed bool) { return m.term.Swap(term) != term }
 
-// StateReplaced says whether a restore has replaced the state since the last call.
+// StateReplaced reports whether a restore has replaced the state since the last call.
 func (m *Member) StateReplaced() bool {
 	at := m.Store.Replaced()
 	return m.replaced.Swap(at) != at
 }
 
-// Leads returns nil if this node leads, as of the call: what it answers from its state
-// is what was last acknowledged anywhere. Otherwise the error is storage.ErrNotLeader
-// or storage.ErrClosed.
+// Leads returns nil if this node leads as of the call, so that its state has every acknowledged write. Otherwise
+// it returns storage.ErrNotLeader or storage.ErrClosed.
 func (m *Member) Leads(ctx context.Context) error {
 	if m == nil {
 		return storage.ErrNotLeader
@@ -137,9 +133,7 @@ func (m *Member) Leads(ctx context.Context) error {
 	return m.reads.Leads(ctx)
 }
 
-// CatchUp returns nil when this standby's state holds everything that was acknowledged
-// anywhere before the call. After an error nothing is known; the leader may be asked
-// instead.
+// CatchUp returns nil once this standby has every write acknowledged before the call. After an error, ask the leader instead.
 func (m *Member) CatchUp(ctx context.Context) error {
 	if m == nil {
 		return reads.ErrBehind
@@ -147,14 +141,12 @@ func (m *Member) CatchUp(ctx context.Context) error {
 	return m.reads.CatchUp(ctx)
 }
 
-// CaughtUp waits, a few seconds at most, until this node holds what the leader held
-// at the call.
+// CaughtUp is like CatchUp, but waits up to a few seconds.
 func (m *Member) CaughtUp() bool { return m.reads.CaughtUp() }
 
-// answerReadIndex says up to where a reader's state must go to hold everything
-// acknowledged until now, or read anywhere; only the leader can.
+// answerReadIndex returns an index that covers every write acknowledged or read so far. It fails unless this node leads.
 func (m *Member) answerReadIndex(ctx context.Context) (uint64, error) {
-	if !m.opened.Load() { // the port is a moment older than the store
+	if !m.opened.Load() { // the port opens just before the store
 		return 0, storage.ErrNotLeader
 	}
 	return m.reads.Current(ctx)

@@ -15,36 +15,36 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
-// StatePath is where a node tells the others its PeerState, on the cluster port.
+// StatePath serves a node's PeerState on the cluster port.
 const StatePath = "/cluster/v1/state"
 
-// PeerState is what nodes tell each other of themselves.
+// PeerState is the status that a node reports to its peers.
 type PeerState struct {
 	NodeID   string `json:"node_id"`
 	Sealed   bool   `json:"sealed"`
 	Active   bool   `json:"active"`
-	Leaving  bool   `json:"leaving"` // it does not take leadership
+	Leaving  bool   `json:"leaving"` // it must not be given leadership
 	Hostname string `json:"hostname"`
 	APIAddr  string `json:"api_addr"`
 	Address  string `json:"cluster_addr"` // as configured; earlier releases omit it
 	Version  string `json:"version"`
 	Merges   bool   `json:"merges"` // it can apply the Raft entry of a merge
 
-	LastContact time.Duration `json:"last_contact"` // since the leader was heard, in ns; negative: never
+	LastContact time.Duration `json:"last_contact"` // since contact with the leader, in ns; negative: never
 	LastTerm    uint64        `json:"last_term"`
 	LastIndex   uint64        `json:"last_index"`
 
-	Serial string `json:"serial"` // of the certificate it shows
+	Serial string `json:"serial"` // of its certificate
 	Issuer string `json:"issuer"` // cluster.CA.ID
 	Trust  uint64 `json:"trust"`  // cluster.Trust.Version
 }
 
-// Stats is the part of it that autopilot wants.
+// Stats returns the fields that autopilot needs.
 func (p PeerState) Stats() autopilot.Stats {
 	return autopilot.Stats{LastContact: p.LastContact, LastTerm: p.LastTerm, LastIndex: p.LastIndex}
 }
 
-// Peer is the way to another node's cluster port.
+// Peer returns a transport to the cluster port at addr.
 func (m *Member) Peer(addr string) http.RoundTripper {
 	if m == nil || m.Port == nil {
 		return noPeer{}
@@ -58,7 +58,7 @@ func (noPeer) RoundTrip(*http.Request) (*http.Response, error) {
 	return nil, errors.New("node: this node has no cluster port")
 }
 
-// Others are the members beside this node, as far as it knows.
+// Others returns the other members in this node's Raft configuration.
 func (m *Member) Others() []raftstore.Server {
 	if m == nil {
 		return nil
@@ -66,7 +66,6 @@ func (m *Member) Others() []raftstore.Server {
 	return slices.DeleteFunc(m.Store.Servers(), func(s raftstore.Server) bool { return s.ID == m.id })
 }
 
-// Find returns the member with that id.
 func (m *Member) Find(id string) (raftstore.Server, bool) {
 	servers := m.Store.Servers()
 	i := slices.IndexFunc(servers, func(s raftstore.Server) bool { return s.ID == id })
@@ -76,14 +75,13 @@ func (m *Member) Find(id string) (raftstore.Server, bool) {
 	return servers[i], true
 }
 
-// AskState asks the node at addr for its state, for a second at most.
+// AskState fetches the state of the node at addr, with a timeout of one second.
 func (m *Member) AskState(ctx context.Context, addr string) (PeerState, error) {
 	var st PeerState
 	return st, m.Ask(ctx, time.Second, http.MethodGet, addr, StatePath, nil, &st)
 }
 
-// Ask sends body to the node at addr, for as long as limit, and decodes its answer into
-// out; nil for none.
+// Ask sends body to the node at addr, with limit as the timeout. It decodes the response into out, unless out is nil.
 func (m *Member) Ask(ctx context.Context, limit time.Duration, method, addr, path string, body io.Reader, out any) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -106,8 +104,7 @@ type StatusError struct {
 
 func (e *StatusError) Error() string { return e.text }
 
-// ReadAnswer decodes the JSON of a good answer, at most 1 MiB, into out (nil for
-// none), and makes an error of any other.
+// ReadAnswer decodes up to 1 MiB of JSON into out, unless out is nil. Any status but 200 yields a *StatusError.
 func ReadAnswer(resp *http.Response, out any) error {
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
@@ -123,7 +120,7 @@ func ReadAnswer(resp *http.Response, out any) error {
 	return json.Unmarshal(body, out)
 }
 
-// WriteAnswer answers another node; if it has gone, it asks again.
+// WriteAnswer writes v as JSON. It ignores errors, because a peer that disconnected retries.
 func WriteAnswer(w http.ResponseWriter, v any) {
 	w.Header().Set("Content-Type", "application/json")
 	_ = json.NewEncoder(w).Encode(v)

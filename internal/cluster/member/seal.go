@@ -16,7 +16,7 @@ const SealPath = "core/seal"
 
 // Stored inside the barrier.
 const (
-	JoinKeyPath     = "core/join-key"     // what a node that joins proves to know, from the unseal key
+	JoinKeyPath     = "core/join-key"     // derived from the unseal key; a joining node proves that it knows it
 	RecoveryKeyPath = "core/recovery-key" // with an auto seal: the recovery key's verifier
 
 	EnrollmentPath = "core/seal-enrollment" // with several seals: the seal.Enrollment
@@ -24,17 +24,16 @@ const (
 	NoRecoveryKeyPath = "core/no-recovery-key" // the verifier of a recovery key that nobody received
 )
 
-// ErrNoSeal: this node has no seal yet.
+// ErrNoSeal means that this node has no seal configuration yet.
 var ErrNoSeal = engine.Errorf(engine.Unavailable, "Vault is not initialized")
 
-// Seal reads the cluster's seal; false if this node does not have it yet.
+// Seal returns the cluster's seal, or false if this node has not received it yet.
 func (m *Member) Seal() (seal.Config, bool, error) {
 	c, version, err := record(context.Background(), m, m.known.seals, SealPath)
 	return c.Clone(), version != 0, err
 }
 
-// PutEncrypted writes what belongs inside the barrier with a batch that goes below it,
-// and zeroes value.
+// PutEncrypted encrypts value with b, adds it to tx, a transaction below the barrier, and zeroes value.
 func PutEncrypted(tx *storage.Tx, b *barrier.Barrier, path string, value []byte) error {
 	box, err := b.Encrypt(path, value)
 	clear(value)
@@ -44,7 +43,7 @@ func PutEncrypted(tx *storage.Tx, b *barrier.Barrier, path string, value []byte)
 	return err
 }
 
-// CheckHeld checks that held is the unseal key of c, or its recovery key; secret.ErrOpen if not.
+// CheckHeld returns secret.ErrOpen unless held is the unseal key of c, or its recovery key with an auto seal.
 func CheckHeld(ctx context.Context, b *barrier.Barrier, c seal.Config, held seal.Key) error {
 	if !c.Auto() {
 		root, err := held.Unwrap(ctx, c.Wrapped)

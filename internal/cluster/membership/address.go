@@ -77,7 +77,7 @@ func (a *Addresses) accept(ctx context.Context, m *member.Member, id, addr strin
 	if err != nil || listed == addr {
 		return err
 	}
-	// The old address may still lead to the sender, which then reports the new one.
+	// The old address may still reach the sender, which then reports the new one.
 	if st, err := m.AskState(ctx, listed); err == nil && st.NodeID == id && st.Address != addr {
 		return fmt.Errorf("%w %s. To move the node, stop that process and restart this one", errDuplicate, listed)
 	}

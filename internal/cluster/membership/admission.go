@@ -15,31 +15,30 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Challenge is what a node that wants to join is given.
+// Challenge is the response to a node that wants to join.
 type Challenge struct {
 	Challenge cluster.Challenge `json:"challenge"`
 	Seal      seal.Config       `json:"seal_config"`      // see Config.ForInvitation
 	Origin    *member.Origin    `json:"origin,omitempty"` // nil unless the cluster was imported in place
 }
 
-// ErrAlone: the node has no cluster port.
+// ErrAlone means that the node has no cluster port.
 var ErrAlone = engine.Errorf(engine.Invalid, "this server cannot have peers, because it has no cluster port: configure storage \"raft\" and cluster_addr")
 
-// Admission lets new nodes in while this node is active.
+// Admission admits new nodes while this node is active.
 type Admission struct {
 	roster  *Roster
 	current atomic.Pointer[challenger]
 }
 
-// challenger is one made with a join key, and the version of that.
+// challenger is a Challenger and the version of its join key.
 type challenger struct {
 	*cluster.Challenger
 	version uint64
 }
 
-// challenger issues and checks challenges while this node is active. A rekey, a
-// migration or a restore makes another join key. Then this makes another challenger, and
-// all challenges of the old one end.
+// challenger returns the Challenger for the current join key. A rekey, migration or restore replaces that key,
+// which invalidates all open challenges.
 func (a *Admission) challenger(ctx context.Context) (*cluster.Challenger, *member.Member, error) {
 	m, err := a.roster.node.Active()
 	if err != nil {
@@ -59,7 +58,7 @@ func (a *Admission) challenger(ctx context.Context) (*cluster.Challenger, *membe
 	}
 	defer clear(e.Value)
 	next := &challenger{cluster.NewChallenger(secret.Bytes(e.Value)), e.Version}
-	if !a.current.CompareAndSwap(now, next) { // somebody else's is as good: it is looked at again at every use
+	if !a.current.CompareAndSwap(now, next) { // use the winner's; every call rechecks the version
 		next.Close()
 		next = a.current.Load()
 	} else if now != nil {
@@ -71,14 +70,14 @@ func (a *Admission) challenger(ctx context.Context) (*cluster.Challenger, *membe
 	return next.Challenger, m, nil
 }
 
-// End ends all challenges: this node is active no more.
+// End invalidates all challenges when this node stops being active.
 func (a *Admission) End() {
 	if c := a.current.Swap(nil); c != nil {
 		c.Close()
 	}
 }
 
-// Challenge makes a challenge for a node that wants to join.
+// Challenge creates a challenge for a node that wants to join.
 func (a *Admission) Challenge(ctx context.Context) (*Challenge, error) {
 	c, m, err := a.challenger(ctx)
 	if err != nil {
@@ -102,7 +101,7 @@ func (a *Admission) Challenge(ctx context.Context) (*Challenge, error) {
 	return out, nil
 }
 
-// Admit checks the answer of a node, makes it a non-voter and returns its certificate.
+// Admit verifies a node's answer to its challenge, adds the node as a non-voter, and returns its certificate.
 func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.Welcome, error) {
 	c, m, err := a.challenger(ctx)
 	if err != nil {
@@ -111,7 +110,7 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 	if m.Port == nil {
 		return nil, ErrAlone
 	}
-	// Before anything is locked or told: anybody may send an answer.
+	// Anyone can send an answer, so check it before locking or revealing anything.
 	if err := c.Check(answer); err != nil {
 		return nil, a.refuseAnswer(err)
 	}
@@ -129,9 +128,8 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 	if err != nil {
 		return nil, a.refuseAnswer(err)
 	}
-	// A voter that has to join has lost its disk, and with it what it acknowledged. With
-	// its old vote it could help to elect a node without that. There is a majority
-	// without it, or this node would not be active.
+	// A voter that rejoins has lost its disk, and the writes that it acknowledged. Its old vote could elect a node
+	// that lacks them. The others have a majority, or this node would not be active.
 	if forgot {
 		if err := m.Store.RemoveServer(ctx, answer.NodeID); err != nil {
 			return nil, err
@@ -143,7 +141,7 @@ func (a *Admission) Admit(ctx context.Context, answer cluster.Answer) (*cluster.
 	if err := m.Store.AddNonvoter(ctx, answer.NodeID, answer.ClusterAddr); err != nil {
 		return nil, err
 	}
-	m.Port.Recheck() // its former self
+	m.Port.Recheck() // disconnect its revoked certificates
 	a.roster.logger.Info("a node is joining", "node_id", answer.NodeID, "cluster_addr", answer.ClusterAddr, "non_voter", answer.NonVoter)
 	return welcome, nil
 }
@@ -153,8 +151,7 @@ func (a *Admission) refuseAnswer(err error) error {
 	return engine.Errorf(engine.Denied, "the join challenge was not answered correctly")
 }
 
-// takesPlace says whether the joining node is a voter already, and refuses it if
-// it would take another's place.
+// takesPlace reports whether the joining node is already a voter. It refuses a node that has another member's ID or address.
 func (a *Admission) takesPlace(m *member.Member, answer cluster.Answer) (voter bool, err error) {
 	for _, s := range m.Store.Servers() {
 		same, there := s.ID == answer.NodeID, s.Address == answer.ClusterAddr
@@ -166,8 +163,7 @@ func (a *Admission) takesPlace(m *member.Member, answer cluster.Answer) (voter b
 	return voter, nil
 }
 
-// recordMember keeps the certificate by which the joining node comes in. It revokes
-// those that the node had before it lost its disk.
+// recordMember stores the joining node's certificate, and revokes those it had before it lost its disk.
 func (a *Admission) recordMember(ctx context.Context, m *member.Member, answer cluster.Answer, cert []byte, ca *cluster.CA) error {
 	serial, err := cluster.Serial(cert)
 	if err != nil {

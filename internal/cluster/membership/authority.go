@@ -19,35 +19,34 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// How the CA of the cluster port is replaced without a moment in which two
-// members do not trust each other. The active node takes a step whenever every
-// member, also one that is down for now, has taken the last:
+// The cluster CA is replaced in three steps, so that members never stop trusting each other. The active node takes
+// a step only when every member, even one that is down, has completed the previous one:
 //
-//  1. a new CA is made, and trusted by all beside the old one;
-//  2. the new one issues, and every node gets a certificate of it;
-//  3. the old one is trusted no more.
+//  1. Create a new CA, and trust it in addition to the old one.
+//  2. Issue every node a certificate from the new CA.
+//  3. Stop trusting the old CA.
 //
-// All of it is in storage, so that the next active node goes on.
+// The progress is stored, so the next active node continues it.
 
-// nextCAPath is, inside the barrier, the CA that all are about to trust.
+// nextCAPath holds, inside the barrier, the new CA during step 1.
 const nextCAPath = "core/cluster-ca-next"
 
-// maxCAAge is when a CA is replaced. It lives for decades.
+// maxCAAge is the age at which a CA is replaced, decades before it expires.
 const maxCAAge = 365 * 24 * time.Hour
 
-// errForeignCA: the CA in the barrier came with a snapshot of another cluster.
+// errForeignCA means that the stored CA came from another cluster's snapshot.
 var errForeignCA = engine.Errorf(engine.Unavailable, "the cluster CA is being replaced after a restore: try again in a moment")
 
 // Authority replaces the CA of the cluster port while this node is active.
 type Authority struct {
 	node    Node
-	changes *sync.Mutex // those of Roster
+	changes *sync.Mutex // Roster.mu
 	echoes  *echoes
-	poke    func() // has the node look at what changed
+	poke    func() // wakes Tend
 	logger  hclog.Logger
 }
 
-// readCA reads a CA from the barrier; nil if there is none.
+// readCA returns nil if there is no CA at path.
 func readCA(ctx context.Context, r storage.Reader, path string) (*cluster.CA, error) {
 	e, err := r.Get(ctx, path)
 	if err != nil || !e.Exists() {
@@ -56,7 +55,7 @@ func readCA(ctx context.Context, r storage.Reader, path string) (*cluster.CA, er
 	return cluster.ParseCA(e.Value)
 }
 
-// signer is the CA that issues, and who is trusted.
+// signer returns the issuing CA and the trusted CAs.
 func signer(ctx context.Context, m *member.Member) (*cluster.CA, cluster.Trust, error) {
 	ca, err := readCA(ctx, m.Barrier, member.CAPath)
 	if err != nil {
@@ -69,15 +68,13 @@ func signer(ctx context.Context, m *member.Member) (*cluster.CA, cluster.Trust, 
 	return ca, trust, err
 }
 
-// caState is what a look at the CAs depends on: the versions of what is stored,
-// and the age of the CA that issues.
+// caState is the input of step: the versions of the stored records, and the issuing CA's creation time.
 type caState struct {
 	issuing, next, trust uint64
 	made                 time.Time
 }
 
-// tend takes the next step. It takes none if nothing has changed since there was none to
-// take, as idle remembers: the CA's key is not read for nothing every second.
+// tend calls step, unless nothing has changed since it was last idle. That avoids reading the CA's key every second.
 func (a *Authority) tend(ctx context.Context, m *member.Member, idle *caState) error {
 	now := caState{made: idle.made}
 	var errs [3]error
@@ -99,8 +96,7 @@ func (a *Authority) tend(ctx context.Context, m *member.Member, idle *caState) e
 	return err
 }
 
-// step takes the next step of a CA's replacement, if it is time, and says how
-// things stand.
+// step starts or advances a CA replacement if one is due, and returns its status.
 func (a *Authority) step(ctx context.Context, m *member.Member) (sys.ClusterCA, error) {
 	a.changes.Lock()
 	defer a.changes.Unlock()
@@ -121,7 +117,7 @@ func (a *Authority) step(ctx context.Context, m *member.Member) (sys.ClusterCA, 
 		st.Issuing, st.Made = issuing.ID(), issuing.Made()
 	}
 	switch {
-	case next != nil && !trust.Has(next.ID()), // begun by half, or in a snapshot
+	case next != nil && !trust.Has(next.ID()), // interrupted in begin, or restored from a snapshot
 		next == nil && (issuing == nil || !trust.Has(issuing.ID())), // restored from another cluster
 		next == nil && len(trust.IDs()) == 1 && time.Since(issuing.Made()) > maxCAAge:
 		st.Phase = "trusting"
@@ -137,8 +133,7 @@ func (a *Authority) step(ctx context.Context, m *member.Member) (sys.ClusterCA, 
 	return st, err
 }
 
-// advance takes the next step of a replacement that has begun, unless it has
-// to wait for the nodes that it returns.
+// advance takes the next step of a replacement, or returns the nodes that it must wait for.
 func (a *Authority) advance(ctx context.Context, m *member.Member, issuing, next *cluster.CA, trust cluster.Trust) (waiting []string, err error) {
 	told := a.echoes.survey(ctx, m)
 	late := func(done func(member.PeerState) bool) []string {
@@ -157,7 +152,7 @@ func (a *Authority) advance(ctx context.Context, m *member.Member, issuing, next
 		return waiting, nil
 	case next != nil:
 		return waiting, a.promote(ctx, m, next, trust)
-	case trust.Issuing() != issuing.ID(): // an active node died over its promotion
+	case trust.Issuing() != issuing.ID(): // an active node crashed during promote
 		return waiting, a.publish(ctx, m, trust.First(issuing))
 	}
 	if waiting = late(func(p member.PeerState) bool { return p.Issuer == issuing.ID() }); len(waiting) > 0 {
@@ -167,7 +162,7 @@ func (a *Authority) advance(ctx context.Context, m *member.Member, issuing, next
 	return waiting, a.publish(ctx, m, cluster.Only(issuing))
 }
 
-// begin makes a new CA and has all trust it.
+// begin creates a new CA and adds it to the trusted set.
 func (a *Authority) begin(ctx context.Context, m *member.Member, trust cluster.Trust) error {
 	next, err := cluster.NewCA()
 	if err != nil {
@@ -187,7 +182,7 @@ func (a *Authority) begin(ctx context.Context, m *member.Member, trust cluster.T
 	return a.publish(ctx, m, trust.Add(next))
 }
 
-// promote makes next the CA that issues: all trust it.
+// promote makes next the issuing CA. Every member must already trust it.
 func (a *Authority) promote(ctx context.Context, m *member.Member, next *cluster.CA, trust cluster.Trust) error {
 	text, err := next.Marshal()
 	if err != nil {
@@ -203,7 +198,7 @@ func (a *Authority) promote(ctx context.Context, m *member.Member, next *cluster
 	return a.publish(ctx, m, trust.First(next))
 }
 
-// publish has all members trust t, and forgets what is about CAs that are not in it.
+// publish stores t as the trusted set, and deletes the certificate records of all other CAs.
 func (a *Authority) publish(ctx context.Context, m *member.Member, t cluster.Trust) error {
 	tx := storage.Begin(m.Store)
 	tx.Put(member.TrustPath, t.PEM())

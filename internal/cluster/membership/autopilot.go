@@ -15,10 +15,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/autopilot"
 )
 
-// AutopilotPath is autopilot.Config as JSON, outside the barrier.
+// AutopilotPath holds autopilot.Config as JSON, outside the barrier.
 const AutopilotPath = "core/autopilot"
 
-// Autopilot looks after the members while this node is active.
+// Autopilot monitors the members while this node is active.
 type Autopilot struct {
 	node        Node
 	roster      *Roster
@@ -29,7 +29,7 @@ type Autopilot struct {
 	pilot atomic.Pointer[autopilot.Pilot] // while active
 }
 
-// start has autopilot look after the members; ctx ends with the node.
+// start starts autopilot unless it is running. ctx is done when the node stops.
 func (a *Autopilot) start(ctx context.Context, m *member.Member) {
 	if a.pilot.Load() != nil {
 		return
@@ -44,17 +44,17 @@ func (a *Autopilot) stop() {
 	}
 }
 
-// piloted is the cluster as autopilot needs it.
+// piloted implements autopilot.Cluster.
 type piloted struct {
 	a   *Autopilot
-	ctx context.Context // ends with the node
+	ctx context.Context // done when the node stops
 	m   *member.Member
 }
 
 // Config implements autopilot.Cluster.
 func (p piloted) Config() autopilot.Config { return configuration(p.m, p.a.logger) }
 
-// configuration is the stored one, or the defaults.
+// configuration returns the stored configuration, or the defaults.
 func configuration(m *member.Member, logger hclog.Logger) autopilot.Config {
 	c := autopilot.Default()
 	e, err := m.Store.Get(context.Background(), AutopilotPath)
@@ -91,7 +91,7 @@ func (p piloted) Ask(ctx context.Context) { p.a.echoes.survey(ctx, p.m) }
 // Remove implements autopilot.Cluster.
 func (p piloted) Remove(id string) {
 	p.a.logger.Warn("autopilot is removing a member that has been unreachable for too long", "node_id", id)
-	go func() { // bounded; autopilot must not wait
+	go func() { // autopilot must not block
 		ctx, cancel := context.WithTimeout(p.ctx, 10*time.Second)
 		defer cancel()
 		if err := p.a.roster.RemovePeer(ctx, id); err != nil {
@@ -153,7 +153,7 @@ func (a *Autopilot) HANodes(ctx context.Context) ([]sys.HANode, error) {
 	for _, s := range m.Store.Servers() {
 		e, ok := a.echoes.get(s.ID)
 		if s.ID == a.roster.id || !ok {
-			continue // not heard of since this node became active
+			continue // no response since this node became active
 		}
 		out = append(out, sys.HANode{Hostname: e.Hostname, APIAddress: e.APIAddr, ClusterAddress: peerURL(s.Address), Version: e.Version,
 			LastEcho: &e.heard, EchoMillis: e.took.Milliseconds(), Sealed: e.Sealed})
@@ -161,7 +161,7 @@ func (a *Autopilot) HANodes(ctx context.Context) ([]sys.HANode, error) {
 	return out, nil
 }
 
-// peerURL is how a node's port for the others is shown; a node without one, as in development, has none.
+// peerURL formats a cluster address. It returns "" for a node without one, such as a development server.
 func peerURL(addr string) string {
 	if addr == "" {
 		return ""

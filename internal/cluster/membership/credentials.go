@@ -14,20 +14,20 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 )
 
-// maxCertAge is when a node's certificate is replaced, long before it ends.
+// maxCertAge is the age at which a node's certificate is renewed, long before it expires.
 const maxCertAge = 180 * 24 * time.Hour
 
-// credentials are this node's own on the cluster port.
+// credentials maintains this node's identity on the cluster port.
 type credentials struct {
 	files   member.Files
 	removed func() bool // from the cluster
 	certify func(ctx context.Context, id string, csr []byte) ([]byte, error)
 	logger  hclog.Logger
 
-	mu sync.Mutex // one change of this node's identity at a time
+	mu sync.Mutex // serializes changes to the identity
 }
 
-// follow takes a newer set of trusted CAs over, to the file first.
+// follow adopts a newer set of trusted CAs.
 func (c *credentials) follow(ctx context.Context, m *member.Member) error {
 	now := m.Port.Identity()
 	v, err := m.Store.Version(ctx, member.TrustPath)
@@ -43,7 +43,7 @@ func (c *credentials) follow(ctx context.Context, m *member.Member) error {
 	return c.set(m, m.Port.Identity().With(trust))
 }
 
-// set makes id this node's, after a restart too.
+// set saves id before using it, so that it survives a restart.
 func (c *credentials) set(m *member.Member, id *cluster.Identity) error {
 	if err := c.files.SaveIdentity(id); err != nil {
 		return err
@@ -52,12 +52,11 @@ func (c *credentials) set(m *member.Member, id *cluster.Identity) error {
 	return nil
 }
 
-// renew gets this node a certificate of the CA that issues, when it has none or
-// an old one.
+// renew replaces this node's certificate if it is old, or is not from the issuing CA.
 func (c *credentials) renew(ctx context.Context, m *member.Member) error {
 	now := m.Port.Identity()
 	if now.Trust().Version == 0 || c.removed() {
-		return nil // what this node has joined with is as new as can be
+		return nil // a node that has just joined has a current certificate
 	}
 	if now.Issuer() == now.Trust().Issuing() && time.Since(now.Made()) < maxCertAge {
 		return nil
@@ -66,7 +65,7 @@ func (c *credentials) renew(ctx context.Context, m *member.Member) error {
 	if !ok {
 		return errors.New("no leader is known")
 	}
-	// The cluster remembers every certificate, so none is asked for that could not be kept.
+	// The cluster records every certificate, so check that the file is writable before requesting one.
 	if err := c.resave(m); err != nil {
 		return err
 	}

@@ -21,20 +21,19 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/wait"
 )
 
-// How a member leaves its cluster for good (docs/adr/0004): before it stops, it asks the
-// active node to remove it. It asks over the cluster port, and only the member whose
-// certificate it shows is removed. A file says that it leaves from before it asks, and
-// that it has left once the cluster has said so.
+// A member leaves (docs/adr/0004) by asking the leader to remove it before it stops. It asks over the cluster
+// port, so it can remove only the member that its certificate names. It records its intention in a file before it
+// asks, and updates the file once the cluster confirms.
 //
-// A start that finds that the node has left sets aside what the node knew, and joins
-// anew. One that finds only the question goes on as a member until it knows.
+// At the next start, a node that has left moves its data aside and joins again. A node without a confirmation runs
+// as a member until it learns the outcome.
 
 const (
-	leaveLimit = 3 * time.Second        // of one question: the active node asks all others how they are
-	leavePause = 100 * time.Millisecond // between two
+	leaveLimit = 3 * time.Second        // for one request; the leader polls all other members
+	leavePause = 100 * time.Millisecond // between requests
 
-	leavingFile = "leaving-cluster" // in the data folder; an intention
-	asideFolder = "left-cluster"    // in the data folder: what a node knew before it left
+	leavingFile = "leaving-cluster" // in the data directory; holds an intention
+	asideFolder = "left-cluster"    // in the data directory; holds the data from before the node left
 )
 
 var (
@@ -42,30 +41,28 @@ var (
 	errLeft      = errors.New("this node was removed from its cluster at its own request: restart it to join again")
 )
 
-// Departure is how this node ceases to be a member: by its own wish, or another's.
+// Departure handles this node's removal from the cluster, voluntary or not.
 type Departure struct {
 	node    Node
 	files   leavingFiles
-	rejoins bool // it looks for a cluster by itself
+	rejoins bool // retry_join is set
 	seal    func(context.Context) error
 	logger  hclog.Logger
 
-	removed atomic.Bool               // from the cluster, as another member has said
+	removed atomic.Bool               // the cluster has confirmed the removal
 	leaving atomic.Bool               // this node is about to stop, or to leave the cluster
-	intent  atomic.Pointer[intention] // to leave, of an earlier process; nil: none, or it is known what became of it
+	intent  atomic.Pointer[intention] // an earlier process's request to leave; nil if there is none or its outcome is known
 }
 
 // Prepare tells the others that this node is about to stop or leave, so that none of them transfers
 // leadership to it.
 func (d *Departure) Prepare() { d.leaving.Store(true) }
 
-// Leave ends this node's membership, after which only Close is left to do. It tries
-// until ctx ends. After an error this node is a member still, as far as it knows; should
-// it not be, it finds out after the next start. A node that belongs to no cluster has
-// nothing to leave.
+// Leave removes this node from its cluster, if it has one, and retries until ctx is done. After it succeeds, only closing the node
+// remains. After an error, the node assumes that it is still a member, and checks at its next start.
 func (d *Departure) Leave(ctx context.Context) error {
 	m := d.node.Member()
-	if m == nil || d.removed.Load() { // whom somebody has removed stays removed
+	if m == nil || d.removed.Load() { // a node that was removed must not rejoin automatically
 		return nil
 	}
 	if m.Port == nil {
@@ -85,7 +82,7 @@ func (d *Departure) Leave(ctx context.Context) error {
 	if err := d.files.saveIntention(in); err != nil {
 		return err
 	}
-	var reason error // of the last question that was not cut short
+	var reason error // from the last request that was not canceled
 	for {
 		err := d.askToLeave(ctx, m)
 		if err == nil {
@@ -104,7 +101,7 @@ func (d *Departure) Leave(ctx context.Context) error {
 	return d.files.saveIntention(in)
 }
 
-// askToLeave asks once; nil is the cluster's word that this node is out.
+// askToLeave makes one attempt. It returns nil if the cluster confirms that this node is removed.
 func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 	if errors.Is(m.Admits(m.Port.Identity().Serial()), cluster.ErrRemoved) {
 		return nil
@@ -113,13 +110,13 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 	defer cancel()
 	l, ok := m.Leader()
 	switch {
-	case !ok && d.toldRemoved(ctx, m): // so nobody leads it any more
+	case !ok && d.toldRemoved(ctx, m): // a removed node has no leader
 		return nil
 	case !ok:
 		return errors.New("no leader is known")
 	case l.Self:
 		err := m.HandOver(ctx, member.CanServe)
-		if errors.Is(err, member.ErrNobodyElse) { // one that is sealed can remove this node, and serves when it is unsealed; left alone it could not
+		if errors.Is(err, member.ErrNobodyElse) { // a sealed node can remove this one; left alone, it would have no quorum
 			err = m.HandOver(ctx, member.CanLead)
 		}
 		if err != nil {
@@ -131,18 +128,17 @@ func (d *Departure) askToLeave(ctx context.Context, m *member.Member) error {
 	if err == nil {
 		return nil
 	}
-	// The answer may have been lost with the connection, which ends with the membership.
+	// The removal closes the connection, so the response may have been lost.
 	if out, unknown := m.Port.Removed(ctx, l.ClusterAddr); unknown == nil && out {
 		return nil
 	}
 	return err
 }
 
-// Removed says whether this node knows that it was removed from its cluster.
+// Removed reports whether this node knows that it was removed from its cluster.
 func (d *Departure) Removed() bool { return d.removed.Load() }
 
-// notice finds out whether this node is a member no more. Its own state says so, or,
-// when no leader speaks to it, another member.
+// notice detects this node's removal from its own state or, if it has no leader, by asking other members.
 func (d *Departure) notice(ctx context.Context, m *member.Member) {
 	if d.removed.Load() || d.leaving.Load() {
 		return
@@ -162,7 +158,7 @@ func (d *Departure) notice(ctx context.Context, m *member.Member) {
 	}
 }
 
-// toldRemoved says whether a member says that this node was removed.
+// toldRemoved reports whether any member confirms this node's removal.
 func (d *Departure) toldRemoved(ctx context.Context, m *member.Member) bool {
 	for _, s := range m.Store.Servers() {
 		if s.ID == d.files.NodeID {
@@ -175,7 +171,7 @@ func (d *Departure) toldRemoved(ctx context.Context, m *member.Member) bool {
 	return false
 }
 
-// leave stops serving for good: another member has said that this one was removed.
+// leave permanently stops serving after this node was removed.
 func (d *Departure) leave(ctx context.Context) {
 	if d.endToRejoin() {
 		return
@@ -191,15 +187,13 @@ func (d *Departure) leave(ctx context.Context) {
 	d.seal(ctx)
 }
 
-// mayRejoin says whether this node can join anew by itself, and nobody wants to make a
-// cluster of what it has.
+// mayRejoin reports whether this node has retry_join, and no peers.json asks to recover a cluster from its data.
 func (d *Departure) mayRejoin() bool {
 	_, err := os.Stat(filepath.Join(d.files.Raft(), "peers.json"))
 	return d.rejoins && errors.Is(err, fs.ErrNotExist)
 }
 
-// Resume does what an earlier process left to do: it sets aside the state of a node that
-// has left.
+// Resume finishes an earlier process's departure: it moves aside the data of a node that has left.
 func (d *Departure) Resume() error {
 	if d.files.Dir == "" {
 		return nil
@@ -219,7 +213,7 @@ func (d *Departure) resume() error {
 	switch {
 	case err != nil:
 		return err
-	case identity != nil && identity.Serial() != in.Serial: // it has become a member again since
+	case identity != nil && identity.Serial() != in.Serial: // it has since rejoined
 		return d.files.forgetIntention()
 	case !in.Left:
 		d.intent.Store(in)
@@ -235,8 +229,7 @@ func (d *Departure) resume() error {
 	return d.files.forgetIntention()
 }
 
-// endToRejoin ends this process if the removal that it has heard of is the one that it
-// had asked for.
+// endToRejoin exits the process so that it can rejoin, if an earlier process requested this removal.
 func (d *Departure) endToRejoin() bool {
 	in := d.intent.Swap(nil)
 	if in == nil || !d.mayRejoin() {
@@ -252,7 +245,7 @@ func (d *Departure) endToRejoin() bool {
 	return true
 }
 
-// stays forgets an unanswered question of an earlier process: this node is a member.
+// stays drops an earlier process's unconfirmed request to leave, because this node is still a member.
 func (d *Departure) stays() {
 	if d.intent.Swap(nil) == nil {
 		return

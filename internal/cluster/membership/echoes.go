@@ -8,12 +8,12 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 )
 
-// echoes is what the members last said of themselves to this active node.
+// echoes holds the latest state that each member reported to this active node.
 type echoes struct {
-	own func(*member.Member) member.PeerState // what this node says of itself
+	own func(*member.Member) member.PeerState // this node's state
 
 	mu    sync.Mutex
-	since time.Time // when this node became active: nobody is silent for longer
+	since time.Time // when this node became active; the last contact of a member that has not responded
 	last  map[string]echo
 }
 
@@ -47,8 +47,7 @@ func (e *echoes) get(id string) (echo, bool) {
 	return got, ok
 }
 
-// survey asks every member for its state, all together and for at most a second,
-// and returns what was answered, this node's included.
+// survey polls all members concurrently, for at most a second. It returns their states and this node's.
 func (e *echoes) survey(ctx context.Context, m *member.Member) map[string]member.PeerState {
 	var mu sync.Mutex
 	var asked sync.WaitGroup

@@ -13,23 +13,21 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 )
 
-// leavingFiles are those of a node that leaves, or has left.
 type leavingFiles struct{ member.Files }
 
-// intention is what leavingFile holds.
+// intention is the content of leavingFile.
 type intention struct {
 	NodeID string    `json:"node_id"`
-	Serial string    `json:"serial"` // of the certificate by which it was a member
+	Serial string    `json:"serial"` // of its certificate at the time
 	Time   time.Time `json:"time"`
-	Left   bool      `json:"left"` // the cluster has said that it is no member
+	Left   bool      `json:"left"` // the cluster has confirmed the removal
 }
 
-// markerFile says, through a restart, that this node was removed.
+// markerFile returns the path of the file that records this node's removal.
 func (f leavingFiles) markerFile() string { return f.Path("removed-from-cluster") }
 
-// setAside moves the identity and then all else to asideFolder, in place of what an
-// earlier departure has left there. begin is false if an earlier process was interrupted
-// after it had moved the identity.
+// setAside moves the identity and then the data to asideFolder, replacing its contents. begin is false if an
+// interrupted process has already moved the identity.
 func (f leavingFiles) setAside(begin bool) error {
 	aside := f.Path(asideFolder)
 	if begin {
@@ -42,7 +40,7 @@ func (f leavingFiles) setAside(begin bool) error {
 	}
 	if begin {
 		err := os.Rename(f.Identity(), filepath.Join(aside, filepath.Base(f.Identity())))
-		if err = errors.Join(err, atomicfile.SyncDir(aside), atomicfile.SyncDir(f.Path())); err != nil { // it goes first, after a power cut too
+		if err = errors.Join(err, atomicfile.SyncDir(aside), atomicfile.SyncDir(f.Path())); err != nil { // must be durable first
 			return err
 		}
 	}

@@ -1,6 +1,6 @@
-// Package membership owns who belongs to the cluster: whom the active node admits,
-// promotes and removes, and the certificates by which members know each other. It also
-// owns how this node leaves. It does not find the cluster that a new node joins.
+// Package membership decides who belongs to the cluster. The active node admits, promotes and removes members, and
+// issues the certificates that identify them on the cluster port. Every node renews its own certificate, announces
+// its address, and can ask to leave. Package join is the new node's side of admission.
 package membership
 
 import (
@@ -19,37 +19,34 @@ import (
 )
 
 const (
-	// tendEvery is how often a node looks after its membership.
 	tendEvery = time.Second
-	// followEvery is the least time between two looks at what changed in the
-	// state: under load it changes all the time.
+	// followEvery rate-limits Follow, because the state changes constantly under load.
 	followEvery = 100 * time.Millisecond
 )
 
 // Node is what membership needs of the node.
 type Node interface {
-	// Member is its part in the cluster; nil if it belongs to none.
+	// Member is nil while the node belongs to no cluster.
 	Member() *member.Member
-	// Active is Member while the node leads and serves; else the error is storage.ErrNotLeader.
+	// Active returns the member while the node is active, and otherwise storage.ErrNotLeader.
 	Active() (*member.Member, error)
-	// Fail ends its process.
+	// Fail makes the process exit.
 	Fail(error)
 }
 
-// Config describes the node to the others.
 type Config struct {
 	Files       member.Files
-	ClusterAddr string // where other nodes reach it, host:port
-	APIAddr     string // where clients do, a URL
+	ClusterAddr string // advertised host:port
+	APIAddr     string // advertised URL
 	Version     string
-	Rejoins     bool                        // it looks for a cluster by itself
-	Seal        func(context.Context) error // stops it serving
+	Rejoins     bool                        // retry_join is set
+	Seal        func(context.Context) error // seals the node
 	Logger      hclog.Logger
 
 	PodByAddress bool // the peer seal identifies a member's pod by the first label of its address
 }
 
-// Membership is that of one node, and, while it is active, that of the others.
+// Membership manages this node's membership and, while it is active, that of the others.
 type Membership struct {
 	*Roster
 	*Authority
@@ -60,10 +57,9 @@ type Membership struct {
 
 	config      Config
 	credentials *credentials
-	poked       chan struct{} // look at once
+	poked       chan struct{} // wakes Tend
 }
 
-// New makes the membership of node.
 func New(node Node, c Config) *Membership {
 	m := &Membership{config: c, poked: make(chan struct{}, 1)}
 	heard := &echoes{own: m.state}
@@ -77,8 +73,7 @@ func New(node Node, c Config) *Membership {
 	return m
 }
 
-// Serve answers the other nodes, on the cluster port. All of them have shown a
-// certificate of the cluster.
+// Serve registers the handlers for the cluster port, where every caller has presented a cluster certificate.
 func (m *Membership) Serve(mux *http.ServeMux) {
 	mux.HandleFunc("GET "+member.StatePath, func(w http.ResponseWriter, _ *http.Request) {
 		now := m.Roster.node.Member()
@@ -94,9 +89,9 @@ func (m *Membership) Serve(mux *http.ServeMux) {
 	mux.HandleFunc("POST "+addressPath, m.Addresses.serve)
 }
 
-// state is what this node says of itself to the others.
+// state returns the status that this node reports to its peers.
 func (m *Membership) state(of *member.Member) member.PeerState {
-	host, _ := os.Hostname() // "" is as good as anything
+	host, _ := os.Hostname() // "" will do
 	_, err := m.Roster.node.Active()
 	out := member.PeerState{NodeID: m.config.Files.NodeID, Sealed: of.Barrier.Sealed(), Active: err == nil, Leaving: m.Departure.leaving.Load(), Hostname: host, APIAddr: m.config.APIAddr, Address: m.config.ClusterAddr, Version: m.config.Version, Merges: true}
 	stats := of.Store.Stats()
@@ -115,14 +110,12 @@ func (m *Membership) state(of *member.Member) member.PeerState {
 	return out
 }
 
-// lastTerm is the term of the last entry in this node's log.
 func lastTerm(m *member.Member) uint64 {
 	term, _ := strconv.ParseUint(m.Store.Raft().Stats()["last_log_term"], 10, 64) // always a number
 	return term
 }
 
-// Follow has the cluster port do what the state says, until ctx ends. The port trusts
-// the CAs that are in the state, and shuts out whose certificate was revoked.
+// Follow keeps the cluster port's trusted CAs and revoked certificates in sync with the state, until ctx is done.
 func (m *Membership) Follow(ctx context.Context) {
 	for ctx.Err() == nil {
 		now := m.Roster.node.Member()
@@ -144,7 +137,7 @@ func (m *Membership) Follow(ctx context.Context) {
 	}
 }
 
-// Tend does what takes the network, until ctx ends.
+// Tend runs the periodic tasks that need the network, until ctx is done.
 func (m *Membership) Tend(ctx context.Context) {
 	defer m.Autopilot.stop()
 	var idle caState
@@ -171,7 +164,7 @@ func (m *Membership) Tend(ctx context.Context) {
 	}
 }
 
-// poke has Tend look at once.
+// poke wakes Tend.
 func (m *Membership) poke() {
 	select {
 	case m.poked <- struct{}{}:

@@ -24,21 +24,21 @@ import (
 const (
 	certificatePath = "/cluster/v1/certificate"
 	leavePath       = "/cluster/v1/leave"
-	// VotePath is where a member asks for its vote.
+	// VotePath is where a member asks to be promoted to voter.
 	VotePath = "/cluster/v1/vote"
 )
 
 // maxCSR bounds a certificate request, in bytes.
 const maxCSR = 16 << 10
 
-// Roster says who is a member, and changes it while this node leads.
+// Roster lists the members, and changes them while this node leads.
 type Roster struct {
 	node   Node
 	id     string // of this node
 	echoes *echoes
 	logger hclog.Logger
 
-	mu sync.Mutex // one admission, removal or step of a CA's replacement at a time
+	mu sync.Mutex // serializes admissions, removals and CA replacement steps
 }
 
 // Servers implements sys.Members.
@@ -52,8 +52,7 @@ func (r *Roster) Servers() ([]sys.Server, uint64, error) {
 	return out, index, nil
 }
 
-// StepDown implements sys.Node. Where nobody else can lead, this node goes on to,
-// and it is no error: as in Vault, whose node takes the lead back then.
+// StepDown implements sys.Node. If no other node can lead, this one stays active without an error, as in Vault.
 func (r *Roster) StepDown(ctx context.Context) error {
 	err := r.node.Member().HandOver(ctx, member.CanServe)
 	if errors.Is(err, member.ErrNobodyElse) {
@@ -63,9 +62,8 @@ func (r *Roster) StepDown(ctx context.Context) error {
 	return err
 }
 
-// RemovePeer ends the membership of the node id and shuts it out of the cluster port.
-// Only a new join, after its data is gone, brings it back. The active node hands over
-// first and has the next one remove it.
+// RemovePeer removes the node id and locks it out of the cluster port. It can return only by joining with empty
+// storage. To remove itself, the active node transfers leadership and leaves the removal to its successor.
 func (r *Roster) RemovePeer(ctx context.Context, id string) error {
 	m, err := r.node.Active()
 	if err != nil {
@@ -84,15 +82,14 @@ func (r *Roster) RemovePeer(ctx context.Context, id string) error {
 	return r.remove(ctx, m, id)
 }
 
-// remove is RemovePeer of another member, by a leader that may be sealed.
+// remove removes another member. This node must lead, but may be sealed.
 func (r *Roster) remove(ctx context.Context, m *member.Member, id string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err := m.Store.RemoveServer(ctx, id); err != nil {
 		return err
 	}
-	// It is out. That its certificate follows does not depend on the client's patience.
-	// Should this node die first, the next one sees to it.
+	// Revoke the certificates even if the client disconnects. If this node crashes first, the next one does it in dropStrays.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
 	if err := r.dropRecord(ctx, m, id); err != nil {
@@ -102,7 +99,7 @@ func (r *Roster) remove(ctx context.Context, m *member.Member, id string) error 
 	return nil
 }
 
-// dropRecord revokes the certificates of id, which is no member, and forgets it.
+// dropRecord revokes the certificates of a former member, and deletes its record.
 func (r *Roster) dropRecord(ctx context.Context, m *member.Member, id string) error {
 	tx := storage.Begin(m.Store)
 	rec, known, err := member.ReadRecord(ctx, tx, id)
@@ -122,8 +119,7 @@ func (r *Roster) dropRecord(ctx context.Context, m *member.Member, id string) er
 	return nil
 }
 
-// dropStrays revokes the certificates of those who are no members any more:
-// removed by autopilot, or by an active node that died over it.
+// dropStrays revokes the certificates of former members: those that autopilot removed, or whose removal a crash interrupted.
 func (r *Roster) dropStrays(ctx context.Context, m *member.Member) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -152,15 +148,15 @@ func (r *Roster) serveLeave(w http.ResponseWriter, req *http.Request) {
 	}
 }
 
-// dismiss removes id on its own wish, unless the others would have no majority without
-// it. Such a removal would take effect, and could be neither completed nor undone.
+// dismiss removes id at its own request, unless the others would lack a responding majority. Such a removal would
+// take effect, but could be neither committed nor undone.
 func (r *Roster) dismiss(ctx context.Context, id string) error {
 	m := r.node.Member()
-	if m == nil || m.Term() == 0 { // a sealed leader will do: nothing of this is behind the barrier
+	if m == nil || m.Term() == 0 { // a sealed leader will do: none of this is behind the barrier
 		return storage.ErrNotLeader
 	}
 	leaver, ok := m.Find(id)
-	if !ok { // removed already; its certificate may have been left
+	if !ok { // already removed, but its certificate may still be valid
 		return r.dropStrays(ctx, m)
 	}
 	told := r.echoes.survey(ctx, m)
@@ -180,8 +176,7 @@ func (r *Roster) dismiss(ctx context.Context, id string) error {
 	return r.remove(ctx, m, id)
 }
 
-// promote makes the member with that id a voter, if it is none. A removal waits
-// meanwhile: whom it has removed must not come back as a voter that nobody can reach.
+// promote makes the member id a voter. It holds the lock so that a concurrently removed node cannot return as an unreachable voter.
 func (r *Roster) promote(ctx context.Context, id string) error {
 	m := r.node.Member()
 	if m == nil || m.Term() == 0 {
@@ -203,7 +198,6 @@ func (r *Roster) promote(ctx context.Context, id string) error {
 	return fmt.Errorf("%q is not a member of the cluster", id)
 }
 
-// isActive says whether this node leads and serves.
 func (r *Roster) isActive() bool {
 	_, err := r.node.Active()
 	return err == nil
@@ -234,7 +228,6 @@ func (r *Roster) serveCertificate(w http.ResponseWriter, req *http.Request) {
 	member.WriteAnswer(w, struct{ Cert []byte }{cert})
 }
 
-// certify issues a certificate to the member id.
 func (r *Roster) certify(ctx context.Context, id string, csr []byte) ([]byte, error) {
 	m, err := r.node.Active()
 	if err != nil {

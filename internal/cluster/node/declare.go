@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// declaring is what applies the plan while this node is active. The loop's alone.
+// declaring applies the initialize stanzas while this node is active. Only the loop uses it.
 type declaring struct {
 	stop context.CancelFunc
 	done sync.WaitGroup
@@ -26,10 +26,10 @@ func (d *declaring) end() {
 	}
 }
 
-// declareAgain is the pause after an interruption that decided nothing.
+// declareAgain is the pause after a temporary failure.
 const declareAgain = time.Second
 
-// start has s make the requests of plan, beside serving, until end or ctx does.
+// start applies plan through s in the background, until end is called or ctx is done.
 func (d *declaring) start(ctx context.Context, plan *declare.Plan, store storage.Store, s Session, logger hclog.Logger) {
 	ctx, d.stop = context.WithCancel(ctx)
 	d.done.Go(func() {

@@ -10,8 +10,8 @@ import (
 
 var errStopping = engine.Errorf(engine.Unavailable, "the server is stopping, and the plugin did not get the request: try again")
 
-// HandOver prepares an active node to stop. It drains the calls to plugins, and then spends at most three seconds on
-// transferring leadership, so that nobody waits for an election. After a transfer, the node is a standby.
+// HandOver prepares an active node to stop. It drains plugin calls, and then spends at most three seconds
+// transferring leadership, so that clients need not wait for an election. After a transfer, the node is a standby.
 func (n *Node) HandOver() (transferred bool) {
 	kvReads{n}.flush() // while the cluster still has a leader
 	m, s := n.member.Load(), n.session.Load()
@@ -42,8 +42,8 @@ func (d drainer) drain(ctx context.Context) (resume func()) {
 	return func() {}
 }
 
-// Seal implements sys.Node. It goes on if the client disconnects.
-// It does not wait for a backup: a seal responds to an emergency, and the data stays on disk.
+// Seal implements sys.Node. It continues if the client disconnects. It does not wait for a backup: sealing is for
+// emergencies, and the data stays on disk.
 func (d drainer) Seal(ctx context.Context) error {
 	ctx = context.WithoutCancel(ctx)
 	defer d.drain(ctx)()

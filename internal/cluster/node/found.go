@@ -27,20 +27,19 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Founding is what a new cluster begins with.
+// Founding configures how a new cluster is created.
 type Founding struct {
-	ClusterName string // "" makes one up
+	ClusterName string // "" generates one
 	RootToken   string // for development servers: the initial root token
-	// Declared is applied to a new cluster; nil: nothing. A node that unseals itself,
-	// and is the one to found the cluster, then initializes it too.
+	// Declared is applied to a new cluster, and may be nil. If it is set, a Founder with an auto seal also initializes the cluster.
 	Declared *declare.Plan
 	Founder  bool
-	Restore  *restore.Source // where an empty cluster restores itself from; nil: nowhere
+	Restore  *restore.Source // the restore block; may be nil
 
 	EmergencyTokenFile string // see emergencyToken; "" for none
 }
 
-// founder makes a new cluster of this one node.
+// founder creates a new single-node cluster.
 type founder struct {
 	Founding
 	node     home
@@ -60,18 +59,17 @@ type home interface {
 	adopt(*member.Member)
 }
 
-// expected says whether this cluster is to initialize itself.
+// expected reports whether this cluster initializes itself.
 func (f *founder) expected() bool {
 	return f.unsealer.Seals().Type() != seal.Shamir && !f.Declared.Empty()
 }
 
-// Init makes the cluster for whoever asks first. With an auto seal it returns once some
-// node serves.
+// Init creates the cluster for the first caller. With an auto seal, it waits briefly for an active node.
 func (f *founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) {
 	if err := f.restorer.AllowInit(ctx); err != nil {
 		return nil, err
 	}
-	if !r.alone && f.expected() { // or whoever is faster than the founder would own the cluster
+	if !r.alone && f.expected() { // otherwise anyone faster than the founder would own the cluster
 		return nil, engine.Invalidf("this cluster initializes itself from the initialize stanzas in its configuration: wait for the initialization to finish (see \"vault status\"), or remove the stanzas")
 	}
 	release, err := f.lock.Acquire(ctx)
@@ -81,7 +79,7 @@ func (f *founder) Init(ctx context.Context, r InitRequest) (*InitResult, error) 
 	res, err := f.initialize(ctx, r)
 	release()
 	if m := f.node.Member(); err == nil && m != nil && res.Auto {
-		f.unsealer.AwaitActive(ctx, m) // it looks at the seal several times a second
+		f.unsealer.AwaitActive(ctx, m) // the auto seal is polled several times a second
 	}
 	return res, err
 }
@@ -115,7 +113,7 @@ func (f *founder) initialize(ctx context.Context, r InitRequest) (*InitResult, e
 	return res, nil
 }
 
-// founding is a cluster that is being made.
+// founding is a cluster that is being created.
 type founding struct {
 	*member.Member
 	ca       *cluster.CA
@@ -162,8 +160,7 @@ func (f *founder) bootstrap(ctx context.Context) (*founding, error) {
 	}
 }
 
-// abandon removes what a failed initialization has made. The identity goes
-// first: with it and without data, the node would think itself a member.
+// abandon undoes a failed initialization. It deletes the identity first: a node with an identity but no data would act as a member.
 func (f *founder) abandon(made *founding) {
 	made.Close()
 	if f.files.Dir == "" {
@@ -177,7 +174,7 @@ func (f *founder) abandon(made *founding) {
 	os.Remove(f.files.Path(unseal.NodeKeysFile))
 }
 
-// fill writes the first data. The identity comes last: it makes the node a member for good.
+// fill writes the initial data. It saves the identity last, because that commits the node as a member.
 func (f *founder) fill(ctx context.Context, made *founding, keys seal.EnrollRequest, to recipients) (*InitResult, error) {
 	dealt, shares, err := seal.Deal(seal.Config{Shares: keys.Shares, Threshold: keys.Threshold})
 	if err != nil {
@@ -211,8 +208,8 @@ func (f *founder) fill(ctx context.Context, made *founding, keys seal.EnrollRequ
 	return res, nil
 }
 
-// writeCluster writes what every cluster begins with, and leaves the barrier unsealed. It generates keys.RootKey.
-// contents writes the rest, through the barrier or with inside. The seal comes last.
+// writeCluster generates keys.RootKey, writes the records that every cluster starts with, and leaves the barrier
+// unsealed. contents writes the rest, through the barrier or with inside. The seal is written last.
 func (f *founder) writeCluster(ctx context.Context, made *founding, keys seal.EnrollRequest, name member.Name, contents func(inside *storage.Tx) error) error {
 	rootKey := secret.NewKey()
 	defer rootKey.Zero()
@@ -282,7 +279,7 @@ func (f *founder) enroll(ctx context.Context, keys seal.EnrollRequest) (seal.Sea
 	return sealing, &engine.Error{Kind: engine.Unavailable, Text: text + ", so nothing was created. The server's log explains how to fix the seal", Err: err}
 }
 
-// name is the new cluster's.
+// name returns the new cluster's name and a new ID.
 func (f *founder) name() member.Name {
 	name := member.Name{Name: f.ClusterName, ID: uuid.NewString()}
 	if name.Name == "" {

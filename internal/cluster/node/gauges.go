@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/metrics"
 )
 
-// gauges are what a node tells of itself when somebody asks, in every state
-// (https://developer.hashicorp.com/vault/docs/internals/telemetry/metrics/core-system).
+// gauges emits a node's gauges, whatever its state.
+// https://developer.hashicorp.com/vault/docs/internals/telemetry/metrics/core-system
 func gauges(ctx context.Context, emit metrics.Emit, st State, seals unseal.Report, m *member.Member, session Session) {
 	var labels []metrics.Label
 	if st.ClusterName != "" {

@@ -70,7 +70,7 @@ func replicationLag(ctx context.Context, committed uint64, peers []raftstore.Ser
 	return lag
 }
 
-// ServeHTTP sends this node's history to another member, also while it is sealed.
+// ServeHTTP sends this node's history to another member, even while sealed.
 func (h clusterHistory) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 	member.WriteAnswer(w, historyResponse{h.node.config.NodeID, h.state(), h.node.config.History.Series()})
 }

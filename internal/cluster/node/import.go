@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/plain"
 )
 
-// Import imports the content of r, which is a snapshot (from Vault or OpenBao) or an export file. The keys argument holds the keys that
-// decrypt a snapshot. The token argument is the caller's token. The whole input is received and checked before any data is changed.
+// Import imports r, which is a Vault or OpenBao snapshot, or an export file. keys decrypt a snapshot, and token is
+// the caller's. The whole input is received and checked before any data is changed.
 func (s *Snapshots) Import(ctx context.Context, session Session, r io.Reader, token string, keys foreign.Credentials, o migrate.Options) (*takeover.Report, error) {
 	if err := s.checkMembersCanMerge(ctx); err != nil {
 		return nil, err

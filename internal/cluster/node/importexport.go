@@ -61,7 +61,7 @@ func (s *Snapshots) tempFile() (*os.File, error) {
 	return file, nil
 }
 
-// decryptedRecords returns an iterator over the records that encryptExport wrote to file. The iterator decrypts each record.
+// decryptedRecords returns an iterator that decrypts the records that encryptExport wrote to file.
 func decryptedRecords(m *member.Member, file *os.File) migrate.Records {
 	return func(visit func(key string, value []byte) error) error {
 		if _, err := file.Seek(0, io.SeekStart); err != nil {

@@ -10,20 +10,19 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// InitRequest says how a new cluster's keys are shared: Shares and Threshold of
-// the unseal key, or, of a node that unseals itself, those of the recovery key. What is
-// given with a PGP public key is only shown encrypted for its holder.
+// InitRequest says how to split a new cluster's unseal key, or its recovery key with an auto seal. A share or
+// token that has a PGP key is returned only encrypted.
 type InitRequest struct {
 	Shares, Threshold                 int
 	RecoveryShares, RecoveryThreshold int
-	PGPKeys, RecoveryPGPKeys          []string // one a share, or none
+	PGPKeys, RecoveryPGPKeys          []string // one per share, or none
 	RootTokenPGPKey                   string   // "" for none
 	Force                             bool     // create a cluster even beside a peer that has data
 
-	alone bool // nobody asked: no root token is made, and nobody learns the recovery key
+	alone bool // self-initialization: no root token is created, and the recovery key is discarded
 }
 
-// InitResult is shown once and kept nowhere.
+// InitResult is returned once and never stored.
 type InitResult struct {
 	Shares    [][]byte
 	Recovery  bool // the response calls Shares recovery keys
@@ -33,13 +32,13 @@ type InitResult struct {
 	SharesUnseal bool // Shares unseal it without any other seal
 }
 
-// recipients are those whom the keys of a new cluster are encrypted for.
+// recipients holds the PGP keys that a new cluster's shares and root token are encrypted for.
 type recipients struct {
-	shares []seal.PGPKey // one a share, or none
-	root   *seal.PGPKey  // nil: nobody
-	none   bool          // no root token at all
+	shares []seal.PGPKey // one per share, or none
+	root   *seal.PGPKey  // nil: unencrypted
+	none   bool          // create no root token
 
-	recovery bool // the shares were asked for as recovery keys
+	recovery bool // the client asked for recovery keys
 }
 
 // parse returns the seal of the new cluster, without its keys, and who gets the shares.
@@ -58,10 +57,10 @@ func (r InitRequest) parse(seals *unseal.Seals) (c seal.Config, to recipients, e
 	return c, to, err
 }
 
-// shareCounts are taken together: half of each kind of parameter would give a threshold that nobody asked for.
+// shareCounts is always used as a pair: mixing secret_* and recovery_* values would give a threshold that nobody asked for.
 type shareCounts struct{ shares, threshold int }
 
-// chosen reports whether a person has set them. Vault's CLI sends 5 and 3 for flags that were left out.
+// chosen reports whether the user set the counts. Vault's CLI sends 5 and 3 by default.
 func (c shareCounts) chosen() bool { return c != shareCounts{} && c != shareCounts{5, 3} }
 
 // mergeShareParameters moves the secret_* parameters to the recovery_* ones, for a cluster whose one set of shares is both kinds of key.
@@ -104,7 +103,7 @@ func (r InitRequest) recipients(c seal.Config) (to recipients, err error) {
 	return to, nil
 }
 
-// encrypt replaces what res shows by what only its recipients can read.
+// encrypt encrypts the shares and the root token in res for their recipients.
 func (to recipients) encrypt(res *InitResult) (err error) {
 	if len(to.shares) > 0 {
 		if res.Shares, _, err = seal.EncryptShares(res.Shares, to.shares); err != nil {
@@ -119,7 +118,7 @@ func (to recipients) encrypt(res *InitResult) (err error) {
 	return err
 }
 
-// seal is the seal of a cluster that kind seals, without its keys.
+// seal returns the seal configuration of type kind, without its keys.
 func (r InitRequest) seal(kind string) (seal.Config, error) {
 	c, other, names := seal.Config{Type: kind, Shares: r.Shares, Threshold: r.Threshold}, r.RecoveryShares+r.RecoveryThreshold, "recovery_shares,recovery_threshold"
 	if c.Auto() {

@@ -28,7 +28,6 @@ type InPlace struct {
 	stopPeers func() // nil unless the cluster port serves Vault's other nodes
 }
 
-// InPlaceRequest holds the parameters of an in-place import.
 type InPlaceRequest struct {
 	Shares     [][]byte // shares of Vault's unseal key or recovery key
 	LostNodes  []string // IDs of the Vault nodes that are permanently lost
@@ -72,7 +71,6 @@ func (p *InPlace) listen() (err error) {
 	return err
 }
 
-// releasePort frees the cluster port.
 func (p *InPlace) releasePort() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -16,7 +16,7 @@ const (
 	kvReadsPath    = "/cluster/v1/kv-reads"
 	maxKVReadsBody = 16 << 20
 	kvReadsTimeout = 10 * time.Second
-	// finalFlushTimeout bounds the delay of a seal or a shutdown, because the cluster may have no leader.
+	// finalFlushTimeout limits how long a flush delays sealing or shutdown, because the cluster may have no leader.
 	finalFlushTimeout = time.Second
 )
 

@@ -1,7 +1,6 @@
-// Package node owns what state this server is in: uninitialized, sealed, standby or
-// active. One goroutine builds and drops the Session as leadership and the seal come and
-// go. What changes the state has a package of its own: founding a cluster or joining one,
-// unsealing, leaving. It serves no requests itself.
+// Package node tracks the server's state: uninitialized, sealed, standby or active. One goroutine opens and closes
+// the Session as leadership and the seal change. The node creates new clusters itself, and leaves joining,
+// unsealing and leaving to their own packages. The Session serves the API requests.
 package node
 
 import (
@@ -32,15 +31,14 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/stage"
 )
 
-// Config describes a node.
 type Config struct {
 	NodeID      string
-	Dir         string           // of its data; "" keeps everything in memory
+	Dir         string           // data directory; "" keeps everything in memory
 	Volume      *inplace.Volume  // if set, Volume.Dir replaces Dir
 	StorageType string           // as configured: "raft", "file" or "inmem"
-	ClusterBind string           // address the cluster port listens on; "" for a node that stays alone
-	ClusterAddr string           // the same as other nodes reach it, host:port
-	APIAddr     string           // as clients reach it, a URL
+	ClusterBind string           // listen address of the cluster port; "" for none
+	ClusterAddr string           // advertised host:port
+	APIAddr     string           // advertised URL
 	Raft        raftstore.Config // timeouts only; the rest is filled in
 	Founding    Founding
 	Join        join.Options
@@ -58,7 +56,7 @@ func (c Config) files() member.Files {
 	return f
 }
 
-// Session is what serves requests while the node is active.
+// Session serves requests on an unsealed node.
 type Session = *active.Session
 
 // Node is one server. Safe for concurrent use.
@@ -85,32 +83,32 @@ type Node struct {
 
 	loop
 	watch  watch
-	failed chan error // why the node can go on no more
+	failed chan error // see Failed
 }
 
 // flags are the conditions that any goroutine may set or read.
 type flags struct {
-	restoring         atomic.Bool // a snapshot is being restored: no Session begins
+	restoring         atomic.Bool // a snapshot is being restored, so no Session may start
 	sealedWithPending atomic.Bool // changes were waiting for a backup when the node was last sealed
 }
 
 // loop is the state of the goroutine that owns the Session.
 type loop struct {
-	changed chan struct{} // tells the loop to look again
-	retryAt time.Time     // the loop's: when to try again to become active
+	changed chan struct{} // wakes the loop
+	retryAt time.Time     // when to try again to become active
 }
 
-// tasks are the goroutines that end with the node.
+// tasks tracks the goroutines that stop with the node.
 type tasks struct {
 	ctx  context.Context
 	stop context.CancelFunc
 	done sync.WaitGroup
 }
 
-// Go runs a task that ends with the node.
+// Go runs task until the node stops.
 func (t *tasks) Go(task func(context.Context)) { t.done.Go(func() { task(t.ctx) }) }
 
-// New makes a node; Start makes it run.
+// New creates a node. Call Start to run it.
 func New(config Config) *Node {
 	n := &Node{config: config, logger: config.Logger, loop: loop{changed: make(chan struct{}, 1)}, failed: make(chan error, 1)}
 	n.ctx, n.stop = context.WithCancel(context.Background())
@@ -146,11 +144,10 @@ func New(config Config) *Node {
 	return n
 }
 
-// Start brings the node to the state its data has it in, and serves what other
-// nodes forward with forwarded. Close ends it.
+// Start resumes the node from its stored data. forwarded serves the requests that other nodes forward. Call Close to stop it.
 func (n *Node) Start(forwarded http.Handler) error {
 	n.forward = forwarded
-	if n.config.Volume.Stale() { // it only says so, and touches neither copy of the data
+	if n.config.Volume.Stale() { // only report the conflict, and touch neither copy of the data
 		_, err := n.InPlace.start()
 		return err
 	}
@@ -165,7 +162,7 @@ func (n *Node) Start(forwarded http.Handler) error {
 		if _, err := n.Enter(identity); err != nil {
 			return err
 		}
-		if err := stage.RemoveLeftovers(n.config.files().Path()); err != nil { // now that this process has locked the folder
+		if err := stage.RemoveLeftovers(n.config.files().Path()); err != nil { // now that this process has locked the directory
 			return err
 		}
 	}
@@ -197,7 +194,8 @@ func (n *Node) Start(forwarded http.Handler) error {
 	return nil
 }
 
-// Close stops the node; what it acknowledged is on disk.
+// Close stops the node. The handover and the final flush come first, because they need Raft and an unsealed barrier.
+// Every acknowledged write is on disk.
 func (n *Node) Close() error {
 	n.HandOver()
 	kvReads{n}.flushBeforeExit()
@@ -214,21 +212,19 @@ func (n *Node) Close() error {
 	return m.Close()
 }
 
-// Member is the node's part in its cluster; nil if it belongs to none.
+// Member returns nil while the node belongs to no cluster.
 func (n *Node) Member() *member.Member { return n.member.Load() }
 
-// Session serves requests if this node is active; nil otherwise.
+// Session returns nil unless this node is active.
 func (n *Node) Session() Session { return n.session.Load() }
 
-// Reader serves reads from this standby's own state, each after CatchUp; nil if
-// this node is sealed, or active.
+// Reader returns a standby's read-only Session, or nil if this node is sealed or active. Call CatchUp before each read.
 func (n *Node) Reader() Session { return n.reader.Load() }
 
-// Failed yields an error when the node can do nothing more before a restart: its
-// storage can apply nothing, or it has to join anew. The process should end with it.
+// Failed yields an error when the process must exit, for example because its storage failed or it has to rejoin.
 func (n *Node) Failed() <-chan error { return n.failed }
 
-// Fail makes Failed yield err, unless the process ends already.
+// Fail makes Failed yield err, unless an earlier error is pending.
 func (n *Node) Fail(err error) {
 	select {
 	case n.failed <- err:
@@ -236,7 +232,7 @@ func (n *Node) Fail(err error) {
 	}
 }
 
-// Active is Member while this node leads and serves; else the error is storage.ErrNotLeader.
+// Active returns the member while this node leads and serves, and otherwise storage.ErrNotLeader.
 func (n *Node) Active() (*member.Member, error) {
 	m := n.member.Load()
 	if m == nil || m.Term() == 0 || n.session.Load() == nil {
@@ -245,8 +241,7 @@ func (n *Node) Active() (*member.Member, error) {
 	return m, nil
 }
 
-// Init makes a new cluster of this one node. It stays sealed, unless it is one
-// that unseals itself. A node that is to initialize itself obeys nobody else.
+// Init creates a single-node cluster, which stays sealed unless it has an auto seal. A self-initializing node refuses it.
 func (n *Node) Init(ctx context.Context, r InitRequest) (*InitResult, error) {
 	if notice := n.InPlace.Notice(); notice != nil {
 		return nil, engine.Invalidf("Vault is already initialized. %s", notice.Text)
@@ -254,7 +249,7 @@ func (n *Node) Init(ctx context.Context, r InitRequest) (*InitResult, error) {
 	return n.founder.Init(ctx, r)
 }
 
-// Changed makes the loop look again.
+// Changed wakes the loop.
 func (n *Node) Changed() {
 	select {
 	case n.changed <- struct{}{}:
@@ -262,7 +257,7 @@ func (n *Node) Changed() {
 	}
 }
 
-// Enter makes this node a running member under identity.
+// Enter starts this node as a member with identity.
 func (n *Node) Enter(identity *cluster.Identity) (*member.Member, error) {
 	m, err := n.open(identity)
 	if err == nil {
@@ -271,7 +266,6 @@ func (n *Node) Enter(identity *cluster.Identity) (*member.Member, error) {
 	return m, err
 }
 
-// adopt makes m this node's part in its cluster.
 func (n *Node) adopt(m *member.Member) {
 	n.member.Store(m)
 	n.Changed()
@@ -281,7 +275,7 @@ func (n *Node) adopt(m *member.Member) {
 func (n *Node) open(identity *cluster.Identity) (*member.Member, error) {
 	n.InPlace.releasePort()
 	c := member.Config{Files: n.config.files(), Bind: n.config.ClusterBind, Address: n.config.ClusterAddr, Identity: identity, Raft: n.config.Raft, Drain: drainer{n}.drain, Logger: n.logger}
-	if c.Bind != "" { // the port serves the other nodes: what they forward, and what they ask
+	if c.Bind != "" {
 		mux := http.NewServeMux()
 		n.Membership.Serve(mux)
 		n.Unsealer.Serve(mux)

@@ -75,7 +75,7 @@ func (s *Snapshots) Restore(ctx context.Context, r io.Reader, force bool) (warni
 	return warning, lost(err)
 }
 
-// lost replaces an error that would have the request forwarded to another node: its body has been read.
+// lost replaces an error that would forward the request to another node, because the body is already consumed.
 func lost(err error) error {
 	if errors.Is(err, storage.ErrNotLeader) || errors.Is(err, barrier.ErrSealed) {
 		return engine.Errorf(engine.Unavailable, "this node was sealed, or is no longer the active node: nothing was changed; send the snapshot again")
@@ -127,7 +127,7 @@ func (s *Snapshots) restoreFile(ctx context.Context, m *member.Member, file *os.
 		return "", fmt.Errorf("node: restore: %w", err)
 	}
 	s.logger.Warn("a snapshot was restored", "id", snap.Meta.ID, "sealed", foreign)
-	if foreign { // the first words are those that released CLIs look for
+	if foreign { // released CLIs match the first words
 		warning = "The restore has replaced the cluster's seals and keys, and has sealed every node. From now on, the cluster and its new backups need " + snap.describeKeys() + "."
 	}
 	return warning, nil

@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
-// scheduleHost is what scheduled snapshots need of a node. They run in a Session, so the node has a member.
+// scheduleHost adapts the node for scheduled snapshots. They run in a Session, so current never returns nil.
 func scheduleHost(current func() *member.Member, files member.Files) schedule.Host {
 	return schedule.Host{
 		Watch:   func(w *storage.Watcher) func() { return current().Store.Watch(w) },

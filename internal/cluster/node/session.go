@@ -13,12 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// The loop below owns the Session: it exists exactly while the node leads and is
-// unsealed.
-
-// run makes the Session fit what changes, until ctx ends.
+// run owns the Session, which exists exactly while the node leads and is unsealed. It returns when ctx is done or storage fails.
 func (n *Node) run(ctx context.Context) {
-	var applied uint64 // at the last turn
+	var applied uint64 // at the previous iteration
 	for {
 		every := 250 * time.Millisecond
 		var leadership <-chan uint64
@@ -26,7 +23,7 @@ func (n *Node) run(ctx context.Context) {
 		m := n.member.Load()
 		if m != nil {
 			leadership, failed = m.Store.Leadership(), m.Store.Failed()
-			// A node at rest waits for the next write instead of polling. Under load that would cost more.
+			// An idle node waits for the next write. Under load, polling is cheaper.
 			if next := m.Store.NextApplied(); m.Store.Applied() == applied && (n.session.Load() != nil || n.reader.Load() != nil) {
 				every, written = time.Second, next
 			}
@@ -37,7 +34,7 @@ func (n *Node) run(ctx context.Context) {
 			return
 		case term := <-leadership:
 			if m.SetTerm(term) {
-				n.endSession() // at once: it served the term that is over
+				n.endSession() // immediately, because it belongs to the previous term
 			}
 		case <-failed:
 			n.endSession()
@@ -54,7 +51,7 @@ func (n *Node) run(ctx context.Context) {
 	}
 }
 
-// settle makes the Session fit leadership and seal.
+// settle opens or closes the Sessions to match leadership and the seal.
 func (n *Node) settle(ctx context.Context, m *member.Member) {
 	n.followRestore(ctx, m)
 	leads, sealed := m.Term() != 0, m.Barrier.Sealed()
@@ -76,14 +73,14 @@ func (n *Node) settle(ctx context.Context, m *member.Member) {
 	}
 }
 
-// settleReader makes the standby's Session exist or not.
+// settleReader opens or closes the standby's Session.
 func (n *Node) settleReader(ctx context.Context, m *member.Member, wanted bool) {
 	switch has := n.reader.Load() != nil; {
 	case has && !wanted:
-		n.reader.Store(nil) // it runs nothing: what it serves at the moment ends by itself
+		n.reader.Store(nil) // no Close: it has no background work, and requests in flight finish by themselves
 	case !has && wanted && m.Port != nil:
 		s, err := active.Open(ctx, over(n.config.Session, m.Barrier, true))
-		if err != nil { // behind, most likely: this node has not received everything yet
+		if err != nil { // this node is probably still catching up
 			n.logger.Debug("cannot serve reads yet", "error", err)
 			return
 		}
@@ -122,10 +119,9 @@ func (n *Node) endSession() {
 	n.logger.Info("this node is no longer active", "node_id", n.config.NodeID)
 }
 
-// restore calls replace, which replaces the state of the cluster, while no Session
-// serves. Then it follows what was restored.
+// restore closes the Session, calls replace to replace the cluster's state, and then loads the restored keyring.
 func (n *Node) restore(ctx context.Context, m *member.Member, replace func() error) error {
-	// What the Session holds in memory belongs to the state that goes.
+	// The Session's caches belong to the old state.
 	n.restoring.Store(true)
 	defer func() {
 		n.restoring.Store(false)
@@ -140,9 +136,8 @@ func (n *Node) restore(ctx context.Context, m *member.Member, replace func() err
 	return nil
 }
 
-// followRestore drops what was made from a state that a restore has replaced, and
-// follows the keyring into the new one. Every node's loop calls it. A node whose keys do
-// not open the new state is sealed.
+// followRestore drops the Sessions if a restore has replaced the state, and reloads the keyring. Every node's loop
+// calls it. A node whose keys cannot decrypt the new state seals itself.
 func (n *Node) followRestore(ctx context.Context, m *member.Member) {
 	if m.StateReplaced() {
 		n.endSession()
@@ -156,9 +151,7 @@ func (n *Node) followRestore(ctx context.Context, m *member.Member) {
 	}
 }
 
-// followKeyring has the barrier take the keyring that is stored now, after a
-// rotation, a rekey or a restore anywhere in the cluster. The barrier seals
-// itself if it cannot be opened with what this node knows.
+// followKeyring reloads the keyring after a rotation, rekey or restore on any node. The barrier seals itself if it cannot decrypt it.
 func followKeyring(ctx context.Context, m *member.Member, logger hclog.Logger) {
 	if m.Barrier.Sealed() {
 		return
@@ -168,7 +161,7 @@ func followKeyring(ctx context.Context, m *member.Member, logger hclog.Logger) {
 	}
 }
 
-// over is the configuration of a Session that serves from store.
+// over returns c for a Session that serves from store.
 func over(c active.Config, store storage.Store, standby bool) active.Config {
 	c.Store, c.Standby = store, standby
 	return c

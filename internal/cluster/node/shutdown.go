@@ -48,7 +48,7 @@ func Drain(n *Node, stopServing func()) {
 	}
 }
 
-// finalBackup has the active node back up pending changes for a node that is stopping.
+// finalBackup asks the active node to back up pending changes for a node that is stopping.
 type finalBackup struct{ node *Node }
 
 func (b finalBackup) run(ctx context.Context) error {

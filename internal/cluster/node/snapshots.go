@@ -23,9 +23,9 @@ type Snapshots struct {
 	node    restorer
 	lock    member.Lock
 	files   member.Files
-	version string                // of this server
-	types   map[string]mount.Type // of mounts
-	ctx     context.Context       // ends with the node
+	version string // of this server
+	types   map[string]mount.Type
+	ctx     context.Context // done when the node stops
 	logger  hclog.Logger
 }
 
@@ -33,7 +33,7 @@ type Snapshots struct {
 type restorer interface {
 	Member() *member.Member
 	Active() (*member.Member, error)
-	// restore calls replace while no Session serves, and follows the new state.
+	// restore calls replace while no Session serves, and then loads the new state.
 	restore(ctx context.Context, m *member.Member, replace func() error) error
 }
 
@@ -46,9 +46,8 @@ func (s *Snapshots) leading(ctx context.Context) (*member.Member, error) {
 	return m, m.Leads(ctx)
 }
 
-// Snapshot writes a snapshot of the cluster to w: everything that was
-// acknowledged before the call. Only on the active node: else
-// storage.ErrNotLeader. After another error what was written is no snapshot.
+// Snapshot writes a snapshot with every write acknowledged before the call. It returns storage.ErrNotLeader unless
+// this node is active. After any other error, the output must be discarded.
 func (s *Snapshots) Snapshot(ctx context.Context, w io.Writer) error {
 	m, err := s.leading(ctx)
 	if err != nil {
@@ -60,7 +59,7 @@ func (s *Snapshots) Snapshot(ctx context.Context, w io.Writer) error {
 	}
 	stream := &held{from: state}
 	defer stream.Close()
-	// A client that takes its time does not hold the node up when it stops.
+	// A slow client must not delay shutdown.
 	defer context.AfterFunc(s.ctx, func() { stream.Close() })()
 	meta := snapshot.Meta{Index: state.Index, Term: state.Term, Size: state.Size, Created: time.Now().UTC(), ServerVersion: s.version}
 	name, err := m.Name(ctx)
@@ -71,7 +70,7 @@ func (s *Snapshots) Snapshot(ctx context.Context, w io.Writer) error {
 	return snapshot.Write(w, meta, whileAlive{ctx, stream}, func(sums []byte) ([]byte, error) { return m.Barrier.EncryptFirst(snapshot.SealPath, sums) })
 }
 
-// held is a stream that may be closed from elsewhere between two reads.
+// held is a stream that another goroutine may close between reads.
 type held struct {
 	mu     sync.Mutex
 	from   io.ReadCloser
@@ -97,7 +96,7 @@ func (h *held) Close() error {
 	return h.from.Close()
 }
 
-// whileAlive is a reader that ends with ctx.
+// whileAlive is a reader that fails once ctx is done.
 type whileAlive struct {
 	ctx  context.Context
 	from io.Reader
@@ -127,8 +126,7 @@ func checkSignature(m *member.Member, c *snapshot.Checked) error {
 	return nil
 }
 
-// CheckSnapshot reads a snapshot to its end and checks all of it, and that this cluster
-// made it.
+// CheckSnapshot checks a whole snapshot's integrity, and that this cluster signed it.
 func (s *Snapshots) CheckSnapshot(ctx context.Context, r io.Reader) error {
 	c, err := snapshot.Check(whileAlive{ctx, r}, nil)
 	if err != nil {

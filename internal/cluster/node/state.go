@@ -10,15 +10,15 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// State is what the node would say of itself.
+// State is the status that the node reports to clients.
 type State struct {
 	Initialized bool
 	Sealed      bool
 	Active      bool
 	HA          bool
 	SealType    string
-	Recovery    bool // Shares, Threshold and Progress are of the recovery key
-	Migration   bool // the cluster's seal is to be replaced by the one this node is configured with
+	Recovery    bool // Shares, Threshold and Progress describe the recovery key
+	Migration   bool // the configured seal is to replace the cluster's
 	Shares      int
 	Threshold   int
 	Progress    int
@@ -28,12 +28,11 @@ type State struct {
 	StorageType string
 	ClusterName string
 	ClusterID   string
-	Notice      *inplace.Notice // nil unless the node waits with Vault's data
+	Notice      *inplace.Notice // nil unless the node has unimported Vault data
 
 	CommittedIndex, AppliedIndex uint64
 }
 
-// State returns the node's present state.
 func (n *Node) State() State {
 	seals := n.Unsealer.Seals()
 	st := State{Sealed: true, SealType: seals.Type(), Recovery: seals.Type() != seal.Shamir, Version: n.config.Session.Version, BuildDate: n.config.Session.BuildDate, StorageType: n.config.StorageType, HA: n.config.ClusterBind != ""}
@@ -67,7 +66,7 @@ func (st *State) setSeal(seals *unseal.Seals, c seal.Config) {
 	st.SealType, st.Recovery, st.Migration, st.Shares, st.Threshold = c.Type, c.Auto(), seals.Migrating(c), c.Shares, c.Threshold
 }
 
-// system is what the system engines may do to the node.
+// system gives the system engines access to the node.
 type system struct {
 	*membership.Membership
 	*Snapshots
@@ -75,5 +74,4 @@ type system struct {
 	sealer
 }
 
-// sealer stops a node serving.
 type sealer interface{ Seal(context.Context) error }

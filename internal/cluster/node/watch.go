@@ -2,29 +2,28 @@ package node
 
 import "sync"
 
-// Condition is what a node tells whoever finds it a role: four facts that change seldom.
+// Condition is the part of a node's state that determines its role. It rarely changes.
 type Condition struct {
 	Initialized bool
 	Sealed      bool
 	Active      bool
-	ServesReads bool // an unsealed standby that answers reads itself
+	ServesReads bool // an unsealed standby that serves reads itself
 }
 
-// watch holds the condition that was last told, and wakes those who wait for another.
+// watch holds the last published condition, and wakes those who wait for a change.
 type watch struct {
 	mu      sync.Mutex
 	last    Condition
 	changed chan struct{}
 }
 
-// Watch returns the node's condition and a channel that is closed once there is another.
+// Watch returns the node's condition, and a channel that is closed when it changes.
 func (n *Node) Watch() (Condition, <-chan struct{}) {
 	n.watch.mu.Lock()
 	defer n.watch.mu.Unlock()
 	return n.watch.last, n.watch.changed
 }
 
-// condition is the node's as of now.
 func (n *Node) condition() Condition {
 	c := Condition{Sealed: true}
 	m := n.member.Load()
@@ -39,7 +38,7 @@ func (n *Node) condition() Condition {
 	return c
 }
 
-// tell wakes the watchers if now is something new.
+// tell wakes the watchers if the condition has changed.
 func (w *watch) tell(now Condition) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -7,29 +7,25 @@ import (
 	"time"
 )
 
-// How a standby answers reads linearizably: it asks the leader for a read index, waits
-// until its own state holds that much, and answers from it. See Ongaro, "Consensus:
-// Bridging Theory and Practice", 2014, §6.4.
+// A standby serves linearizable reads with a read index: it gets the index from the leader, and waits until it has
+// applied that far. See Ongaro, "Consensus: Bridging Theory and Practice", 2014, §6.4.
 //
-// Whatever was acknowledged anywhere before the question is in the leader's state when
-// it answers. For that, the leader first makes sure that it still leads (lease), and
-// then waits for what it has committed. A standby can have that in its state first, and
-// nobody may read less after who has read it there.
+// The index covers every write acknowledged before the request. The leader first confirms that it still leads (see
+// lease), and then waits until it has applied what it committed. A standby may have applied and served those
+// entries first, and no later read may return older data.
 
-// lagLimit is how long a read waits for this node to catch up before it is
-// forwarded instead. Under load the next entry brings the news; at rest Raft
-// tells a follower only after its CommitTimeout, and forwarding is faster.
+// lagLimit is how long a read waits for this node to catch up before it is forwarded. Under load, the next entry
+// carries the commit index. When idle, Raft sends it only after CommitTimeout, so forwarding is faster.
 const lagLimit = time.Millisecond
 
-// ErrBehind: this node could not make sure that its state is current.
+// ErrBehind means that this node could not confirm that its state is current.
 var ErrBehind = errors.New("node: this node's state may be stale")
 
-// readIndex asks one question for all reads that wait: those that come while
-// one is under way share the next.
+// readIndex batches read index requests. Reads that arrive while one is in flight share the next.
 type readIndex struct {
 	mu    sync.Mutex
-	next  *question // not asked yet; nil: nobody waits for one
-	asker bool      // a goroutine asks until nobody waits
+	next  *question // not sent yet; nil if no read is waiting
+	asker bool      // the run goroutine is active
 }
 
 type question struct {
@@ -38,7 +34,7 @@ type question struct {
 	err      error
 }
 
-// join returns the question that is asked next, after this call.
+// join returns the next request, which is sent only after this call begins.
 func (r *readIndex) join(ask func() (uint64, error)) *question {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -48,7 +44,7 @@ func (r *readIndex) join(ask func() (uint64, error)) *question {
 	q := r.next
 	if !r.asker {
 		r.asker = true
-		go r.run(ask) // ends when nobody waits; every question is bounded
+		go r.run(ask) // exits when no read is waiting; every request has a timeout
 	}
 	return q
 }
@@ -68,9 +64,7 @@ func (r *readIndex) run(ask func() (uint64, error)) {
 	}
 }
 
-// CatchUp returns nil when this standby's state holds everything that was
-// acknowledged anywhere before the call. After an error nothing is known; the
-// leader may be asked instead.
+// CatchUp returns nil once this standby has every write acknowledged before the call. After an error, ask the leader instead.
 func (g *Guard) CatchUp(ctx context.Context) error {
 	if g.Port == nil {
 		return ErrBehind
@@ -92,8 +86,7 @@ func (g *Guard) CatchUp(ctx context.Context) error {
 	return g.Store.WaitApplied(ctx, q.index)
 }
 
-// CaughtUp waits, a few seconds at most, until this node holds what the leader
-// held at the call.
+// CaughtUp is like CatchUp, but waits up to a few seconds.
 func (g *Guard) CaughtUp() bool {
 	index, err := g.askLeader()
 	if err != nil {
@@ -104,8 +97,7 @@ func (g *Guard) CaughtUp() bool {
 	return g.Store.WaitApplied(ctx, index) == nil
 }
 
-// askLeader asks the leader up to where a state must go to hold everything that was
-// acknowledged until now, or read anywhere. The leader answers with Current.
+// askLeader returns the leader's Current index, which covers every write acknowledged or read so far.
 func (g *Guard) askLeader() (uint64, error) {
 	id, addr, ok := g.Store.Leader()
 	if !ok || id == g.NodeID || g.Port == nil {

@@ -11,26 +11,22 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
-// lease is for how long the active node answers from its own state without asking
-// the others. A follower that has accepted an entry waits a whole heartbeat timeout
-// before it stands for election. Until half of that has passed since a confirmation
-// began, nobody else can have been elected, and nothing newer acknowledged.
+// lease lets the leader serve reads without contacting the others. A follower that accepts an entry waits a full
+// heartbeat timeout before it starts an election. So for half that time after a confirmation starts, no other node
+// can have been elected or acknowledged a write.
 //
-// Raft's own lease is not enough, as a timer ends it. A process that was stopped for a
-// while answers the requests that wait in its sockets before that timer fires: from
-// the past.
+// Raft's own lease is not enough, because it expires on a timer. A process that resumes from a pause would serve
+// stale reads to the requests queued in its sockets before that timer fires.
 type lease struct {
-	mu     sync.Mutex                // one confirmation at a time; the others wait for it
-	begun  atomic.Pointer[time.Time] // of the last confirmation; nil: none holds
-	voided bool                      // under mu: leadership is being handed over, which waits for no timeout
-	// doubted, under mu, is a term in which a handover failed. The node that was to
-	// lead may be told so late, and then stands for election without waiting. Every
-	// answer in that term is confirmed.
+	mu     sync.Mutex                // serializes confirmations
+	begun  atomic.Pointer[time.Time] // start of the last confirmation; nil if none is valid
+	voided bool                      // guarded by mu; set during a leadership transfer, which skips the election timeout
+	// doubted is a term in which a transfer failed. The target may get the message late and start an election at once,
+	// so every read in that term is confirmed. Guarded by mu.
 	doubted uint64
 }
 
-// holds is whether the confirmation is younger than length, by both clocks: the
-// monotonic one stands still while a virtual machine does.
+// holds reports whether the confirmation is younger than length by both clocks: the monotonic clock stops while a VM is paused.
 func (l *lease) holds(now time.Time, length time.Duration) bool {
 	begun := l.begun.Load()
 	if begun == nil {
@@ -40,7 +36,7 @@ func (l *lease) holds(now time.Time, length time.Duration) bool {
 	return now.Sub(*begun) < length && wall >= 0 && wall < length
 }
 
-// void ends the lease until the returned func is called, with the term in which the handover failed, or 0.
+// void suspends the lease until restore is called with the term in which the transfer failed, or 0.
 func (l *lease) void() (restore func(failed uint64)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -56,7 +52,7 @@ func (l *lease) void() (restore func(failed uint64)) {
 	}
 }
 
-// Transfer hands leadership to the node with that id. The lease ends first.
+// Transfer suspends the lease, and transfers leadership to the node id.
 func (g *Guard) Transfer(ctx context.Context, id string) error {
 	term := g.Term()
 	restore := g.lease.void()
@@ -68,32 +64,29 @@ func (g *Guard) Transfer(ctx context.Context, id string) error {
 	return err
 }
 
-// Leads returns nil if this node leads, as of the call: its state holds everything
-// that was acknowledged anywhere. That costs nothing while the lease holds, and an
-// entry in the log when it does not. Otherwise the error is storage.ErrNotLeader or
-// storage.ErrClosed.
+// Leads returns nil if this node leads as of the call, so that its state has every acknowledged write. Otherwise it returns
+// storage.ErrNotLeader or storage.ErrClosed. It is free while the lease is valid, and otherwise costs one log entry.
 func (g *Guard) Leads(ctx context.Context) error {
 	_, err := g.Current(ctx)
 	return err
 }
 
-// Current is Leads, and the index up to which this node's state holds everything.
+// Current is Leads, and also returns the read index.
 func (g *Guard) Current(ctx context.Context) (uint64, error) {
 	if err := g.confirm(ctx); err != nil {
 		return 0, err
 	}
-	// What a standby has answered already may be on its way into this state only.
+	// A standby may already have served entries that this node is still applying.
 	return g.Store.Settled(ctx)
 }
 
-// leaseFor is how long a confirmation counts at a node that waits for its leader as
-// long as heartbeat; 0: as the default is. Other nodes may be less patient than this
-// one, but, outside tests, not less than the default.
+// leaseFor returns the lease duration for a heartbeat timeout, where 0 means the default. It is capped, because
+// other nodes may have a shorter timeout, though outside tests never one below the default.
 func leaseFor(heartbeat time.Duration) time.Duration {
 	return min(cmp.Or(heartbeat, raftstore.DefaultHeartbeat), raftstore.DefaultHeartbeat) / 2
 }
 
-// confirm renews the lease if it does not hold.
+// confirm renews the lease if it has expired.
 func (g *Guard) confirm(ctx context.Context) error {
 	length := leaseFor(g.Heartbeat)
 	if g.lease.holds(time.Now(), length) {

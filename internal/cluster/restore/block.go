@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
-// Pauses of a node with a restore block. Providers charge for listings and downloads.
+// Retry and poll intervals for the restore block. They are long because providers charge for listings and downloads.
 const (
 	firstRetry       = time.Second
 	maxListRetry     = 30 * time.Second
@@ -63,7 +63,7 @@ func (r *Restorer) selectSnapshot(ctx context.Context) (s offsite.Snapshot, err 
 		defer catalog.Close()
 		s, err = catalog.Select(ctx, offsite.Query{At: source.At, ClusterID: source.ClusterID})
 	}
-	if errors.Is(err, offsite.ErrEmpty) && (!source.At.IsZero() || source.ClusterID != "") { // whoever sets these expects a snapshot
+	if errors.Is(err, offsite.ErrEmpty) && (!source.At.IsZero() || source.ClusterID != "") { // these imply that a snapshot exists
 		err = fmt.Errorf("%w: %v", offsite.ErrNoMatch, err)
 	}
 	if r.ctx.Err() == nil && r.config.Node.Member() == nil {
@@ -128,7 +128,7 @@ func (r *Restorer) download(ctx context.Context, s offsite.Snapshot) (*archive, 
 		return nil, fmt.Errorf("%w. To use the previous snapshot, set url to %s", err, s.Previous)
 	case err != nil:
 		return nil, err
-	case want != "" && !strings.EqualFold(a.Meta.ClusterID, want): // anyone who writes to the bucket chooses the names
+	case want != "" && !strings.EqualFold(a.Meta.ClusterID, want): // anyone who can write to the bucket can choose the object names
 		a.file.Close()
 		return nil, fmt.Errorf("%w: the downloaded snapshot contains the data of cluster %s", offsite.ErrNoMatch, printable(a.Meta.ClusterID))
 	}

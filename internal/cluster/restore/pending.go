@@ -37,7 +37,7 @@ const (
 	fromBucket = "bucket"
 )
 
-// Snapshot identifies a restored snapshot. The sealed checksums cover these fields, so a false one fails the unseal.
+// Snapshot identifies a restored snapshot. The sealed checksums cover its metadata, so forged metadata fails the unseal.
 type Snapshot struct {
 	ID          string    `json:"id"`
 	Created     time.Time `json:"created"`
@@ -75,7 +75,7 @@ func printable(text string) string {
 
 var errAltered = errors.New("the snapshot was altered after it was taken")
 
-// verify checks the sealed checksums. It uses a barrier of its own, so that nothing is served meanwhile.
+// verify checks the sealed checksums. It uses a separate barrier, so that nothing is served meanwhile.
 func (r *record) verify(ctx context.Context, m *member.Member, rootKey secret.Bytes) error {
 	b := barrier.New(m.Store)
 	defer b.Seal()
@@ -217,5 +217,5 @@ func (p *Pending) Verify(ctx context.Context, m *member.Member, rootKey secret.B
 
 func exists(path string) bool {
 	_, err := os.Lstat(path)
-	return !errors.Is(err, fs.ErrNotExist) // what cannot be inspected may be data
+	return !errors.Is(err, fs.ErrNotExist) // a path that cannot be inspected may hold data
 }

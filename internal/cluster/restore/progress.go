@@ -29,7 +29,7 @@ const (
 	reasonNotFounder = "the bucket has a snapshot, but only the first node restores it. With auto_join, the first node is the pod whose name ends in -0. Otherwise it is the node listed first in retry_join. Check the first node's status, and unseal it before this node"
 )
 
-// progress is what a node with a restore block last found. It is safe for concurrent use.
+// progress is the latest status of a node's restore block. It is safe for concurrent use.
 type progress struct {
 	founder   bool
 	logger    hclog.Logger
@@ -96,7 +96,7 @@ func (p *progress) get() (empty bool, reason string, age time.Duration) {
 	return p.empty, p.reason, time.Since(p.selectedAt)
 }
 
-// describeFailure is what anyone may know of err.
+// describeFailure returns a description of err that is safe for unauthenticated clients.
 func describeFailure(err error) string {
 	switch {
 	case errors.Is(err, offsite.ErrAmbiguous):

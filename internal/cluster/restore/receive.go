@@ -17,7 +17,8 @@ import (
 const (
 	// headLimit bounds the bytes of an archive before its state, and after it.
 	headLimit = 1 << 20
-	// A restore needs the archive, the state and room to compact it: copies times the state's size, and diskReserve for Raft's log.
+	// A restore needs room for the archive, the state and its compaction: copies times the state's size, plus
+	// diskReserve for Raft's log.
 	copies      = 3
 	diskReserve = 64 << 20
 )
@@ -25,7 +26,7 @@ const (
 // archive is a snapshot that was received whole and checked, except for its sealed checksums.
 type archive struct {
 	*snapshot.Checked
-	file *os.File // has no name, so it disappears with the process
+	file *os.File // unlinked, so it disappears with the process
 }
 
 // state returns the state stream from its beginning.

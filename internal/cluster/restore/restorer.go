@@ -40,7 +40,6 @@ type Seals interface {
 	UnsealKey(ctx context.Context, c seal.Config) (seal.Key, error)
 }
 
-// Config is what a Restorer works with.
 type Config struct {
 	Node    Node
 	Joiner  *join.Joiner
@@ -52,7 +51,7 @@ type Config struct {
 	Logger  hclog.Logger
 
 	Source          *Source // nil: the configuration has no restore block
-	Founder         bool    // this is the one node that may found its cluster by itself
+	Founder         bool    // the only node that may create the cluster automatically
 	SelfInitializes bool    // the cluster refuses sys/init
 }
 
@@ -98,7 +97,7 @@ func (r *Restorer) checkEmpty() error {
 	return nil
 }
 
-// uploadLimit is how long one upload may keep others out.
+// uploadLimit is how long one upload may block others.
 const uploadLimit = time.Hour
 
 // Upload restores the snapshot in body, for a client without a token. It is allowed only where sys/init is.
@@ -139,7 +138,7 @@ func (r *Restorer) admitUpload(ctx context.Context) error {
 	if err := r.AllowInit(ctx); err != nil {
 		return err
 	}
-	if r.config.SelfInitializes { // or a stranger's own snapshot would own the cluster
+	if r.config.SelfInitializes { // otherwise a stranger could take over the cluster with their own snapshot
 		return engine.Invalidf("this cluster is set up by the initialize blocks in its configuration, so it does not accept unauthenticated snapshot uploads. Specify the snapshot in a restore block, or remove the initialize blocks")
 	}
 	return checkNoData(r.config.Joiner.Survey(ctx))
@@ -159,7 +158,8 @@ func (w whileEmpty) Read(p []byte) (int, error) {
 	return w.from.Read(p)
 }
 
-// install makes the node a sealed cluster of one with the state of a. checkPeers has the last word, as the transfer may have taken long.
+// install makes the node a sealed single-node cluster with the state in a. It calls checkPeers again under the
+// lock, because the transfer may have taken long.
 func (r *Restorer) install(ctx context.Context, a *archive, source string, checkPeers func() error) error {
 	c := r.config
 	release, err := c.Lock.Acquire(ctx)
@@ -177,7 +177,7 @@ func (r *Restorer) install(ctx context.Context, a *archive, source string, check
 	unlock, err := c.Pending.begin(rec)
 	if err == nil {
 		defer unlock()
-		// From here on it does not matter whether the client waits.
+		// From here on the restore finishes, even if the client disconnects.
 		err = c.Node.Found(r.ctx, a.state, func(m *member.Member) error {
 			if err := r.checkSeal(r.ctx, m, rec); err != nil {
 				return err
@@ -207,7 +207,7 @@ func (r *Restorer) checkSeal(ctx context.Context, m *member.Member, rec *record)
 		return engine.Invalidf("the snapshot's seal is %q, but this server's seal is %q; nothing was changed. Configure the seal that the snapshot was taken with. You can migrate to another seal after the restore",
 			printable(c.Type), enabled[0].Type)
 	}
-	// Anyone who can write to a bucket can put a snapshot with their own shares there. A server that has only auto seals does not take that.
+	// Anyone who can write to the bucket can plant a snapshot sealed with their own shares. A server with only auto seals refuses it.
 	sharesSuffice := c.SharesUnseal() && (rec.Source == fromUpload || slices.ContainsFunc(enabled, func(n seal.Named) bool { return n.Type == seal.Shamir }))
 	if sharesSuffice && (rec.Source == fromUpload || !c.Auto()) {
 		return nil // the first unseal verifies it

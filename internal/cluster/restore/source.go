@@ -1,5 +1,5 @@
-// Package restore owns the restore of a snapshot on a server that was never initialized: receiving the file, the record
-// that keeps it sealed until it is verified, and the restore block, with which an empty cluster restores itself.
+// Package restore restores a snapshot on an uninitialized server. The snapshot is uploaded, or downloaded from the
+// bucket that the restore block names. A record on disk keeps the node sealed until the snapshot is verified.
 //
 // ADR 12 explains the design. docs/format/snapshot.md describes the record.
 package restore
@@ -29,7 +29,7 @@ type Source struct {
 	Getenv func(string) string // reads the AWS_* variables; nil: os.Getenv
 }
 
-// open reads the CA file anew at every attempt, as it may be mounted late.
+// open rereads the CA file at every attempt, because it may be mounted late.
 func (s *Source) open() (*offsite.Catalog, error) {
 	c, err := bucket.ParseURL(s.URL)
 	if err != nil {

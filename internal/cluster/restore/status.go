@@ -9,7 +9,7 @@ const (
 	Restored   = "restored"    // the data waits for its first unseal
 )
 
-// Status is what anyone may know of a restore.
+// Status is the public state of a restore.
 type Status struct {
 	State    string
 	Snapshot *Snapshot // if State is Restored

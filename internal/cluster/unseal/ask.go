@@ -14,11 +14,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// askPeers has this node unsealed by its peers whenever it is sealed, unless
-// somebody sealed it, until ctx ends.
+// askPeers asks peers to unseal this node whenever it is sealed, unless it was sealed on purpose. It runs until ctx is done.
 func (u *Unsealer) askPeers(ctx context.Context) {
 	var said string
-	say := func(text string, args ...any) { // once, not every time
+	say := func(text string, args ...any) { // suppresses repeats
 		if all := fmt.Sprint(text, args); all != said {
 			said = all
 			u.logger.Warn(text, args...)
@@ -54,8 +53,7 @@ func (u *Unsealer) askPeers(ctx context.Context) {
 	}
 }
 
-// unsealByPeers asks the members in turn, once; no error if none of them is
-// unsealed. peer is whom err is about.
+// unsealByPeers asks each member once. It returns no error if none is unsealed. peer is the node that err refers to.
 func (u *Unsealer) unsealByPeers(ctx context.Context, m *member.Member) (peer string, err error) {
 	if _, ok, err := m.Seal(); err != nil || !ok { // still catching up
 		return u.id, err
@@ -112,8 +110,7 @@ func (u *Unsealer) askUnseal(ctx context.Context, m *member.Member, addr string)
 	return root, nil
 }
 
-// openWithRoot opens the barrier with the root key that peer has handed over,
-// unless shares have already, or somebody has sealed this node meanwhile.
+// openWithRoot unseals with the root key from peer, unless the node was meanwhile unsealed, or sealed on purpose.
 func (u *Unsealer) openWithRoot(ctx context.Context, m *member.Member, root secret.Bytes, peer string) error {
 	end, err := u.lock.Acquire(ctx)
 	if err != nil {
@@ -124,10 +121,10 @@ func (u *Unsealer) openWithRoot(ctx context.Context, m *member.Member, root secr
 	if !m.Barrier.Sealed() || u.byHand.Load() {
 		return nil
 	}
-	if err := u.open(ctx, m, root); err != nil { // nobody is served before the root key is found right
+	if err := u.open(ctx, m, root); err != nil { // nothing is served until the key is verified
 		return fmt.Errorf("the root key from the peer does not decrypt this node's data; this node may need to catch up with the cluster first: %w", err)
 	}
-	if u.sealings.Load() != seals { // on purpose, between the look and now
+	if u.sealings.Load() != seals { // sealed on purpose since the check above
 		return u.Seal(ctx)
 	}
 	u.Forget()

@@ -16,7 +16,6 @@ const (
 	longestAlone = 30 * time.Second
 )
 
-// lookEvery is how often the node checks whether it can unseal itself: less often while it is unsealed.
 func lookEvery(m *member.Member) time.Duration {
 	if m != nil && !m.Barrier.Sealed() {
 		return time.Second
@@ -24,8 +23,8 @@ func lookEvery(m *member.Member) time.Duration {
 	return lookAlone
 }
 
-// keepUnsealed unseals this node whenever it is sealed, unless somebody sealed it, until ctx is canceled.
-// A change of the configured or the stored seals cuts the pause after a failure short.
+// keepUnsealed uses the auto seals whenever this node is sealed, unless it was sealed on purpose. It runs until
+// ctx is done. A change to the configured or stored seals resets the backoff.
 func (u *Unsealer) keepUnsealed(ctx context.Context) {
 	var logged string
 	var failed *checkInput
@@ -66,7 +65,7 @@ func (u *Unsealer) keepUnsealed(ctx context.Context) {
 
 var errNeedsShares = errors.New("none of this node's auto seals has a usable copy of the unseal key: run \"vault operator unseal\". Then run \"vault operator seals\" to see whether a seal is waiting for approval")
 
-// unsealAlone opens this node if it is sealed and may open by itself. It takes the lock only once it has the
+// unsealAlone unseals this node with an auto seal, if that is allowed. It takes the lock only once it has the
 // unseal key, so that a slow seal does not delay people with key shares.
 func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 	m, c, sealings := in.member, in.stored, u.sealings.Load()
@@ -103,7 +102,7 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 	if _, err := u.openWith(ctx, m, got.key, nil); err != nil {
 		return err
 	}
-	if u.sealings.Load() != sealings { // somebody sealed it while it opened
+	if u.sealings.Load() != sealings { // sealed on purpose while it was unsealing
 		return u.Seal(ctx)
 	}
 	u.Forget()
@@ -111,8 +110,8 @@ func (u *Unsealer) unsealAlone(ctx context.Context, in *checkInput) error {
 	return nil
 }
 
-// unsealKeyOf returns the unseal key for held, which is what people's shares combine to. Where shares unseal, it calls no seal.
-// Otherwise a seal returns the key, and the caller must still verify held as the recovery key.
+// unsealKeyOf returns the unseal key, given the key held that the shares combine to. If shares unseal, it calls no
+// seal. Otherwise a seal returns the key, and the caller must still verify held as the recovery key.
 func (s *sealManager) unsealKeyOf(ctx context.Context, m *member.Member, c seal.Config, seals []seal.Named, held seal.Key) (seal.Key, error) {
 	if c.SharesUnseal() {
 		return c.UnsealKeyOf(held)

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// Values of SealHealth.Problem, beside those of seal.Problem.
+// Values of SealHealth.Problem, in addition to those of seal.Problem.
 const (
 	ProblemUnchecked     = "not checked yet"
 	ProblemNotConfigured = "not configured"
@@ -25,9 +25,9 @@ type SealHealth struct {
 	Priority   int // 0 unless Configured
 
 	Configured bool // this node has a stanza for it
-	Enrolled   bool // the stored form has a copy for it
+	Enrolled   bool // the stored configuration has a copy for it
 	Disabled   bool
-	KeyChanged bool // the stanza names another key than the copy does
+	KeyChanged bool // the stanza and the copy name different keys
 
 	// Healthy means that the seal opened its copy, or, if it has none, that it unwrapped a test key.
 	Healthy        bool

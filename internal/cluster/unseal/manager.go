@@ -42,7 +42,6 @@ func newSealManager(c Config) *sealManager {
 	return s
 }
 
-// Seals returns the seals that the node is configured with now.
 func (s *sealManager) Seals() *Seals { return s.seals.Load() }
 
 // Configured returns the configured seals in order of priority, disabled ones included. A shamir seal has no Auto.

@@ -16,9 +16,8 @@ import (
 
 var errNoMigration = engine.Invalidf("-migrate cannot be used if enable_multiseal is set or the cluster has multiple seals: unseal without -migrate, then change the seals with \"vault operator seals apply\"")
 
-// migrate waits until this node is active and makes the configured seal the cluster's.
-// It ends early if another node has done so, or if this one is sealed. held is the old
-// seal's unseal or recovery key. It becomes the new seal's, and migrate owns it.
+// migrate waits until this node is active, and then migrates the cluster to the configured seal. It returns early if another node has
+// done so, or if this one is sealed. It takes ownership of held, the unseal or recovery key, which carries over to the new seal.
 func (u *Unsealer) migrate(ctx context.Context, m *member.Member, seals *Seals, held seal.Key) {
 	defer secret.Bytes(held).Zero()
 	tick := time.NewTicker(lookAlone)
@@ -62,11 +61,10 @@ func migrateNow(ctx context.Context, m *member.Member, to seal.Auto, held seal.K
 	return rewriteSeal(ctx, m.Store, m.Barrier, to, held)
 }
 
-// rewriteSeal makes to (nil: Shamir) the seal of the cluster in store, in one
-// batch. The root key and everything under it stay; held was the old seal's unseal
-// or recovery key and becomes the new one's.
+// rewriteSeal replaces the cluster's seal with to (nil for Shamir) in one batch. The root key and the data do not
+// change. held, the unseal or recovery key, carries over to the new seal.
 func rewriteSeal(ctx context.Context, store storage.Store, b *barrier.Barrier, to seal.Auto, held seal.Key) error {
-	tx := storage.Begin(store) // a rekey meanwhile writes core/seal too, so that the commit fails
+	tx := storage.Begin(store) // a concurrent rekey also writes core/seal, which fails this commit
 	var c seal.Config
 	if _, err := storage.GetJSON(ctx, tx, member.SealPath, &c); err != nil {
 		return err

@@ -39,7 +39,7 @@ func (a *checkInput) equal(b *checkInput) bool {
 	return b != nil && a.seals == b.seals && a.member == b.member && a.session == b.session && a.sealed == b.sealed && reflect.DeepEqual(a.stored, b.stored)
 }
 
-// outdates reports whether a check of n with the input before says too little now. Sealing a node is no reason to call a seal.
+// outdates reports whether the change from before to a requires a new check of n. Sealing the node does not.
 func (a *checkInput) outdates(before *checkInput, n seal.Named) bool {
 	return before == nil || !reflect.DeepEqual(a.stored.AllCopies(), before.stored.AllCopies()) ||
 		a.session != nil && a.session != before.session || // it may have to rewrap
@@ -64,7 +64,7 @@ func (s *sealManager) currentInput() *checkInput {
 	return in
 }
 
-// keyCheck recognizes the unseal key without a call to another node. m is nil for a node that is invited.
+// keyCheck returns a local test for the unseal key. m is nil on a node that is only invited.
 func (s *sealManager) keyCheck(ctx context.Context, m *member.Member, c seal.Config) keyCheck {
 	if m == nil {
 		return s.joiner.Opens
@@ -125,8 +125,8 @@ func (s *sealManager) monitor(ctx context.Context) {
 	}
 }
 
-// maintain checks a seal, after it has repaired this node's key for it. The active node then rewraps a stale copy.
-// It reports whether all of that succeeded.
+// maintain repairs this node's key for a seal, and then checks the seal. The active node then rewraps a stale
+// copy. It reports whether all of that succeeded.
 func (s *sealManager) maintain(ctx context.Context, n seal.Named, in *checkInput) bool {
 	r := s.check(ctx, n, in)
 	if ctx.Err() != nil || s.Seals() != in.seals { // the seal may have been closed during the check
@@ -156,7 +156,7 @@ func (s *sealManager) maintain(ctx context.Context, n seal.Named, in *checkInput
 	return err == nil
 }
 
-// check opens the seal's copy. A seal that has none by its name tries those of its type that no stanza names, and else a test key.
+// check opens the seal's copy. If no copy has its name, it tries the unclaimed copies of its type, and then a test key.
 func (s *sealManager) check(ctx context.Context, n seal.Named, in *checkInput) (r checkResult) {
 	copies := copiesFor(n, in.stored.AllCopies())
 	named := len(copies) > 0 && copies[0].Name == n.Name
@@ -174,7 +174,7 @@ func (s *sealManager) check(ctx context.Context, n seal.Named, in *checkInput) (
 	if len(copies) > 0 {
 		key, opened, err := s.unwrapAny(ctx, n, copies, s.keyCheck(ctx, in.member, in.stored))
 		clear(key)
-		if repairErr != nil && !errors.Is(repairErr, barrier.ErrSealed) { // also if the old entry opens: it may lack PCRs that now apply
+		if repairErr != nil && !errors.Is(repairErr, barrier.ErrSealed) { // even if the old entry opens: it may lack PCRs that now apply
 			err = repairErr
 		}
 		if err == nil {

@@ -35,7 +35,7 @@ type nodeKeysRecord struct {
 type nodeKeys struct {
 	files   member.Files
 	logger  hclog.Logger
-	writing member.Lock // from reading the enrollment until the write, so that an older key never replaces a newer one
+	writing member.Lock // held from reading the enrollment until the write, so that an older key never replaces a newer one
 
 	mu     sync.Mutex
 	memory []seal.Copy // replaces the file on a node without a directory
@@ -154,7 +154,7 @@ func (k *nodeKeys) ensure(ctx context.Context, m *member.Member, n seal.Named) e
 	return k.write(ctx, n, enrollment)
 }
 
-// write leaves an entry that is right as it is. A new one is unwrapped before it replaces the old one.
+// write keeps a current entry. It test-unwraps a new entry before replacing the old one.
 func (k *nodeKeys) write(ctx context.Context, n seal.Named, enrollment seal.Enrollment) error {
 	enrolled, ok := consented(enrollment, n)
 	if !ok || len(enrolled.NodeKey) == 0 {

@@ -16,44 +16,42 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/raftstore"
 )
 
-// How a restarted member is unsealed by its peers (docs/adr/0011): it shows its pod's
-// service account token to a peer that is unsealed. They speak over the cluster port,
-// where its certificate has said which node it is. The peer asks the Kubernetes API
-// whose token that is. It hands over the root key only if the token is bound to the one
-// pod that this node runs in. Nothing of it is stored.
+// Peer unsealing (docs/adr/0011): a restarted member sends its pod's service account token to an unsealed peer. It
+// uses the cluster port, so its certificate identifies the node. The peer checks the token with the Kubernetes
+// API, and returns the root key only if the token is bound to that node's pod. Nothing is stored.
 
 const (
 	unsealPath    = "/cluster/v1/unseal"
-	maxToken      = 32 << 10         // bytes of a token
-	unsealLimit   = 20 * time.Second // of one request to a peer, which asks Kubernetes twice
-	unsealGap     = time.Second      // between two requests of one node to one peer, at least
-	firstAsk      = time.Second      // between rounds of asking; it doubles
-	longestAsk    = 5 * time.Second  // … while no peer is unsealed
-	longestDenied = 30 * time.Second // … while peers refuse
+	maxToken      = 32 << 10         // in bytes
+	unsealLimit   = 20 * time.Second // for one request to a peer, which calls Kubernetes twice
+	unsealGap     = time.Second      // minimum interval between one node's requests to a peer
+	firstAsk      = time.Second      // initial backoff between rounds; it doubles
+	longestAsk    = 5 * time.Second  // maximum backoff while no peer is unsealed
+	longestDenied = 30 * time.Second // maximum backoff while peers refuse
 )
 
-// TokenReviewer says whose a token is; *kube.Client is one.
+// TokenReviewer is implemented by *kube.Client.
 type TokenReviewer interface {
 	ReviewToken(ctx context.Context, bearer, token string, audiences ...string) (kube.Review, error)
 }
 
-// Peers makes a node hand the root key to its peers, and take it from them.
+// Peers configures peer unsealing, in both directions.
 type Peers struct {
 	Reviewer TokenReviewer
-	Token    func() (string, error) // this node's own, bound to its pod; asked at every use
+	Token    func() (string, error) // returns this node's pod-bound token; called at every use
 	Audience string                 // of the tokens; "": the API server's
 
-	// What a peer must be; "" is what this node itself is, by its own token.
+	// The identity that a peer must have. Empty fields default to this node's own, from its token.
 	Namespace, ServiceAccount, StatefulSet string
 	// PodByAddress binds a node to its pod by the host name of its cluster
 	// address (vault-0.vault-internal) instead of by its node id.
 	PodByAddress bool
 }
 
-// pod is who a token says its bearer is.
+// pod is the identity in a token.
 type pod struct{ Namespace, ServiceAccount, Name, UID string }
 
-// errRefused: the peer is not who it has to be. The wrapped text has no secrets.
+// errRefused means that the peer failed a check. The wrapping error contains no secrets.
 var errRefused = errors.New("refused")
 
 var errTooOften = errors.New("too many requests")
@@ -62,7 +60,7 @@ func refuseUnseal(format string, args ...any) error {
 	return fmt.Errorf("%w: %s", errRefused, fmt.Sprintf(format, args...))
 }
 
-// identify asks Kubernetes whose token is.
+// identify asks Kubernetes which pod token belongs to.
 func (p *Peers) identify(ctx context.Context, token string) (pod, error) {
 	var audiences []string
 	if p.Audience != "" {
@@ -83,7 +81,7 @@ func (p *Peers) identify(ctx context.Context, token string) (pod, error) {
 	switch {
 	case !r.Authenticated || r.Error != "":
 		return pod{}, refuseUnseal("Kubernetes rejected the token: it may be expired or for another audience, or its pod or service account may have been deleted")
-	case p.Audience != "" && !slices.Contains(r.Audiences, p.Audience): // an API server that knows nothing of audiences
+	case p.Audience != "" && !slices.Contains(r.Audiences, p.Audience): // the API server ignores audiences
 		return pod{}, refuseUnseal("Kubernetes did not confirm the token's audience %q", p.Audience)
 	case err != nil:
 		return pod{}, refuseUnseal("the token is not a service account token")
@@ -93,7 +91,7 @@ func (p *Peers) identify(ctx context.Context, token string) (pod, error) {
 	return who, nil
 }
 
-// wanted is what a peer must be: Name is the StatefulSet's.
+// wanted returns the identity that a peer must have. Its Name is the StatefulSet's.
 func (p *Peers) wanted(ctx context.Context) (pod, error) {
 	want := pod{Namespace: p.Namespace, ServiceAccount: p.ServiceAccount, Name: p.StatefulSet}
 	if want.Namespace != "" && want.ServiceAccount != "" && want.Name != "" {
@@ -121,7 +119,7 @@ func orOwn(configured, own string) string {
 	return own
 }
 
-// statefulSet is the StatefulSet that a pod's name says it belongs to.
+// statefulSet derives the StatefulSet's name from a pod's name.
 func statefulSet(podName string) (set string, ok bool) {
 	i := strings.LastIndexByte(podName, '-')
 	if i < 1 {
@@ -131,7 +129,7 @@ func statefulSet(podName string) (set string, ok bool) {
 	return podName[:i], err == nil && strconv.FormatUint(ordinal, 10) == podName[i+1:]
 }
 
-// check refuses who is not the pod of the member.
+// check returns an error unless who is member's pod.
 func (p *Peers) check(who, want pod, member raftstore.Server) error {
 	set, ok := statefulSet(who.Name)
 	host, _, _ := net.SplitHostPort(member.Address)
@@ -157,7 +155,6 @@ type unsealRequest struct {
 	MultiSeal bool   `json:"multiseal"` // its release supports several seals
 }
 
-// readUnsealRequest decodes and validates a request's body.
 func readUnsealRequest(body io.Reader) (unsealRequest, error) {
 	text, err := io.ReadAll(io.LimitReader(body, maxToken+1))
 	if err != nil {

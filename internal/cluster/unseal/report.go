@@ -14,7 +14,7 @@ const (
 	PendingChangeKey = "change-key"
 )
 
-// SealState is a seal's health, and what follows from it for this node.
+// SealState is a seal's health, and its effect on this node.
 type SealState struct {
 	SealHealth
 	Pending string // the change that waits for consent, or ""
@@ -27,7 +27,7 @@ func (s SealState) Failed() bool { return s.Needed && !s.Healthy && s.Problem !=
 // Report summarizes the seals of one node.
 type Report struct {
 	Seals          []SealState
-	Multi          bool // seals change with consent
+	Multi          bool // changing seals needs the consent of key holders
 	Healthy        bool
 	UnhealthySince time.Time // the earliest of the needed seals; zero if unknown
 	SharesUnseal   bool      // without any other seal; before initialization, whether they will

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// rewrap wraps the unseal key again if n has a newer key than the one in opened, which is the copy that n has just opened.
+// rewrap wraps the unseal key again if n has a newer key version than opened, the copy that it has just unwrapped.
 // Only the active node can store the result.
 func (s *sealManager) rewrap(ctx context.Context, in *checkInput, n seal.Named, opened []byte) error {
 	if n.PerNode || n.Disabled {
@@ -61,8 +61,8 @@ func rewrapTarget(ctx context.Context, in *checkInput, c *seal.Config, n seal.Na
 		return nil, err
 	}
 	if c.Type == n.Type && bytes.Equal(c.Sealed, opened) {
-		// The form for one seal names no key, and a key service may decrypt for any key of its account.
-		// So a second stanza of the type, which awaits consent, can open this copy too.
+		// The single-seal format names no key, and a key service may decrypt with any key of its account. So a second
+		// stanza of the same type, which awaits consent, can open this copy too.
 		ambiguous := in.seals.Multi && slices.ContainsFunc(in.seals.Configured, func(o seal.Named) bool { return o.Type == n.Type && o.Name != n.Name })
 		if ambiguous || len(enrollment.Seals) > 0 {
 			return nil, nil

@@ -18,24 +18,24 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// rootKeyServer hands the root key to peers that prove who they are.
+// rootKeyServer sends the root key to authenticated peers.
 type rootKeyServer struct {
-	peers  *Peers // nil: to none
+	peers  *Peers // nil: refuse all
 	id     string // of this node
 	member func() *member.Member
 	logger hclog.Logger
 
 	mu   sync.Mutex
-	last map[string]time.Time // when a member asked last; members only, so it stays small
+	last map[string]time.Time // each member's last request; members only, so it stays small
 }
 
-// Serve answers the other nodes on the cluster port.
+// Serve registers the peer unseal handler on the cluster port.
 func (u *Unsealer) Serve(mux *http.ServeMux) {
 	s := &rootKeyServer{peers: u.peers, id: u.id, member: u.node.Member, logger: u.logger}
 	mux.HandleFunc("POST "+unsealPath, s.serve)
 }
 
-// serve answers a member that asks to be unsealed: the root key, as it is.
+// serve responds with the raw root key.
 func (s *rootKeyServer) serve(w http.ResponseWriter, r *http.Request) {
 	id, _ := cluster.PeerID(r.Context())
 	root, who, err := s.give(r.Context(), id, r.Body)
@@ -91,7 +91,7 @@ func (s *rootKeyServer) give(ctx context.Context, id string, body io.Reader) (se
 	if err := p.check(who, want, asker); err != nil {
 		return nil, pod{}, err
 	}
-	// A peer that lags might not have heard of the asker's removal.
+	// A lagging node may not know that the requester was removed.
 	if m.Leads(ctx) != nil && !m.CaughtUp() {
 		return nil, pod{}, reads.ErrBehind
 	}
@@ -109,7 +109,7 @@ func (s *rootKeyServer) give(ctx context.Context, id string, body io.Reader) (se
 	return root, who, err
 }
 
-// allow says whether id may ask now.
+// allow rate-limits the requests of id.
 func (s *rootKeyServer) allow(id string, now time.Time) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -11,23 +11,23 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Options are the ways in which a node is unsealed, beside key shares.
+// Options configures the ways to unseal a node, other than key shares.
 type Options struct {
 	Seal    seal.Auto // nil: Shamir
-	OldSeal seal.Auto // to migrate from; its stanza is disabled. nil: none
+	OldSeal seal.Auto // the disabled seal to migrate from; may be nil
 	Peers   *Peers    // nil: peers neither unseal this node nor are unsealed by it
 
 	Multi      bool         // enable_multiseal: seals change with consent, and Seal and OldSeal are nil
 	Configured []seal.Named // every seal but peers, in order of priority; with no enabled stanza, it includes Shamir
 }
 
-// Seals are those that this node is configured with. A reload replaces the whole value.
+// Seals holds this node's configured seals. A reload replaces the whole value.
 type Seals struct {
-	Current, Old seal.Auto // nil: Shamir, and none. Both are nil with Multi
+	Current, Old seal.Auto // a nil Current is Shamir; both are nil with Multi
 	Multi        bool
 	Configured   []seal.Named
 
-	foreign atomic.Pointer[string] // a Config.Sealed that Current surely does not open, though it is of its type
+	foreign atomic.Pointer[string] // a Config.Sealed of Current's type that Current is known not to open
 }
 
 func newSeals(o Options) *Seals {
@@ -65,9 +65,8 @@ func (s *Seals) Type() string {
 	return seal.Multi
 }
 
-// opener is the seal that opens c and whether this node is to migrate the cluster
-// away from it. It is nil for Shamir. It asks the configured seal only where both
-// seals are of c's type.
+// opener returns the seal that opens c, or nil for Shamir, and whether this node must migrate the cluster away
+// from it. It calls the current seal only if both seals have c's type.
 func (s *Seals) opener(ctx context.Context, c seal.Config) (opener seal.Auto, migrate bool, err error) {
 	is := func(a seal.Auto) bool { return a != nil && a.Type() == c.Type }
 	current, old := s.Current, s.Old
@@ -93,7 +92,7 @@ func (s *Seals) opener(ctx context.Context, c seal.Config) (opener seal.Auto, mi
 	return nil, false, engine.Errorf(engine.Unavailable, "this cluster uses seal %[1]q, but this node is configured only for %[2]q: add a seal %[1]q stanza. To migrate away from the cluster's seal, also set disabled = \"true\" in the stanza that you add", c.Type, s.Type())
 }
 
-// Migrating is opener's second answer as far as it is known without asking.
+// Migrating returns opener's migrate result, as far as it is known without calling a seal.
 func (s *Seals) Migrating(c seal.Config) bool {
 	current, old := s.Current, s.Old
 	switch {
@@ -107,7 +106,7 @@ func (s *Seals) Migrating(c seal.Config) bool {
 	return current == nil || current.Type() != c.Type || s.isForeign(c.Sealed)
 }
 
-// HasAuto reports whether a seal that needs no people is configured.
+// HasAuto reports whether an auto seal is configured.
 func (s *Seals) HasAuto() bool {
 	return slices.ContainsFunc(s.Configured, func(n seal.Named) bool { return n.Auto != nil })
 }

@@ -1,5 +1,6 @@
-// Package unseal owns how this node's barrier is opened: by key shares, by a seal that
-// needs no people, or by a peer. It also moves the cluster from one seal to another.
+// Package unseal opens a node's barrier with key shares, an auto seal, or the root key from a peer. All three end
+// in Unsealer.open, which refuses a removed node and verifies a pending restore. The package also checks the
+// health of the seals, and migrates the cluster from one seal to another.
 package unseal
 
 import (
@@ -23,30 +24,30 @@ import (
 
 // Node is what an Unsealer needs of the node.
 type Node interface {
-	// Member is its part in the cluster; nil as long as it belongs to none.
+	// Member is nil while the node belongs to no cluster.
 	Member() *member.Member
-	// Session serves requests while the node is active; else it is nil.
+	// Session is nil unless the node is active.
 	Session() *active.Session
-	// Changed has the node look at its state.
+	// Changed makes the node recheck its state.
 	Changed()
-	// Go runs a task that ends with the node.
+	// Go runs task until the node stops.
 	Go(task func(context.Context))
 }
 
 // Joiner brings a node without a cluster into one.
 type Joiner interface {
-	// Invited says whether a cluster has invited this node, and Invitation which seal that has.
+	// Invited reports whether a cluster has invited this node. Invitation returns that cluster's seal.
 	Invited(context.Context) bool
 	Invitation() (seal.Config, bool)
 	// Look asks for a fresh invitation, and reports whether it got one.
 	Look(context.Context) bool
 	// NextStep tells the owner of an uninitialized node what to do.
 	NextStep() string
-	// Opens says whether the key is that cluster's.
+	// Opens reports whether the key is that cluster's unseal key.
 	Opens(seal.Key) bool
 	// Enter joins it with the unseal key.
 	Enter(context.Context, seal.Key) (*member.Member, error)
-	// AskForVote makes this node a voter, if it is none.
+	// AskForVote asks the leader to promote this node to voter.
 	AskForVote(context.Context, *member.Member)
 }
 
@@ -58,7 +59,6 @@ type Restore interface {
 	Verify(ctx context.Context, m *member.Member, rootKey secret.Bytes) error
 }
 
-// Config is what an Unsealer works with.
 type Config struct {
 	Options
 	NodeID  string
@@ -66,12 +66,12 @@ type Config struct {
 	Node    Node
 	Joiner  Joiner
 	Restore Restore
-	Removed func() bool // this node from its cluster
+	Removed func() bool // reports whether this node was removed from its cluster
 	Lock    member.Lock
 	Logger  hclog.Logger
 }
 
-// Unsealer opens and seals one node. Safe for concurrent use.
+// Unsealer unseals and seals one node. It is safe for concurrent use.
 type Unsealer struct {
 	*sealManager
 	peers   *Peers // nil: none
@@ -80,18 +80,17 @@ type Unsealer struct {
 	lock    member.Lock
 
 	shares        seal.Ceremony
-	given         seal.Pool     // the same shares, and those of collections that have failed
-	byHand        atomic.Bool   // sealed by somebody: it waits for a restart, or for shares
-	sealings      atomic.Uint64 // how often somebody sealed it
-	saidMigrating atomic.Bool   // that there is a migration to do
+	given         seal.Pool     // the same shares, plus those of failed attempts
+	byHand        atomic.Bool   // sealed on purpose, so it waits for a restart or for shares
+	sealings      atomic.Uint64 // how often it was sealed on purpose
+	saidMigrating atomic.Bool   // the pending migration was logged
 }
 
-// New makes the Unsealer of one node.
 func New(c Config) *Unsealer {
 	return &Unsealer{sealManager: newSealManager(c), peers: c.Peers, id: c.NodeID, restore: c.Restore, lock: c.Lock}
 }
 
-// Run does what opens this node without shares, until ctx ends.
+// Run maintains the seals and unseals this node automatically, until ctx is done.
 func (u *Unsealer) Run(ctx context.Context) {
 	var all sync.WaitGroup
 	all.Go(func() { u.renewTokens(ctx) })
@@ -103,36 +102,34 @@ func (u *Unsealer) Run(ctx context.Context) {
 	all.Wait()
 }
 
-// Progress is how many shares have been given, and the nonce of their collection.
+// Progress returns the number of shares entered, and the nonce of the attempt.
 func (u *Unsealer) Progress() (shares int, nonce string) { return u.shares.Progress() }
 
 var errRemoved = engine.Errorf(engine.Unavailable, "this node was removed from the cluster: to let it join again, %s", member.RejoinSteps)
 
-// Reset begins the collection anew and forgets what source has given. What others gave
-// still counts: nobody without a key can make them begin again.
+// Reset restarts the attempt, and drops the shares from source. Other clients' shares still count, so someone
+// without a key cannot force them to start over.
 func (u *Unsealer) Reset(source string) {
 	u.shares.Reset()
 	u.given.Forget(source)
 }
 
-// Forget drops all shares: the barrier has been opened, or sealed.
+// Forget drops all shares, after the barrier was unsealed or sealed.
 func (u *Unsealer) Forget() {
 	u.shares.Reset()
 	u.given.Reset()
 }
 
-// Unseal takes one share of the unseal or recovery key, which source has given. With
-// enough of them it opens the barrier; a node without a cluster joins one first. Then it waits a little for an
-// active node, so that the next command of whoever unseals is served. migrate must be
-// true exactly when this node's configuration names another seal than the cluster has.
+// Unseal takes one share of the unseal or recovery key from the client source. With enough shares it opens the
+// barrier, after joining the cluster if needed. It then waits briefly for an active node, so that the operator's
+// next command succeeds. migrate must be true exactly when a seal migration is pending.
 func (u *Unsealer) Unseal(ctx context.Context, share []byte, source string, migrate bool) error {
 	if m := u.node.Member(); m != nil {
-		if _, err := u.config(ctx, m); err != nil { // it may take a while, and holds nobody up
+		if _, err := u.config(ctx, m); err != nil { // may be slow, so it runs outside the lock
 			return err
 		}
-		// Where there is a leader, shares are judged by the seal of now: this node may
-		// have missed a rekey or a restore. Without one, they are judged by the last
-		// seal that it knows.
+		// Catch up first, because this node may have missed a rekey or a restore. Without a leader, shares are checked
+		// against the last known seal.
 		if m.Barrier.Sealed() {
 			m.CaughtUp()
 		}
@@ -150,7 +147,7 @@ func (u *Unsealer) Unseal(ctx context.Context, share []byte, source string, migr
 	return err
 }
 
-// takeShare is Unseal under the lock. It returns the member if this share has opened it.
+// takeShare is Unseal under the lock. It returns the member if this share unsealed it.
 func (u *Unsealer) takeShare(ctx context.Context, share []byte, source string, migrate bool) (*member.Member, error) {
 	m := u.node.Member()
 	if m == nil && !u.joiner.Invited(ctx) {
@@ -216,9 +213,9 @@ func heldKeyCheck(c seal.Config, isUnsealKey keyCheck) keyCheck {
 	}
 }
 
-// openWithHeld is openWith for the key that people's shares combine to. seals are asked only if shares do not unseal c.
+// openWithHeld is openWith for the key that the shares combine to. It calls seals only if shares do not unseal c.
 func (u *Unsealer) openWithHeld(ctx context.Context, m *member.Member, c seal.Config, seals []seal.Named, held seal.Key) (*member.Member, error) {
-	if m == nil && c.SharesUnseal() && u.joiner.Look(ctx) { // a change of seals since the invitation has replaced the unseal key
+	if m == nil && c.SharesUnseal() && u.joiner.Look(ctx) { // a seal change since the invitation may have replaced the unseal key
 		if fresh, _ := u.joiner.Invitation(); fresh.SharesUnseal() {
 			c = fresh
 		}
@@ -262,8 +259,7 @@ func (u *Unsealer) openWith(ctx context.Context, m *member.Member, key, recovery
 	return m, u.open(ctx, m, root)
 }
 
-// checkRecovery looks at the recovery key's verifier through a barrier of its own,
-// so that nobody is served before it is found right.
+// checkRecovery verifies the recovery key through a separate barrier, so that nothing is served until it matches.
 func checkRecovery(ctx context.Context, m *member.Member, root secret.Bytes, c seal.Config, held seal.Key) error {
 	b := barrier.New(m.Store)
 	defer b.Seal()
@@ -275,8 +271,7 @@ func checkRecovery(ctx context.Context, m *member.Member, root secret.Bytes, c s
 
 var errDataAway = engine.Errorf(engine.Unavailable, "this node has not received the cluster's data yet: check that a majority of the nodes are running and can reach this node's cluster port, then unseal again")
 
-// config is the seal of the cluster. A node that has just come up waits for its copy
-// while it catches up. One without a cluster has it from the invitation.
+// config returns the cluster's seal. A member waits until it has received it. An invited node takes it from the invitation.
 func (u *Unsealer) config(ctx context.Context, m *member.Member) (seal.Config, error) {
 	if m == nil {
 		c, _ := u.joiner.Invitation()
@@ -293,8 +288,8 @@ func (u *Unsealer) config(ctx context.Context, m *member.Member) (seal.Config, e
 	return c, err
 }
 
-// joinedConfig is config for a node that has just joined by proving that it holds key.
-// What it has received so far may be older than a rekey or a restore.
+// joinedConfig is config for a node that has just joined with key. It waits for a seal that key opens, because the
+// data received so far may predate a rekey or a restore.
 func (u *Unsealer) joinedConfig(ctx context.Context, m *member.Member, key seal.Key) (seal.Config, error) {
 	c, err := u.config(ctx, m)
 	if err != nil {
@@ -318,7 +313,7 @@ func (u *Unsealer) joinedConfig(ctx context.Context, m *member.Member, key seal.
 	return c, err
 }
 
-// open is the end of every way to unseal: with the root key, whoever gave it.
+// open unseals with the root key. Every way to unseal ends here.
 func (u *Unsealer) open(ctx context.Context, m *member.Member, root secret.Bytes) error {
 	if u.removed() {
 		return errRemoved
@@ -329,20 +324,19 @@ func (u *Unsealer) open(ctx context.Context, m *member.Member, root secret.Bytes
 	if err := m.Barrier.Unseal(ctx, root); err != nil {
 		return err
 	}
-	if m.Barrier.Sealed() { // by somebody else, meanwhile
+	if m.Barrier.Sealed() { // sealed again concurrently
 		return nil
 	}
 	u.byHand.Store(false)
 	u.logger.Info("unsealed", "node_id", u.id)
-	if m.Port != nil { // it may have just joined, or stopped before it had its vote
+	if m.Port != nil { // it may have just joined, or stopped before its promotion
 		u.node.Go(func(ctx context.Context) { u.joiner.AskForVote(ctx, m) })
 	}
 	u.node.Changed()
 	return nil
 }
 
-// AwaitActive waits until some node serves: this one, or another that leads and
-// is unsealed. A cluster that cannot elect one is no reason to fail the unseal.
+// AwaitActive waits up to five seconds for an active node. It returns no error, because a failed election must not fail the unseal.
 func (u *Unsealer) AwaitActive(ctx context.Context, m *member.Member) {
 	wait.Until(ctx, 5*time.Second, func() (bool, error) {
 		if u.node.Session() != nil {
@@ -357,19 +351,19 @@ func (u *Unsealer) AwaitActive(ctx context.Context, m *member.Member) {
 	})
 }
 
-// Seal forgets all keys and stops serving; Raft goes on, on ciphertext.
+// Seal drops all keys and stops serving. Raft keeps replicating ciphertext.
 func (u *Unsealer) Seal(ctx context.Context) error {
 	m := u.node.Member()
 	if m == nil {
 		return member.ErrNoSeal
 	}
 	u.sealings.Add(1)
-	u.byHand.Store(true) // or it would open at once
+	u.byHand.Store(true) // otherwise it would unseal itself at once
 	m.Barrier.Seal()
 	u.Forget()
 	u.logger.Info("sealed", "node_id", u.id)
 	u.node.Changed()
-	// Somebody may unseal it at once: what was under way, as a rekey, has to be forgotten by then.
+	// The node may be unsealed again at once, so wait until the Session, and any rekey in progress, is gone.
 	_ = wait.Until(ctx, 5*time.Second, func() (bool, error) { return u.node.Session() == nil, nil })
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	// headStart is how long a seal is asked alone, before the one with the next priority is asked too.
+	// headStart is how long to wait for a seal before also trying the next one.
 	headStart = 2 * time.Second
 	// sealTimeout bounds one use of a seal, which may be several calls.
 	sealTimeout = 30 * time.Second
@@ -58,7 +58,7 @@ func copiesFor(n seal.Named, copies []seal.Copy) []seal.Copy {
 	return found
 }
 
-// unwrapCopy returns the unseal key in one copy, after it has passed isKey.
+// unwrapCopy unwraps one copy, and checks the key with isKey.
 func (s unwrapper) unwrapCopy(ctx context.Context, n seal.Named, stored seal.Copy, isKey keyCheck) (key seal.Key, err error) {
 	if n.PerNode {
 		key, err = s.nodeKeys.unwrapCopy(ctx, n, stored)
@@ -89,7 +89,7 @@ func (s unwrapper) unwrapAny(ctx context.Context, n seal.Named, copies []seal.Co
 			first = err
 		}
 		if isDown(err) || ctx.Err() != nil {
-			break // the next copy would fare no better
+			break // the next copy would fail too
 		}
 	}
 	return nil, seal.Copy{}, first
@@ -146,14 +146,14 @@ func (s unwrapper) firstKey(ctx context.Context, seals []seal.Named, c seal.Conf
 			problems = append(problems, a.seal.Name+": "+problemOf(a.err))
 		}
 	}
-	// A seal's own error can name its server and its key, and this one reaches clients without a token.
+	// A seal's own error can name its server and its key, so omit it: this error reaches unauthenticated clients.
 	return attempt{}, engine.Errorf(kind, "unseal failed: no seal returned the unseal key (%s). The server's log explains how to fix the problem", strings.Join(problems, ", "))
 }
 
-// clusterKey is firstKey for the cluster's own seal c. m is nil for a node that is invited.
+// clusterKey is firstKey for the cluster's own seal c. m is nil on a node that is only invited.
 func (s *sealManager) clusterKey(ctx context.Context, m *member.Member, seals []seal.Named, c seal.Config) (attempt, error) {
 	return s.firstKey(ctx, seals, c, s.keyCheck(ctx, m, c), func(n seal.Named, err error) {
-		// A seal that awaits consent cannot open another's copy, and is healthy all the same. Its health check tells.
+		// A seal that awaits consent cannot open another seal's copy, but may be healthy. Leave that to its health check.
 		if len(seals) == 1 || copiesFor(n, c.AllCopies())[0].Name == n.Name || isDown(err) {
 			s.logProblem(n, err)
 		}

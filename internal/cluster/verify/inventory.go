@@ -66,7 +66,7 @@ type Mount struct {
 	Contents map[string]int `json:"contents"` // such as "secrets": 12
 }
 
-// countedFolders names what a mount keeps in each folder of its storage. docs/format specifies these.
+// countedFolders maps a mount's storage prefixes to the labels of their counts. docs/format specifies the prefixes.
 func countedFolders(e mount.Entry) map[string]string {
 	switch e.Type {
 	case "kv":

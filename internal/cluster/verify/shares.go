@@ -55,7 +55,7 @@ func (s *Snapshot) UnsealWithShares(ctx context.Context, keys []string) (rejecte
 	return rejected, s.Unseal(ctx, key)
 }
 
-// CheckRecoveryKeys checks the recovery keys of an unsealed snapshot, with the results of UnsealWithShares.
+// CheckRecoveryKeys checks the recovery keys of an unsealed snapshot. Its results are like those of UnsealWithShares.
 func (s *Snapshot) CheckRecoveryKeys(keys []string) (rejected []int, err error) {
 	verifier, err := s.barrier.Decrypt(member.RecoveryKeyPath, s.recoveryBox)
 	if err != nil || s.Seal.Threshold < 1 {

@@ -19,7 +19,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
-// Errors of this package.
 var (
 	ErrForeign   = errors.New("this is a snapshot of Vault or OpenBao")
 	ErrWrongKeys = errors.New("the keys do not decrypt the snapshot")

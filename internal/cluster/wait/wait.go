@@ -1,5 +1,4 @@
-// Package wait waits: for a condition, or for a time that may be cut short. It
-// starts no goroutine.
+// Package wait polls for a condition, or sleeps until interrupted. It starts no goroutines.
 package wait
 
 import (
@@ -7,8 +6,8 @@ import (
 	"time"
 )
 
-// Until asks every 20 ms, for at most limit, until ready says so or fails. The error is
-// context.DeadlineExceeded when either limit or ctx has ended.
+// Until calls ready every 20 ms, until it returns true or an error. It returns context.DeadlineExceeded after
+// limit, or when ctx is done.
 func Until(ctx context.Context, limit time.Duration, ready func() (bool, error)) error {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -26,7 +25,7 @@ func Until(ctx context.Context, limit time.Duration, ready func() (bool, error))
 	}
 }
 
-// Pause waits for d, or for something in poke; false when ctx has ended.
+// Pause waits for d, or for a value on poke. It returns false if ctx is done first.
 func Pause(ctx context.Context, d time.Duration, poke <-chan struct{}) bool {
 	timer := time.NewTimer(d)
 	defer timer.Stop()

@@ -10,12 +10,12 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/audit"
 )
 
-// Collector is an HTTP audit device that keeps the records it is sent.
+// Collector is an HTTP audit device that stores the records it receives.
 type Collector struct {
 	URL string
 
 	mu      sync.Mutex
-	refuses func(record string) bool // nil: nothing
+	refuses func(record string) bool // may be nil
 	kept    []string
 }
 
@@ -34,7 +34,7 @@ func (c *Collector) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	c.kept = append(c.kept, lines...)
 }
 
-// Refuse has the device refuse the records for which how is true; nil: none.
+// Refuse makes the device reject the records for which how returns true. With nil, it accepts all.
 func (c *Collector) Refuse(how func(record string) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -50,7 +50,7 @@ func (c *Collector) Take() []string {
 	return kept
 }
 
-// StartAudited is Start and Prepare with an audit log, of which the Collector is the one device.
+// StartAudited is Start and Prepare, with a Collector as the only audit device.
 func StartAudited(t testing.TB) (*Server, *Collector) {
 	t.Helper()
 	s, c := Start(t), &Collector{}

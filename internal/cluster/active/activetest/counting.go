@@ -11,8 +11,8 @@ import (
 // Counting is a Store that counts what is read and written.
 type Counting struct {
 	storage.Store
-	Gets, Keyed atomic.Int64 // values, and keys of listings
-	Batches     atomic.Int64 // written: each is one entry of the log
+	Gets, Keyed atomic.Int64 // values read, and keys listed
+	Batches     atomic.Int64 // one Raft log entry each
 	Routine     atomic.Int64 // batches that are marked as routine
 }
 

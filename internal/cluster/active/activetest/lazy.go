@@ -10,18 +10,16 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Lazy is a storage.Store in memory for very many keys. It sorts new keys only when some
-// are listed, so the cost of a write does not grow with their number.
+// Lazy is an in-memory storage.Store for very many keys. It sorts new keys only for a listing, so writes take constant time.
 type Lazy struct {
 	mu      sync.Mutex
 	entries map[string]storage.Entry
-	sorted  []string // never changed, but replaced; with keys that were deleted since
-	added   []string // since sorted was made
-	deleted int      // how many of sorted
+	sorted  []string // copy-on-write; may contain deleted keys
+	added   []string // not yet in sorted
+	deleted int      // number of deleted keys in sorted
 	version uint64
 }
 
-// NewLazy makes an empty store.
 func NewLazy() *Lazy { return &Lazy{entries: map[string]storage.Entry{}} }
 
 // Get implements storage.Store.
@@ -78,7 +76,7 @@ func (l *Lazy) merged() []string {
 	slices.Sort(l.added)
 	all, old := make([]string, 0, len(l.sorted)+len(l.added)), l.sorted
 	add := func(k string) {
-		if _, ok := l.entries[k]; ok && (len(all) == 0 || all[len(all)-1] != k) { // one that was deleted and made again is in both
+		if _, ok := l.entries[k]; ok && (len(all) == 0 || all[len(all)-1] != k) { // a recreated key is in both lists
 			all = append(all, k)
 		}
 	}

@@ -15,49 +15,48 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 )
 
-// Accounts are the users of another system, such as a database, which the engine at db/ makes and deletes.
+// Accounts fakes an external system, such as a database, whose users the engine at db/ creates and deletes.
 type Accounts struct {
-	Gate chan struct{} // not nil: a user is made only once it is closed
+	Gate chan struct{} // if set, creating a user blocks until it is closed
 
 	mu      sync.Mutex
 	users   map[string]bool
 	made    int
-	ended   map[string]int // attempts, successful or not
+	ended   map[string]int // revocation attempts, successful or not
 	refuses bool
 	stalls  bool
 	closed  int
 }
 
-// NewAccounts has no user yet.
 func NewAccounts() *Accounts { return &Accounts{users: map[string]bool{}, ended: map[string]int{}} }
 
-// Lender is the type of an engine that lends such users.
+// Lender returns a mount type whose engine leases users of a.
 func (a *Accounts) Lender() mount.Type {
 	return mount.Type{Factory: func(engine.Env) (engine.Engine, error) { return lender{a}, nil }}
 }
 
-// Fail has the other system refuse whatever it is asked, or answer nothing.
+// Fail makes the external system reject every call, or hang.
 func (a *Accounts) Fail(refuses, stalls bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.refuses, a.stalls = refuses, stalls
 }
 
-// Alive are the users that there are.
+// Alive returns the existing users.
 func (a *Accounts) Alive() []string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.Sorted(maps.Keys(a.users))
 }
 
-// Ended is how often the end of user was tried.
+// Ended returns the number of attempts to revoke user.
 func (a *Accounts) Ended(user string) int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.ended[user]
 }
 
-// Closed is how many engines have let go of what they held.
+// Closed returns the number of engines that were closed.
 func (a *Accounts) Closed() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -81,7 +80,6 @@ func (a *Accounts) do(ctx context.Context, f func()) error {
 	return nil
 }
 
-// lender lends users of another system, as an engine for databases does.
 type lender struct{ accounts *Accounts }
 
 // Routes implements engine.Engine.
@@ -116,14 +114,13 @@ func (l lender) Revoke(ctx context.Context, req *engine.Request, revoke []byte) 
 	return l.accounts.do(ctx, func() { delete(l.accounts.users, string(revoke)) })
 }
 
-// Close implements io.Closer's part of an engine.
 func (l lender) Close() {
 	l.accounts.mu.Lock()
 	defer l.accounts.mu.Unlock()
 	l.accounts.closed++
 }
 
-// StartLending is Start and Prepare with an engine at db/ that lends users of another system, and a policy "borrower" for it.
+// StartLending is Start and Prepare, plus a Lender engine at db/ and a policy "borrower" for it.
 func StartLending(t testing.TB) (*Server, *Accounts) {
 	t.Helper()
 	a := NewAccounts()
@@ -134,7 +131,7 @@ func StartLending(t testing.TB) (*Server, *Accounts) {
 	return s, a
 }
 
-// Lend runs f with StartLending in a bubble of synctest.
+// Lend runs f with StartLending in a synctest bubble.
 func Lend(t *testing.T, f func(t *testing.T, s *Server, a *Accounts)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -144,14 +141,14 @@ func Lend(t *testing.T, f func(t *testing.T, s *Server, a *Accounts)) {
 	})
 }
 
-// Borrow has token borrow a user at db/, and returns the lease and the user.
+// Borrow leases a user from db/.
 func (s *Server) Borrow(token, body string) (id, user string) {
 	s.T.Helper()
 	resp := s.Must(token, engine.Update, "db/creds/app", body)
 	return resp.LeaseID, Data(s.T, resp)["user"].(string)
 }
 
-// Settle gives the background work of a bubble of synctest a moment.
+// Settle lets background work run in a synctest bubble.
 func Settle() {
 	time.Sleep(2 * time.Second)
 	synctest.Wait()

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 )
 
-// StartMethods is Start with AppRole, of which "app" is a role, and userpass, of which "ada" is a user with the password "right".
+// StartMethods is Start with the AppRole role "app", and the userpass user "ada" whose password is "right".
 func StartMethods(t testing.TB) (*Server, *Counting) {
 	t.Helper()
 	s := Start(t)

@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
-// node is a sys.Node of a cluster of one. What it does not implement panics.
+// node is a sys.Node for a single-node cluster. Unimplemented methods panic.
 type node struct {
 	sys.Members
 	snapshot.Source
@@ -22,7 +22,7 @@ func (*node) Servers() ([]sys.Server, uint64, error) {
 }
 func (*node) TendKey(context.Context) (int, error) { return 0, nil }
 
-// login is an auth method whose logins say what to grant them.
+// login is an auth method that grants whatever the request asks for.
 type login struct{}
 
 // Routes implements engine.Engine.

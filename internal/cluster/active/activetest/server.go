@@ -1,5 +1,5 @@
-// Package activetest owns a Session on a store in memory, which the tests of all that is behind it ask as httpapi would.
-// It holds every answer against what the route says that it answers.
+// Package activetest runs a Session on an in-memory store. Tests send it requests as httpapi would, and it checks
+// every response against the schema that its route declares.
 package activetest
 
 import (
@@ -27,19 +27,19 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Server is a Session and what it was opened with. Store, Types, Lockout and Audit count from the next Reopen on.
+// Server is a Session and its configuration. Changes to Store, Types, Lockout and Audit apply at the next Reopen.
 type Server struct {
 	T       testing.TB
 	Session *active.Session
 	Root    string // a root token
 
-	Store   storage.Store         // the open barrier
-	Types   map[string]mount.Type // beside "kv" and "login"
+	Store   storage.Store         // the unsealed barrier
+	Types   map[string]mount.Type // in addition to "kv" and "login"
 	Lockout lockout.Defaults
 	Audit   *audit.Log // nil: no device can be enabled
 }
 
-// Start opens a new server, which ends with t.
+// Start opens a server that is closed when the test finishes.
 func Start(t testing.TB) *Server {
 	t.Helper()
 	return StartOn(t, storage.NewMem())
@@ -71,7 +71,7 @@ func StartWith(t testing.TB, types map[string]mount.Type) *Server {
 	return s
 }
 
-// Config is what Reopen opens a Session with.
+// Config returns the configuration that Reopen uses.
 func (s *Server) Config() active.Config {
 	types := map[string]mount.Type{"kv": {Factory: kv.Factory}, "login": {Auth: true, Factory: func(engine.Env) (engine.Engine, error) { return login{}, nil }}}
 	maps.Copy(types, s.Types)
@@ -86,7 +86,7 @@ type scratch struct{ *Lazy }
 // Close implements io.Closer.
 func (scratch) Close() error { return nil }
 
-// Open opens another Session, which ends with the test.
+// Open opens another Session, which is closed when the test finishes.
 func (s *Server) Open(c active.Config) *active.Session {
 	s.T.Helper()
 	opened, err := active.Open(s.T.Context(), c)
@@ -97,13 +97,13 @@ func (s *Server) Open(c active.Config) *active.Session {
 	return opened
 }
 
-// Reopen has a new Session serve from now on, as after a failover. The old one is not closed.
+// Reopen replaces the Session, as a failover does. It does not close the old one.
 func (s *Server) Reopen() {
 	s.T.Helper()
 	s.Session = s.Open(s.Config())
 }
 
-// Serve asks the Session, and holds its answer against what the route says of that.
+// Serve sends req to the Session, and checks the response against the route's schema.
 func (s *Server) Serve(ctx context.Context, req *gateway.Request) (*gateway.Response, error) {
 	s.T.Helper()
 	resp, err := s.Session.Serve(ctx, req)
@@ -122,7 +122,7 @@ func request(token string, op engine.Operation, path, body string) *gateway.Requ
 	return &gateway.Request{ID: "id", Operation: op, Path: path, Token: token, Body: []byte(body), Remote: netip.MustParseAddrPort("10.0.0.1:1")}
 }
 
-// Do asks with token; body is JSON, or empty.
+// Do sends a request. body is JSON, or empty.
 func (s *Server) Do(token string, op engine.Operation, path, body string) (*gateway.Response, error) {
 	s.T.Helper()
 	return s.Serve(s.T.Context(), request(token, op, path, body))
@@ -167,7 +167,7 @@ func (s *Server) Wrap(token string, op engine.Operation, path, body string) stri
 	return resp.WrapInfo.Token
 }
 
-// Fails is Do for a request that is refused with an error of that kind, with text in it.
+// Fails is Do for a request that must fail with an error of that kind, containing text.
 func (s *Server) Fails(kind engine.Kind, text, token string, op engine.Operation, path, body string) {
 	s.T.Helper()
 	_, err := s.Do(token, op, path, body)
@@ -185,14 +185,14 @@ func (s *Server) Prepare() {
 	s.Must(s.Root, engine.Update, "secret/data/app/db", `{"data":{"k":"v"}}`)
 }
 
-// Login logs in at auth/login/, whose logins get what body asks for.
+// Login logs in at auth/login/, which grants what body asks for.
 func (s *Server) Login(body string) (token string, resp *gateway.Response) {
 	s.T.Helper()
 	resp = s.Must("", engine.Update, "auth/login/login", body)
 	return resp.Auth.ClientToken, resp
 }
 
-// Create makes a token at auth/token/PATH with token. It returns the new token and what a lookup tells of it.
+// Create creates a token at auth/token/PATH, and returns it with its lookup data.
 func (s *Server) Create(token, path, body string) (raw string, data map[string]any) {
 	s.T.Helper()
 	raw = s.Must(token, engine.Update, "auth/token/"+path, body).Auth.ClientToken
@@ -211,20 +211,20 @@ func (s *Server) CountKeys(prefix string) (n int) {
 	return n
 }
 
-// Grant makes a policy of these rules, and a token with it.
+// Grant writes a policy with these rules, and returns a token that has it.
 func (s *Server) Grant(policy, rules string) (token string) {
 	s.T.Helper()
 	s.Must(s.Root, engine.Update, "sys/policy/"+policy, `{"policy":`+Quote(rules)+`}`)
 	return s.Must(s.Root, engine.Update, "auth/token/create", `{"policies":["`+policy+`"]}`).Auth.ClientToken
 }
 
-// Accessor is that of the auth method at path, which is below auth/.
+// Accessor returns the accessor of the auth method at path, relative to auth/.
 func (s *Server) Accessor(path string) string {
 	s.T.Helper()
 	return Data(s.T, s.Must(s.Root, engine.Read, "sys/auth", ""))[path].(map[string]any)["accessor"].(string)
 }
 
-// Data is the data of an answer as clients get it.
+// Data returns resp.Data as a client would decode it.
 func Data(t testing.TB, resp *gateway.Response) map[string]any {
 	t.Helper()
 	b, err := json.Marshal(resp.Data)
@@ -238,12 +238,12 @@ func Data(t testing.TB, resp *gateway.Response) map[string]any {
 	return out
 }
 
-// Quote is text as a JSON string.
+// Quote returns text as a JSON string.
 func Quote(text string) string {
 	return `"` + strings.NewReplacer(`"`, `\"`, "\n", `\n`).Replace(text) + `"`
 }
 
-// Keys yields the keys of all that is stored.
+// Keys yields every key in store.
 func Keys(t testing.TB, store storage.Store) iter.Seq[string] {
 	return func(yield func(string) bool) {
 		for k, err := range store.Keys(t.Context(), "", "") {

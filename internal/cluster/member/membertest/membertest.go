@@ -1,4 +1,4 @@
-// Package membertest founds clusters of one node for tests.
+// Package membertest creates single-node clusters for tests.
 package membertest
 
 import (
@@ -15,11 +15,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// ID is the node's.
+// ID is the node ID that Lead uses.
 const ID = "n0"
 
-// Lead is a node that leads a cluster of its own, with a cluster port and an open
-// barrier. kind is its seal's type. held is the unseal or recovery key, in one share.
+// Lead returns the unsealed leader of a single-node cluster with a cluster port. kind is the seal type. held is
+// the unseal or recovery key, which has one share.
 func Lead(t *testing.T, kind string) (m *member.Member, files member.Files, held seal.Key) {
 	t.Helper()
 	check := func(err error) {
