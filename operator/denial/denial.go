@@ -1,5 +1,6 @@
 // Package denial formats and parses the explanation of a denied request. The operator appends it to a status message, and the kubectl
-// plugin reads it from there. A tenant controls the server and parts of the message, so both directions sanitize the text.
+// plugin reads it from there. A tenant controls the server and parts of the message, so Explain sanitizes the text, and Split
+// accepts only a well-formed command.
 package denial
 
 import (

@@ -84,8 +84,9 @@ func (o *Object) currentName(field string) string {
 	return field
 }
 
-// IsAccessRule reports whether the path is a policy or a role, which is deleted with its resource by default. Every Complete spec counts,
-// even a userpass user. A database's static role does not, because it holds a password. The default policy cannot be deleted.
+// IsAccessRule reports whether the path is a policy or a role, which is deleted with its resource by default because that loses no data.
+// Every Complete spec counts, even a userpass user. A database's static role does not, because it holds a password. The default policy
+// cannot be deleted.
 func (o *Object) IsAccessRule() bool {
 	return o.Complete || o.schema.isItemOf("role", "roles", "policies/acl", "policies/password") && !strings.EqualFold(o.Path, PolicyPrefix+"default")
 }

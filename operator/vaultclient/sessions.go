@@ -138,7 +138,7 @@ func (ss *sessions) refresh(ctx context.Context, key LoginKey, login Login) erro
 	return nil
 }
 
-// open logs in, and returns a session that is not in held yet. Every login passes through its throttle.
+// open logs in, and returns a session that is not in held yet. It throttles every login except those of Pool.DoWithNewToken.
 func (ss *sessions) open(ctx context.Context, login Login) (*session, error) {
 	key := login.Key()
 	if ss.limits.Delay(key) > 0 {
@@ -279,7 +279,7 @@ func (ss *sessions) takeIdle(all bool) (unused []*session) {
 	return unused
 }
 
-// mayTryBeside allows one second login for s per besideEvery, and records the attempt.
+// mayTryBeside allows one extra login for s per besideEvery, and records the attempt.
 func (ss *sessions) mayTryBeside(s *session) bool {
 	ss.mu.Lock()
 	defer ss.mu.Unlock()

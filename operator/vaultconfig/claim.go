@@ -154,8 +154,8 @@ func compareAge(a, b client.Object) int {
 }
 
 // arbitrate decides whether object may write, and which conflict it reports. The owner of a path keeps writing, so that a second resource
-// cannot disable drift correction. If there is no owner, no claimant writes. Sharding or a change of address can produce two owners, and
-// then the older one wins.
+// cannot disable drift correction. If verified rivals claim a path without an owner, none writes. Sharding or a change of address can
+// produce two owners, and then the older one wins.
 func arbitrate(object resource, rivals []rival, exists bool) (mayWrite bool, conflict *condition.Problem) {
 	claim := claimOf(object)
 	for _, other := range rivals {

@@ -27,8 +27,8 @@ func hasWritten(object resource) bool {
 // handOver reports whether another resource adopts the path of a deleted one.
 //
 // A tenant must not keep an access rule alive just by claiming it. Capabilities do not show whether a policy allows the values, so an
-// adopter in another Kubernetes namespace must first write the rule. handOver fails until it does, withdraws its claim after an error, or
-// times out. Any other path may hold data, so it is kept for any adopter.
+// adopter in another Kubernetes namespace must first write the rule. handOver fails until the adopter writes, withdraws its claim (see
+// handleProblem), or exceeds handoverTimeout. Any other path may hold data, so it is kept for any adopter.
 func (s *syncRun) handOver(ctx context.Context) (adopted bool, err error) {
 	rivals, err := s.rivals(ctx, s.object)
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
+// Keys unseal Vault's data and authorize its import.
 type Keys struct {
 	Shares [][]byte  // shares of the unseal key or of the recovery key
 	Auto   seal.Auto // the configured seal; nil for Shamir

@@ -2,8 +2,8 @@
 // of a node in retry_join. It solves the challenge with the unseal key, which proves that it can unseal the
 // cluster. It then receives a certificate for the cluster port, and becomes a non-voter.
 //
-// It asks for a vote only once it is unsealed and has caught up, so a node that dies while joining never costs the
-// quorum. The active node's side is in package membership.
+// It asks to become a voter only once it is unsealed and has caught up, so a node that dies while joining never
+// costs the quorum. The active node's side is in package membership.
 package join
 
 import (

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/offsite"
 )
 
-// Retry and poll intervals for the restore block. They are long because providers charge for listings and downloads.
+// Retry and poll intervals for the restore block. Retries back off because providers charge for listings and downloads.
 const (
 	firstRetry       = time.Second
 	maxListRetry     = 30 * time.Second
