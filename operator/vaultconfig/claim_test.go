@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/strongroom/strongroom/api/v1beta1"
+	"github.com/strongroom/strongroom/operator/condition"
 	"github.com/strongroom/strongroom/operator/vaultclient"
 )
 
@@ -58,5 +59,22 @@ func TestSameAddress(t *testing.T) {
 	}
 	if sameAddress("https://vault.example.com:8200", "https://vault.example.com.svc:8200") {
 		t.Error("a pod's name in the namespace com counts as an external host")
+	}
+}
+
+func TestAdopterKeepsItsClaimThroughAnOutage(t *testing.T) {
+	for reason, temporary := range map[string]bool{
+		v1beta1.ReasonServerUnreachable: true, v1beta1.ReasonServerSealed: true, v1beta1.ReasonThrottled: true, v1beta1.ReasonSourceNotFound: true,
+		v1beta1.ReasonPermissionDenied: false, v1beta1.ReasonWriteRefused: false, v1beta1.ReasonInvalidSpec: false,
+	} {
+		for _, adopt := range []bool{true, false} {
+			run := &syncRun{object: &v1beta1.VaultConfig{}}
+			run.spec, run.status = run.object.Managed()
+			run.spec.Adopt, run.status.Claim = adopt, &v1beta1.PathClaim{Path: "sys/mounts/a", Authorized: true}
+			run.handleProblem(&condition.Problem{Reason: reason})
+			if kept := run.status.Claim != nil; kept != (adopt && temporary) {
+				t.Errorf("%s with adopt=%t: the claim is kept: %t", reason, adopt, kept)
+			}
+		}
 	}
 }

@@ -62,11 +62,13 @@ func (s *syncRun) sync(ctx context.Context) (message string, err error) {
 	return message, err
 }
 
-// handleProblem redacts a problem. It also withdraws a non-owner's claim, so that a broken resource cannot block a working one. Only
-// PathConflict and AlreadyExists keep that claim, and not in a dry run.
+// handleProblem redacts a problem. It also withdraws a non-owner's claim, so that an invalid or refused resource cannot block a
+// working one. Outside a dry run, a conflict keeps the claim. So does an adopter's outage or late secretData, because the old
+// owner deletes a path that nobody claims.
 func (s *syncRun) handleProblem(problem *condition.Problem) *condition.Problem {
-	if claim := s.status.Claim; claim != nil && !claim.Owned &&
-		(isDryRun(s.object) || !condition.Is(problem, v1beta1.ReasonPathConflict, v1beta1.ReasonAlreadyExists)) {
+	keep := condition.Is(problem, v1beta1.ReasonPathConflict, v1beta1.ReasonAlreadyExists) || s.spec.Adopt &&
+		condition.Is(problem, v1beta1.ReasonServerUnreachable, v1beta1.ReasonServerSealed, v1beta1.ReasonThrottled, v1beta1.ReasonSourceNotFound)
+	if claim := s.status.Claim; claim != nil && !claim.Owned && (isDryRun(s.object) || !keep) {
 		s.status.Claim = nil
 	}
 	return &condition.Problem{Reason: problem.Reason, Message: redact(problem.Message, s.secrets), Cause: problem.Cause}
