@@ -106,7 +106,7 @@ func TestOpenBaoDefaultsAreAccepted(t *testing.T) {
 	s.write("ssh/roles/x", map[string]any{"key_type": "ca", "allow_user_certificates": true, "issuer_ref": "default"})
 	s.write("auth/approle/role/x", map[string]any{"token_strictly_bind_ip": false})
 	s.write("sys/policy/x", map[string]any{"policy": policy, "cas": nil, "cas_required": false, "ttl": 0, "expiration": "0001-01-01T00:00:00Z"})
-	for value, want := range map[any]int{nil: 200, true: 200, "true": 200, "True": 200, 1: 200, false: 400, "false": 400, "": 400, 0: 400} {
+	for value, want := range map[any]int{nil: 200, true: 200, "true": 200, "True": 200, false: 400, "false": 400, "": 400, 0: 400} {
 		if w := s.sendParams("POST", "identity/oidc/client/x", s.root, map[string]any{"authorization_code": value}); w.Code != want {
 			t.Errorf("authorization_code=%#v: %d %s", value, w.Code, w.Body)
 		}

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strconv"
+	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 )
@@ -107,8 +107,7 @@ func isDefault(raw json.RawMessage, accepted string) bool {
 	case onlyNull:
 		return value == nil
 	case onlyTrue:
-		on, _ := strconv.ParseBool(fmt.Sprint(value))
-		return value == nil || on
+		return value == nil || strings.EqualFold(fmt.Sprint(value), "true")
 	}
 	switch value := value.(type) {
 	case string:
