@@ -22,7 +22,8 @@ const (
 	wholeEvery = time.Hour
 	// again is how soon after a failure.
 	again = time.Minute
-	// deafFor is how long a server that takes no reports is left alone.
+	// deafFor is how long a book pauses after a refused report. Other books go on, because the cause may be one tenant's
+	// policy or namespace.
 	deafFor = time.Hour
 	// most is how many resources one request tells of; mostPaths and mostText are how much of one, its paths and bytes of a version.
 	most, mostPaths, mostText = 1000, 64, 100
@@ -41,6 +42,7 @@ type book struct {
 	urgent  bool // something changed
 	held    bool // the server holds what was told, but for what is marked
 	whole   time.Time
+	resume  time.Time // the end of the pause after a refusal; only run's goroutine uses it
 }
 
 type entry struct {
@@ -84,7 +86,7 @@ func (b *book) run(ctx context.Context) {
 		if !b.rest(ctx, begin, wait) {
 			return
 		}
-		if wait = b.reporter.hears(b.login.Server.Key()); wait > 0 {
+		if wait = time.Until(b.resume); wait > 0 {
 			wait = max(wait, gap)
 		} else if wait = b.tell(ctx); ctx.Err() != nil {
 			return
@@ -106,7 +108,7 @@ func (b *book) rest(ctx context.Context, begin time.Time, wait time.Duration) bo
 		b.reporter.mu.Lock()
 		urgent := b.urgent
 		b.reporter.mu.Unlock()
-		if soon := gap - time.Since(begin); urgent && b.reporter.hears(b.login.Server.Key()) == 0 {
+		if soon := gap - time.Since(begin); urgent && time.Until(b.resume) <= 0 {
 			timer.Reset(jitter(max(0, soon)))
 		}
 		select {
@@ -210,7 +212,8 @@ func (b *book) send(ctx context.Context, reset bool, resources []any) (next time
 		case err != nil:
 			return 0, false, err
 		case refused != nil:
-			b.reporter.silence(b.login.Server, refused.Status)
+			b.reporter.logRefusal(b.login.Server, refused.Status)
+			b.resume = time.Now().Add(deafFor)
 			return deafFor, true, nil
 		case !known:
 			return next, false, nil

@@ -1,12 +1,13 @@
 // Package consumers owns what servers are told of the resources that use what they keep: which, what, and how they are (ADR 28).
 // It tells nothing unless the operator was given a name of its cluster, and never a value. Each login tells of its own resources
-// alone, all of them in one request: soon after a change, and every few minutes that they are still there. A server that takes
-// no reports is left alone.
+// alone, all of them in one request: soon after a change, and every few minutes that they are still there. A login whose
+// report is refused pauses for an hour.
 package consumers
 
 import (
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/hex"
 	"slices"
 	"sync"
@@ -57,7 +58,7 @@ type Reporter struct {
 	running sync.WaitGroup
 	books   map[bookKey]*book
 	in      map[Resource]*book
-	deaf    map[vaultclient.ServerKey]time.Time // servers that take no reports, and when to try again
+	refused map[vaultclient.ServerKey]bool // servers whose refusal has been logged
 }
 
 type bookKey struct {
@@ -72,7 +73,7 @@ func New(pool *vaultclient.Pool, cluster string, logger logr.Logger) *Reporter {
 	}
 	return &Reporter{
 		pool: pool, cluster: cluster, instance: rand.Text()[:16], logger: logger, books: make(map[bookKey]*book),
-		in: make(map[Resource]*book), deaf: make(map[vaultclient.ServerKey]time.Time),
+		in: make(map[Resource]*book), refused: make(map[vaultclient.ServerKey]bool),
 	}
 }
 
@@ -150,10 +151,12 @@ func (r *Reporter) book(use *Use) *book {
 	}
 	b := r.books[key]
 	if b == nil {
+		id := sha256.Sum256(append(key.login[:], key.namespace...))
 		b = &book{
 			reporter: r, key: key, login: use.Login, entries: make(map[Resource]*entry), gone: make(map[Resource]bool), wake: make(chan struct{}, 1),
-			// Two logins may be one and the same to the server, which then tells their reports apart by this.
-			instance: r.instance + "-" + hex.EncodeToString(key.login[:4]),
+			// Two logins, or two spellings of a namespace, can be the same to the server. Without its own instance, one book's reset
+			// would erase the other's entries.
+			instance: r.instance + "-" + hex.EncodeToString(id[:4]),
 		}
 		r.books[key] = b
 		r.begin(b)
@@ -170,20 +173,12 @@ func (r *Reporter) closed(b *book) bool {
 	return true
 }
 
-// silence leaves a server alone for a while. The first time it is logged.
-func (r *Reporter) silence(server vaultclient.Server, status int) {
+// logRefusal logs the first refused report of each server.
+func (r *Reporter) logRefusal(server vaultclient.Server, status int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_, known := r.deaf[server.Key()]
-	r.deaf[server.Key()] = time.Now().Add(deafFor)
-	if !known {
+	if !r.refused[server.Key()] {
+		r.refused[server.Key()] = true
 		r.logger.Info("the server does not accept the operator's reports, which list the resources that use each secret; retrying once an hour", "server", server.Address, "status", status)
 	}
-}
-
-// hears tells how long a server is to be left alone; 0: it may be told.
-func (r *Reporter) hears(server vaultclient.ServerKey) time.Duration {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	return max(0, time.Until(r.deaf[server]))
 }

@@ -246,6 +246,19 @@ func TestDeaf(t *testing.T) {
 	}
 }
 
+func TestRefusalPausesOnlyThatLogin(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := start(t)
+		w.vault.Fail(report, http.StatusForbidden, `{"errors":["permission denied"]}`)
+		w.Tell(vaultSecret("shop", "a"), w.use("shop", "secret/data/shop/a"), valid("1"))
+		time.Sleep(15 * time.Second)
+		w.vault.Fail(report, 0, "")
+		w.Tell(vaultSecret("web", "a"), w.use("web", "secret/data/web/a"), valid("1"))
+		time.Sleep(15 * time.Second)
+		w.want(t, "beside a refused login", "VaultSecret/web/a Valid 1 secret/data/web/a")
+	})
+}
+
 // TestOff: without a name of the cluster there is no Reporter, and none is no fault.
 func TestOff(t *testing.T) {
 	off := consumers.New(nil, "", logr.Discard())
