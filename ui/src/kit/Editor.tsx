@@ -5,7 +5,7 @@ import { linter } from '@codemirror/lint'
 import { Compartment, EditorState, type Extension } from '@codemirror/state'
 import { EditorView, keymap, lineNumbers } from '@codemirror/view'
 import { tags } from '@lezer/highlight'
-import { useEffect, useRef, useState } from 'react'
+import { useEffect, useLayoutEffect, useRef, useState } from 'react'
 
 const look = EditorView.theme({
   '&': {
@@ -92,7 +92,8 @@ export default function Editor({
     onView?.(made)
     return () => made.destroy()
   }, [])
-  useEffect(() => {
+  // A plain effect can run after the next keystroke, and would overwrite it with the older value.
+  useLayoutEffect(() => {
     const now = view.current
     if (now && now.state.doc.toString() !== value) now.dispatch({ changes: { from: 0, to: now.state.doc.length, insert: value } })
   }, [value])

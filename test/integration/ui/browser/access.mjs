@@ -19,6 +19,7 @@ export async function policies() {
   await page.getByRole('option', { name: /^secret\/metadata\/\*/ }).waitFor()
   await page.unroute(slow)
   await page.keyboard.press('Escape')
+  await typesFasterThanItRenders(page)
   await retype(text(page), 'path "secret/data/payments/*" {\n  capabilites = ["read"]\n}\n')
   await page.getByRole('button', { name: 'Create', exact: true }).click()
   await page.getByRole('alert').filter({ hasText: 'line 2' }).waitFor()
@@ -59,6 +60,19 @@ export async function policies() {
   await page.getByRole('alertdialog').getByRole('button', { name: 'Delete' }).click()
   await page.getByRole('link', { name: 'default' }).waitFor()
   await denied(api('POST', 'secret/data/payments/a', { data: {} }, auth.client_token))
+}
+
+/** Keystrokes that arrive between two renders are not lost. */
+async function typesFasterThanItRenders(page) {
+  const typed = 'abcdefghij'.repeat(10)
+  await retype(text(page), '#')
+  await page.evaluate(async (all) => {
+    for (const character of all) {
+      document.execCommand('insertText', false, character)
+      await new Promise((next) => { const { port1, port2 } = new MessageChannel(); port1.onmessage = next; port2.postMessage(0) })
+    }
+  }, typed)
+  await eventually(() => text(page).innerText(), '#' + typed, 'what was typed quickly')
 }
 
 /** The form beside the text follows it, and changes only what it is about. */
