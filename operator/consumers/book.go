@@ -100,7 +100,7 @@ func (b *book) run(ctx context.Context) {
 	}
 }
 
-// rest waits until it is time for a report: after wait, or after a gap if there is news and the server hears it.
+// rest waits until it is time for a report: after wait, or after a gap if there is news and the book is not paused.
 func (b *book) rest(ctx context.Context, begin time.Time, wait time.Duration) bool {
 	timer := time.NewTimer(jitter(wait))
 	defer timer.Stop()
@@ -212,7 +212,7 @@ func (b *book) send(ctx context.Context, reset bool, resources []any) (next time
 		case err != nil:
 			return 0, false, err
 		case refused != nil:
-			b.reporter.logRefusal(b.login.Server, refused.Status)
+			b.reporter.logRefusal(b, refused.Status)
 			b.resume = time.Now().Add(deafFor)
 			return deafFor, true, nil
 		case !known:

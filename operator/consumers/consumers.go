@@ -1,7 +1,7 @@
 // Package consumers owns what servers are told of the resources that use what they keep: which, what, and how they are (ADR 28).
 // It tells nothing unless the operator was given a name of its cluster, and never a value. Each login tells of its own resources
-// alone, all of them in one request: soon after a change, and every few minutes that they are still there. A login whose
-// report is refused pauses for an hour.
+// alone, all of them in one request: soon after a change, and every few minutes that they are still there. After a
+// refusal, that login's reports to that namespace pause for an hour.
 package consumers
 
 import (
@@ -174,11 +174,13 @@ func (r *Reporter) closed(b *book) bool {
 }
 
 // logRefusal logs the first refused report of each server.
-func (r *Reporter) logRefusal(server vaultclient.Server, status int) {
+func (r *Reporter) logRefusal(b *book, status int) {
+	server := b.login.Server
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.refused[server.Key()] {
 		r.refused[server.Key()] = true
-		r.logger.Info("the server does not accept the operator's reports, which list the resources that use each secret; retrying once an hour", "server", server.Address, "status", status)
+		r.logger.Info("the server does not accept the operator's reports from this role, which list the resources that use each secret; retrying once an hour. Further refusals by this server are not logged",
+			"server", server.Address, "role", b.login.Role, "vaultNamespace", b.key.namespace, "status", status)
 	}
 }
