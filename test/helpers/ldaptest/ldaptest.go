@@ -80,7 +80,7 @@ suffix dc=example,dc=com
 rootdn ` + admin + `
 rootpw %[2]s
 index objectClass,uid,cn,member eq
-access to attrs=userPassword by self write by dn.exact=` + Manager + ` write by anonymous auth by * none
+access to attrs=userPassword by self write by dn.regex="^cn=manager[^,]*,dc=example,dc=com$" write by anonymous auth by * none
 access to * by * read
 overlay memberof
 overlay ppolicy

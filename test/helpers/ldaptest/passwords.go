@@ -6,7 +6,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 )
 
-// Manager may change every password, within the entry's password policy. AddManager creates it.
+// Manager may change every password, within the entry's password policy. So may its siblings whose cn starts with "manager".
 const Manager = "cn=manager,dc=example,dc=com"
 
 // AddManager creates Manager with the password Password("manager"), and returns a config of the ldap secrets engine that binds as it.

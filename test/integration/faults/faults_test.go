@@ -1,0 +1,102 @@
+//go:build integration
+
+// Package faults makes real services fail at every step of issuing, revoking and rotating, beside a real server.
+// Afterwards no user may outlive its lease by more than the retry delay, and every stored password must work.
+//
+// Timeouts and retries take their real time. So all trials run at once, each with its own mount, accounts and proxy.
+// To repeat one trial: -run 'TestFaults/redis/revoke/hangs_at_2$'.
+package faults
+
+import (
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// outage is longer than the first retry delay, so that a background attempt fails too.
+const outage = 15 * time.Second
+
+// fault is one way in which a service fails.
+type fault struct {
+	inject func(*trial, *connection) // runs before a step
+	end    func(*trial)              // runs when the request has returned; nil: the fault ends at once
+}
+
+func allFaults() map[string]fault {
+	return map[string]fault{
+		"refuses": {
+			inject: func(tr *trial, _ *connection) { tr.allow(false) },
+			end:    func(tr *trial) { tr.allow(true) },
+		},
+		"hangs": {inject: func(tr *trial, _ *connection) { tr.proxy.set(&tr.proxy.hung) }},
+		// The service applies the step, and nothing after it. The server does not learn the result.
+		"half applies": {inject: func(_ *trial, c *connection) { c.loseResponse.Store(true) }},
+		"comes back later": {
+			inject: func(tr *trial, _ *connection) { tr.proxy.set(&tr.proxy.down) },
+			end:    func(*trial) { <-time.After(outage) },
+		},
+		// One connection hangs and the others work. Its step arrives after the server has finished without it.
+		"applies late": {
+			inject: func(tr *trial, c *connection) { tr.proxy.hold(c) },
+			end:    func(tr *trial) { tr.operation.check(tr) },
+		},
+	}
+}
+
+func TestFaults(t *testing.T) {
+	s := startServer(t)
+	var wg sync.WaitGroup
+	for name, start := range map[string]func(*testing.T, *server) service{
+		"postgresql": startPostgres, "mariadb": startMariaDB, "redis": startRedis,
+		"ldap": startLDAP, "kubernetes": startKubernetes, "plugin": startPlugin,
+	} {
+		wg.Go(func() { t.Run(name, func(t *testing.T) { testService(t, s, start(t, s)) }) })
+	}
+	wg.Wait()
+}
+
+func testService(t *testing.T, s *server, svc service) {
+	var wg sync.WaitGroup
+	for name, op := range allOperations() {
+		if slices.Contains(svc.operations, name) {
+			wg.Go(func() { t.Run(name, func(t *testing.T) { testOperation(t, s, svc, op) }) })
+		}
+	}
+	wg.Wait()
+}
+
+// testOperation counts the steps of op, and then injects each fault at each step.
+func testOperation(t *testing.T, s *server, svc service, op operation) {
+	tr := newTrial(t, s, svc, op)
+	steps := tr.run(fault{}, 0)
+	if tr.err != nil || steps < 2 {
+		t.Fatalf("without a fault: %d steps, %v", steps, tr.err)
+	}
+	var wg sync.WaitGroup
+	for name, f := range allFaults() {
+		wg.Go(func() {
+			var trials sync.WaitGroup
+			var ran, failed atomic.Int64
+			for step := 1; step <= steps; step++ {
+				trials.Go(func() {
+					t.Run(fmt.Sprint(name, " at ", step), func(t *testing.T) {
+						ran.Add(1)
+						tr := newTrial(t, s, svc, op)
+						if tr.run(f, step); tr.err != nil {
+							failed.Add(1)
+						}
+					})
+				})
+			}
+			trials.Wait()
+			t.Logf("%s: %d of %d requests failed", name, failed.Load(), ran.Load())
+			if ran.Load() == int64(steps) && failed.Load() == 0 {
+				t.Errorf("%s: no request failed, so the fault has no effect", name)
+			}
+		})
+	}
+	wg.Wait()
+}

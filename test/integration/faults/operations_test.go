@@ -1,0 +1,164 @@
+//go:build integration
+
+package faults
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/hashicorp/vault/api"
+)
+
+// firstPassword is what the administrator and the application of each trial start with.
+const firstPassword = "first-password"
+
+// service is a running PostgreSQL, directory or the like.
+type service struct {
+	addr       string
+	operations []string
+	// mount creates the trial's accounts in the service, and mounts an engine that reaches it through the trial's proxy.
+	mount func(*trial) accounts
+}
+
+// accounts is one trial's part of a service, and the engine's paths for it. What the engine lacks is left empty.
+type accounts struct {
+	allow     func(bool) // has the service accept or refuse the engine's changes
+	reconnect func()     // has the engine drop its connections
+
+	issue func() (*api.Secret, error)
+	works func(issued *api.Secret) error
+	users func() []string // what was issued and still exists
+
+	role, creds, rotateRole, rotateRoot string
+	roleParams                          object
+	login                               func(password string) error // as the static role's user
+}
+
+// operation is a request that acts on a service.
+type operation struct {
+	prepare func(*trial)
+	request func(*trial) (*api.Secret, error)
+	check   func(*trial) // waits for the server's retries. It can be repeated
+}
+
+func allOperations() map[string]operation {
+	return map[string]operation{
+		"issue": {
+			request: func(tr *trial) (*api.Secret, error) { return tr.issue() },
+			check:   checkIssued,
+		},
+		"revoke": {
+			prepare: func(tr *trial) {
+				var err error
+				tr.lease, err = tr.issue()
+				must(tr.T, err)
+				if len(tr.users()) == 0 {
+					tr.fail("the test does not see the issued user")
+				}
+			},
+			request: revoke,
+			check:   checkNoUsers,
+		},
+		"create role": {request: createRole, check: checkRole},
+		"rotate role": {
+			prepare: prepareRole,
+			request: func(tr *trial) (*api.Secret, error) { return tr.try(tr.rotateRole, nil) },
+			check:   checkRole,
+		},
+		"rotate root": {
+			prepare: prepareRole,
+			request: func(tr *trial) (*api.Secret, error) { return tr.try(tr.rotateRoot, nil) },
+			check:   checkRoot,
+		},
+	}
+}
+
+func revoke(tr *trial) (*api.Secret, error) {
+	_, err := tr.try("sys/leases/revoke", object{"lease_id": tr.lease.LeaseID})
+	if err == nil {
+		if left := tr.users(); len(left) > 0 {
+			tr.fail("the revocation succeeded, and these are left: %v", left)
+		}
+	}
+	return nil, err
+}
+
+func checkIssued(tr *trial) {
+	// A plugin chooses the name. If its response is lost, the server can only say so.
+	if tr.err != nil && strings.Contains(tr.err.Error(), "may now have a user without a lease") && strings.HasPrefix(tr.Name(), "TestFaults/plugin/") {
+		return
+	}
+	if tr.resp != nil {
+		if err := tr.works(tr.resp); err != nil {
+			tr.fail("the issued credentials do not work: %v", err)
+		}
+		tr.write("sys/leases/revoke", object{"lease_id": tr.resp.LeaseID, "sync": false})
+		tr.resp = nil
+	}
+	checkNoUsers(tr)
+}
+
+// checkNoUsers expects that the server keeps a lease for as long as its user exists.
+func checkNoUsers(tr *trial) {
+	tr.eventually(func() error {
+		leases, err := tr.server.Logical().List("sys/leases/lookup/" + tr.name)
+		if leases != nil {
+			return errors.New("the lease exists")
+		}
+		return err
+	})
+	if left := tr.users(); len(left) > 0 {
+		tr.fail("these have no lease: %v", left)
+	}
+}
+
+func createRole(tr *trial) (*api.Secret, error) { return tr.try(tr.role, tr.roleParams) }
+
+func prepareRole(tr *trial) {
+	tr.write(tr.role, tr.roleParams)
+	var err error
+	tr.before, err = storedPassword(tr)
+	must(tr.T, err)
+}
+
+func storedPassword(tr *trial) (string, error) {
+	resp, err := tr.server.Logical().Read(tr.creds)
+	if err != nil || resp == nil {
+		return "", fmt.Errorf("no stored password: %w", err)
+	}
+	password, _ := resp.Data["password"].(string)
+	return password, nil
+}
+
+// checkRole expects that a rotation completes, or that a role which was not created has changed nothing.
+func checkRole(tr *trial) {
+	password := firstPassword
+	role, err := tr.server.Logical().Read(tr.role)
+	must(tr.T, err)
+	if role != nil || tr.err == nil || tr.before != "" {
+		tr.eventually(func() (err error) {
+			if password, err = storedPassword(tr); err == nil && password == tr.before {
+				return errors.New("the password is not rotated")
+			}
+			return err
+		})
+	}
+	if err := tr.login(password); err != nil {
+		tr.fail("the password that clients get does not work: %v", err)
+	}
+}
+
+// checkRoot expects that the engine can log in again. Nobody else knows its password.
+func checkRoot(tr *trial) {
+	tr.eventually(func() error {
+		tr.reconnect()
+		_, err := tr.try(tr.rotateRole, nil)
+		return err
+	})
+	checkRole(tr)
+	tr.eventually(func() error {
+		_, err := tr.try(tr.rotateRoot, nil)
+		return err
+	})
+}

@@ -1,0 +1,134 @@
+//go:build integration
+
+package faults
+
+import (
+	"fmt"
+	"os"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/vault/api"
+
+	"github.com/strongroom/strongroom/engine/rotation"
+	"github.com/strongroom/strongroom/test/helpers/cluster"
+)
+
+// patience is the longest retry delay, and the time for an attempt that hangs.
+const patience = rotation.MaxBackoff + time.Minute
+
+type object = map[string]any
+
+// server is the one Strongroom that all trials share.
+type server struct {
+	*api.Client
+	pluginDir string
+	serial    atomic.Int64
+	turns     chan struct{} // limits the trials that are using the CPU, so that only faults cause timeouts
+}
+
+func startServer(t *testing.T) *server {
+	s := &server{pluginDir: t.TempDir(), turns: make(chan struct{}, 8)}
+	must(t, os.Chmod(s.pluginDir, 0o700))
+	c := cluster.NewWith(t, cluster.Options{Config: fmt.Sprintf("plugin_directory = %q", s.pluginDir), Patience: 10})
+	must(t, c.Ready(t.Context()))
+	config := api.DefaultConfig()
+	config.Address, config.MaxRetries, config.Timeout = c.Nodes[0].Addr, 0, patience
+	config.HttpClient.Timeout = patience
+	var err error
+	s.Client, err = api.NewClient(config)
+	must(t, err)
+	s.SetToken(c.Keys.Root)
+	return s
+}
+
+// trial is one operation with one fault at one step.
+type trial struct {
+	*testing.T
+	accounts
+	server    *server
+	operation operation
+	proxy     *proxy
+	name      string // of its mount, and the start of its accounts' names
+	endTurn   func()
+
+	before string      // the static role's password before the request
+	lease  *api.Secret // the one to revoke
+	resp   *api.Secret
+	err    error
+}
+
+func newTrial(t *testing.T, s *server, svc service, op operation) *trial {
+	s.turns <- struct{}{}
+	tr := &trial{T: t, server: s, operation: op, proxy: newProxy(t, svc.addr), name: fmt.Sprintf("t%04d", s.serial.Add(1))}
+	tr.endTurn = sync.OnceFunc(func() { <-s.turns })
+	t.Cleanup(tr.endTurn)
+	tr.accounts = svc.mount(tr)
+	return tr
+}
+
+// run sends the operation's request with f at that step, ends the fault and checks the result. It returns the request's steps.
+func (tr *trial) run(f fault, step int) (steps int) {
+	if tr.operation.prepare != nil {
+		tr.operation.prepare(tr)
+	}
+	tr.reconnect() // so that the steps of a login count
+	var injected atomic.Bool
+	tr.proxy.arm(step, func(c *connection) {
+		injected.Store(true)
+		tr.endTurn()
+		f.inject(tr, c)
+	})
+	tr.resp, tr.err = tr.operation.request(tr)
+	steps = tr.proxy.disarm()
+	tr.endTurn()
+	if injected.Load() && f.end != nil {
+		f.end(tr)
+	}
+	for _, c := range tr.proxy.resume() {
+		select {
+		case <-c.processed:
+		case <-time.After(outage): // some messages get no response
+		}
+	}
+	tr.operation.check(tr)
+	return steps
+}
+
+// eventually is poll.Within for hundreds of trials at once.
+func (tr *trial) eventually(check func() error) {
+	tr.Helper()
+	deadline := time.Now().Add(patience)
+	ticker := time.NewTicker(2 * time.Second)
+	defer ticker.Stop()
+	for err := check(); err != nil; err = check() {
+		if (<-ticker.C).After(deadline) {
+			tr.fail("still after %v: %v", patience, err)
+		}
+	}
+}
+
+func (tr *trial) fail(format string, args ...any) {
+	tr.Helper()
+	tr.Fatalf("%s: %s\nthe request returned: %v", tr.name, fmt.Sprintf(format, args...), tr.err)
+}
+
+func (tr *trial) try(path string, body object) (*api.Secret, error) {
+	return tr.server.Logical().Write(path, body)
+}
+
+func (tr *trial) write(path string, body object) *api.Secret {
+	tr.Helper()
+	resp, err := tr.try(path, body)
+	must(tr.T, err)
+	return resp
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
