@@ -32,7 +32,7 @@ func (tr *trial) userPrefix() string { return tr.name + "_v" }
 // mountDatabase mounts the database engine, and returns what all databases have in common.
 func mountDatabase(tr *trial, connection object, creation string, login func(user, password string) error) accounts {
 	connection["username"], connection["password"], connection["allowed_roles"] = tr.admin(), firstPassword, "*"
-	connection["username_template"] = tr.userPrefix() + "{{random 8}}"
+	connection["username_template"] = tr.userPrefix() + "{{random 20}}"
 	tr.write("sys/mounts/"+tr.name, object{"type": "database"})
 	tr.write(tr.name+"/config/db", connection)
 	tr.write(tr.name+"/roles/reader", object{"db_name": "db", "creation_statements": creation})
