@@ -37,10 +37,9 @@ func mountDatabase(tr *trial, connection object, creation string, login func(use
 	tr.write(tr.name+"/config/db", connection)
 	tr.write(tr.name+"/roles/reader", object{"db_name": "db", "creation_statements": creation})
 	return accounts{
-		reconnect: func() { _, _ = tr.try(tr.name+"/reset/db", nil) }, // a login that fails here fails again in the next request
-		issue:     func() (*api.Secret, error) { return tr.server.Logical().Read(tr.name + "/creds/reader") },
-		works:     func(s *api.Secret) error { return login(s.Data["username"].(string), s.Data["password"].(string)) },
-		role:      tr.name + "/static-roles/app", creds: tr.name + "/static-creds/app",
+		issue: func() (*api.Secret, error) { return tr.server.Logical().Read(tr.name + "/creds/reader") },
+		works: func(s *api.Secret) error { return login(s.Data["username"].(string), s.Data["password"].(string)) },
+		role:  tr.name + "/static-roles/app", creds: tr.name + "/static-creds/app",
 		rotateRole: tr.name + "/rotate-role/app", rotateRoot: tr.name + "/rotate-root/db",
 		roleParams: object{"db_name": "db", "username": tr.app(), "rotation_period": "24h"},
 		login:      func(password string) error { return login(tr.app(), password) },
@@ -68,14 +67,19 @@ func startMariaDB(t *testing.T, _ *server) service {
 	db := mysqltest.New(t, "--max-connections=1000")
 	return service{db.Addr(), databaseOperations(), func(tr *trial) accounts {
 		db.Query(tr, fmt.Sprintf(`CREATE USER %s IDENTIFIED BY '%[3]s', %[2]s IDENTIFIED BY '%[3]s';
-			GRANT CREATE USER ON *.* TO %[1]s; GRANT SELECT ON app.* TO %[1]s WITH GRANT OPTION`, tr.admin(), tr.app(), firstPassword))
+			GRANT SELECT ON app.* TO %[1]s WITH GRANT OPTION`, tr.admin(), tr.app(), firstPassword))
+		// A session keeps the privileges that it had at its login, but a new limit applies to it.
+		allow := func(yes bool) {
+			db.Query(tr, fmt.Sprintf(map[bool]string{
+				true:  "GRANT CREATE USER ON *.* TO %s WITH MAX_QUERIES_PER_HOUR 1000000",
+				false: "REVOKE CREATE USER ON *.* FROM %s; GRANT USAGE ON *.* TO %[1]s WITH MAX_QUERIES_PER_HOUR 1",
+			}[yes], tr.admin()))
+		}
+		allow(true)
 		a := mountDatabase(tr, object{"plugin_name": "mysql-database-plugin", "connection_url": "{{username}}:{{password}}@tcp(" + tr.proxy.addr() + ")/"},
 			`CREATE USER '{{name}}'@'127.0.0.1' IDENTIFIED BY '{{password}}'; CREATE USER '{{name}}'@'%' IDENTIFIED BY '{{password}}';
 			GRANT SELECT ON app.* TO '{{name}}'@'127.0.0.1'`, db.Login)
-		a.users = func() []string { return db.Users(tr, tr.userPrefix()) }
-		a.allow = func(yes bool) { // a session keeps the global privileges that it had at its login
-			db.Query(tr, map[bool]string{true: "GRANT CREATE USER ON *.* TO ", false: "REVOKE CREATE USER ON *.* FROM "}[yes]+tr.admin())
-		}
+		a.allow, a.users = allow, func() []string { return db.Users(tr, tr.userPrefix()) }
 		return a
 	}}
 }

@@ -40,7 +40,7 @@ func allFaults() map[string]fault {
 		},
 		// One connection hangs and the others work. Its step arrives after the server has finished without it.
 		"applies late": {
-			inject: func(tr *trial, c *connection) { tr.proxy.hold(c) },
+			inject: func(_ *trial, c *connection) { c.hung.Store(true) },
 			end:    func(tr *trial) { tr.operation.check(tr) },
 		},
 	}

@@ -65,7 +65,7 @@ func (k kubernetes) mount(tr *trial) accounts {
 	tr.write(tr.name+"/roles/reader", object{"allowed_kubernetes_namespaces": tr.name,
 		"generated_role_rules": `{"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["list"]}]}`})
 	return accounts{
-		allow: allow, reconnect: func() {}, // the engine has no such request
+		allow: allow,
 		issue: func() (*api.Secret, error) { return tr.try(tr.name+"/creds/reader", nil) },
 		works: func(s *api.Secret) error { // the API server learns of a binding through a cache
 			return poll.Wait(tr.Context(), func(context.Context) error { return k.listPods(tr, s.Data["service_account_token"].(string)) })

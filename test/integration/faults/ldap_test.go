@@ -28,8 +28,8 @@ func startLDAP(t *testing.T, _ *server) service {
 		tr.write("sys/mounts/"+tr.name, object{"type": "ldap"})
 		tr.write(tr.name+"/config", object{"url": "ldap://" + tr.proxy.addr(), "binddn": admin, "bindpass": firstPassword, "userdn": ldaptest.People, "userattr": "uid"})
 		return accounts{
-			allow: allow, reconnect: func() {}, // the engine keeps no connection
-			role: tr.name + "/static-role/app", creds: tr.name + "/static-cred/app",
+			allow: allow,
+			role:  tr.name + "/static-role/app", creds: tr.name + "/static-cred/app",
 			rotateRole: tr.name + "/rotate-role/app", rotateRoot: tr.name + "/rotate-root",
 			roleParams: object{"username": tr.app(), "rotation_period": "24h"},
 			login:      func(password string) error { return d.Login(app, password) },

@@ -23,8 +23,7 @@ type service struct {
 
 // accounts is one trial's part of a service, and the engine's paths for it. What the engine lacks is left empty.
 type accounts struct {
-	allow     func(bool) // has the service accept or refuse the engine's changes
-	reconnect func()     // has the engine drop its connections
+	allow func(bool) // has the service accept or refuse the engine's changes
 
 	issue func() (*api.Secret, error)
 	works func(issued *api.Secret) error
@@ -152,7 +151,7 @@ func checkRole(tr *trial) {
 // checkRoot expects that the engine can log in again. Nobody else knows its password.
 func checkRoot(tr *trial) {
 	tr.eventually(func() error {
-		tr.reconnect()
+		tr.proxy.disconnect()
 		_, err := tr.try(tr.rotateRole, nil)
 		return err
 	})

@@ -15,13 +15,16 @@ type proxy struct {
 	listener net.Listener
 	target   string
 
+	counting sync.Mutex // held while inject runs, so that disarm waits for it
+	steps    int
+	at       int // the step before which inject runs; 0: none
+	inject   func(*connection)
+
 	mu      sync.Mutex
-	steps   int
-	at      int               // the step before which inject runs; 0: none
-	inject  func(*connection) // runs without mu
-	down    bool              // connections are closed
-	hung    bool              // connections wait for resume
-	held    []*connection     // those that wait for resume
+	all     []*connection
+	down    bool          // connections are closed
+	hung    bool          // connections wait for resume
+	held    []*connection // those that wait for resume
 	resumed chan struct{}
 }
 
@@ -29,6 +32,7 @@ type proxy struct {
 type connection struct {
 	client, service net.Conn
 	midStep         atomic.Bool
+	hung            atomic.Bool   // this connection alone waits for resume
 	loseResponse    atomic.Bool   // the service goes down when it responds
 	late            atomic.Bool   // the connection has waited for resume
 	processed       chan struct{} // closed when the service has responded to what came late, or has hung up
@@ -43,7 +47,7 @@ func newProxy(t *testing.T, target string) *proxy {
 	t.Cleanup(func() {
 		listener.Close()
 		p.resume()
-		p.set(&p.down)
+		p.disconnect()
 	})
 	return p
 }
@@ -66,6 +70,9 @@ func (p *proxy) serve() {
 			continue
 		}
 		c := &connection{client: client, service: service, processed: make(chan struct{})}
+		p.mu.Lock()
+		p.all = append(p.all, c)
+		p.mu.Unlock()
 		go p.forwardRequests(c)
 		go p.forwardResponses(c)
 	}
@@ -117,41 +124,45 @@ func (p *proxy) forwardResponses(c *connection) {
 }
 
 func (p *proxy) step(c *connection) {
-	p.mu.Lock()
-	p.steps++
-	inject, due := p.inject, p.steps == p.at
-	p.mu.Unlock()
-	if due {
-		inject(c)
+	p.counting.Lock()
+	if p.steps++; p.steps == p.at {
+		p.inject(c)
 	}
+	p.counting.Unlock()
+
 	p.mu.Lock()
-	hung := p.hung
+	hung := c.hung.Swap(false) || p.hung
+	if hung {
+		p.held = append(p.held, c)
+	}
 	p.mu.Unlock()
 	if hung {
-		p.hold(c)
+		<-p.resumed
+		c.late.Store(true)
 	}
 }
 
-// hold keeps what the client of c sends from the service until resume.
-func (p *proxy) hold(c *connection) {
+// disconnect closes all connections, so that the engine must log in again.
+func (p *proxy) disconnect() {
 	p.mu.Lock()
-	p.held = append(p.held, c)
-	p.mu.Unlock()
-	<-p.resumed
-	c.late.Store(true)
+	defer p.mu.Unlock()
+	for _, c := range p.all {
+		c.client.Close()
+	}
+	p.all = nil
 }
 
 // arm counts steps from zero, and has inject run before step at.
 func (p *proxy) arm(at int, inject func(*connection)) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.counting.Lock()
+	defer p.counting.Unlock()
 	p.steps, p.at, p.inject = 0, at, inject
 }
 
 // disarm returns the steps since arm.
 func (p *proxy) disarm() int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.counting.Lock()
+	defer p.counting.Unlock()
 	p.at = 0
 	return p.steps
 }

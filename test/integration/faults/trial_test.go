@@ -74,7 +74,7 @@ func (tr *trial) run(f fault, step int) (steps int) {
 	if tr.operation.prepare != nil {
 		tr.operation.prepare(tr)
 	}
-	tr.reconnect() // so that the steps of a login count
+	tr.proxy.disconnect() // so that the steps of a login count
 	var injected atomic.Bool
 	tr.proxy.arm(step, func(c *connection) {
 		injected.Store(true)
