@@ -18,7 +18,7 @@ import (
 const mysqlCreation = `CREATE USER '{{name}}'@'127.0.0.1' IDENTIFIED BY '{{password}}'; CREATE USER '{{name}}'@'10.%' IDENTIFIED BY '{{password}}';
 GRANT SELECT ON app.* TO '{{name}}'@'127.0.0.1';`
 
-// newMySQL starts a server whose user keeper has only the privileges that docs/guides/mysql.md lists.
+// newMySQL starts a server whose user keeper has only the privileges that docs/guides/database.md lists.
 func newMySQL(t *testing.T) *mysqltest.Server {
 	db := mysqltest.New(t)
 	db.Query(t, `CREATE USER keeper IDENTIFIED BY 'first'; CREATE USER app IDENTIFIED BY 'first';

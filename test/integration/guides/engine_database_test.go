@@ -13,8 +13,31 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/redistest"
 )
 
-// postgresGuideInstall starts a server once, which installs its package.
-func postgresGuideInstall(t *testing.T) { pgtest.New(t).Stop(t) }
+// databaseGuideInstall starts each SQL server once, which installs its package.
+func databaseGuideInstall(t *testing.T) {
+	pgtest.New(t).Stop(t)
+	mysqltest.New(t).Stop(t)
+	installPackage(t, "redis-tools", "redis-cli")
+	pluginGuideBuild(t, "sampledb")
+}
+
+// databaseGuideSetup starts each database when the page reaches it. The sections generate similar usernames,
+// so each section's credentials are checked before the next section runs.
+func databaseGuideSetup(t *testing.T, s *session) {
+	checkSection := postgresGuideSetup(t, s)
+	s.before["MySQL and MariaDB"] = func() {
+		checkSection()
+		checkSection = mysqlGuideSetup(t, s)
+	}
+	s.before["Redis and Valkey"] = func() {
+		checkSection()
+		checkSection = redisGuideSetup(t, s)
+	}
+	s.before["Other databases"] = func() {
+		checkSection()
+		databasePluginGuideSetup(t, s)
+	}
+}
 
 // postgresGuideStart serves db.example.com:5432 with TLS.
 func postgresGuideStart(t *testing.T, s *session) *pgtest.Cluster {
@@ -32,7 +55,7 @@ func postgresGuideStart(t *testing.T, s *session) *pgtest.Cluster {
 	return pg
 }
 
-func postgresGuideSetup(t *testing.T, s *session) {
+func postgresGuideSetup(t *testing.T, s *session) (checkSection func()) {
 	pg := postgresGuideStart(t, s)
 	s.before["Revoke dynamic users"] = func() { check(t, pg.Login(engineCredentials(t, s, "v-"))) }
 	s.before["Rotate the password of an existing user"] = func() {
@@ -41,19 +64,17 @@ func postgresGuideSetup(t *testing.T, s *session) {
 		})
 		check(t, pg.Login("billing", "old-password"))
 	}
-	t.Cleanup(func() {
+	return func() {
 		if pg.Login("billing", "old-password") == nil || pg.Login("strongroom", "change-me") == nil {
 			t.Error("an initial password still works")
 		}
 		if pg.Login(engineCredentials(t, s, "billing")) == nil {
 			t.Error("rotate-role did not change the password")
 		}
-	})
+	}
 }
 
-func mysqlGuideInstall(t *testing.T) { mysqltest.New(t).Stop(t) }
-
-func mysqlGuideSetup(t *testing.T, s *session) {
+func mysqlGuideSetup(t *testing.T, s *session) (checkSection func()) {
 	certificate := filepath.Join(s.tlsDir, "tls.crt")
 	db := mysqltest.New(t, "--ssl-cert="+certificate, "--ssl-key="+filepath.Join(s.tlsDir, "tls.key"))
 	db.Query(t, "CREATE USER billing IDENTIFIED BY 'old-password'")
@@ -62,27 +83,33 @@ func mysqlGuideSetup(t *testing.T, s *session) {
 	db.Start(t)
 	s.save(t, "ca.pem", readFile(t, certificate))
 	s.runSQL = func(statements string) { db.Query(t, statements) }
-	t.Cleanup(func() {
-		check(t, db.Login(engineCredentials(t, s, "v-")))
+	return func() {
+		s.transcript += s.run(t, `vault write -force database/rotate-root/shop
+vault write database/static-roles/shop-billing db_name=shop username=billing rotation_period=24h
+vault read database/static-creds/shop-billing`)
+		check(t, db.Login(engineCredentials(t, s, `v-\S+-shop-reade-`)))
 		check(t, db.Login(engineCredentials(t, s, "billing")))
 		if db.Login("billing", "old-password") == nil || db.Login("strongroom", "change-me") == nil {
 			t.Error("an initial password still works")
 		}
-	})
+	}
 }
 
-func redisGuideSetup(t *testing.T, s *session) {
+func redisGuideSetup(t *testing.T, s *session) (checkSection func()) {
 	db := redistest.New(t, redistest.Options{})
 	db.Do(t, "CONFIG", "SET", "port", 6379)
 	db.Port = 6379
 	db.Do(t, "ACL", "SETUSER", "default", "on", "nopass", "+@all") // as in a new installation
 	db.Do(t, "ACL", "SETUSER", "app", "on", ">old-password")
-	t.Cleanup(func() {
+	return func() {
+		s.transcript += s.run(t, `vault write -force database/rotate-root/cache
+vault write database/static-roles/cache-app db_name=cache username=app rotation_period=24h
+vault read database/static-creds/cache-app`)
 		db.Do(t, "ACL", "LOAD") // Only the saved users remain.
-		check(t, db.Login(engineCredentials(t, s, "V_")))
+		check(t, db.Login(engineCredentials(t, s, `V_\S+_CACHE-READER_`)))
 		check(t, db.Login(engineCredentials(t, s, "app")))
 		if db.Login("app", "old-password") == nil || db.Login("strongroom", "first-password") == nil {
 			t.Error("an initial password still works")
 		}
-	})
+	}
 }

@@ -9,14 +9,11 @@ import (
 
 func engineFixtures() map[string]fixture {
 	return map[string]fixture{
-		"guides/pki":              {install: func(t *testing.T) { installPackage(t, "certbot", "certbot") }, setup: pkiGuideSetup},
-		"reference/pki-commands":  {setup: func(t *testing.T, s *session) { s.follow(t, "guides/pki", pkiGuideCASection) }},
-		"guides/database":         {install: postgresGuideInstall, setup: postgresGuideSetup},
-		"guides/mysql":            {install: mysqlGuideInstall, setup: mysqlGuideSetup},
-		"guides/redis":            {install: func(t *testing.T) { installPackage(t, "redis-tools", "redis-cli") }, setup: redisGuideSetup},
-		"guides/plugins":          {install: func(t *testing.T) { pluginGuideBuild(t, "sample") }, setup: pluginGuideSetup},
-		"guides/database-plugins": {install: func(t *testing.T) { pluginGuideBuild(t, "sampledb") }, setup: databasePluginGuideSetup},
-		"guides/agent":            {setup: agentGuideSetup},
+		"guides/pki":             {install: func(t *testing.T) { installPackage(t, "certbot", "certbot") }, setup: pkiGuideSetup},
+		"reference/pki-commands": {setup: func(t *testing.T, s *session) { s.follow(t, "guides/pki", pkiGuideCASection) }},
+		"guides/database":        {install: databaseGuideInstall, setup: databaseGuideSetup},
+		"guides/plugins":         {install: func(t *testing.T) { pluginGuideBuild(t, "sample") }, setup: pluginGuideSetup},
+		"guides/agent":           {setup: agentGuideSetup},
 	}
 }
 
