@@ -295,7 +295,7 @@ server:
   updateStrategyType: ""
 
   # With Argo CD, set this while you take over a release of HashiCorp's chart. The chart then rejects values that would make the takeover fail. You do
-  # not need this value with helm upgrade, which detects a takeover automatically. See docs/guides/take-over-in-place.md.
+  # not need this value with helm upgrade, which detects a takeover automatically. See docs/guides/coming-from-vault.md#take-over-in-place.
   takeover: false
 
   # trace, debug, info, warn or error. If empty, the server configuration sets the level.

@@ -133,7 +133,7 @@
 {{- $variable := get (.Values.server.extraEnvironmentVars | default dict) "VAULT_SEAL_TYPE" | toString | regexFind $missing -}}
 {{- with include "vault.config.seal" (dict "config" $config "types" $missing) | default $variable -}}
   {{- if not (regexMatch (printf "\\bplugin\\b[\\s\"\\[{:]*kms[\\s\"\\[{:]*%s\\b" .) $config) -}}
-    {{- fail (printf "Strongroom has no seal %q, so its servers would not start. Add a KMS plugin for this seal (docs/operations/auto-unseal.md), or see the section Auto-unseal in docs/guides/take-over-in-place.md" .) -}}
+    {{- fail (printf "Strongroom has no seal %q, so its servers would not start. Add a KMS plugin for this seal (docs/operations/auto-unseal.md), or see the section Auto-unseal in docs/guides/coming-from-vault.md" .) -}}
   {{- end -}}
 {{- end -}}
 {{- if regexMatch "(?m)^[ \\t]*ha_storage\\b|\"ha_storage\"\\s*:" $config -}}

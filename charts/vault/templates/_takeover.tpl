@@ -1,5 +1,5 @@
 {{/*
-An upgrade from HashiCorp's chart: docs/guides/take-over-in-place.md. Helm detects it by reading the release's objects from the cluster.
+An upgrade from HashiCorp's chart: docs/guides/coming-from-vault.md#take-over-in-place. Helm detects it by reading the release's objects from the cluster.
 helm template and Argo CD cannot, so there server.takeover turns on the checks that need only the values.
 */}}
 

@@ -103,7 +103,7 @@ func checkMember(s server.Storage, files member.Files) (out []result) {
 	const name = "Data"
 	switch id, err := cluster.LoadIdentity(files.Identity()); {
 	case errors.Is(err, fs.ErrNotExist) && foreign.Detect(s.Path) != "":
-		out = append(out, warning(name, "%s contains Vault data that has not been imported", s.Path).advise("Follow docs/guides/take-over-in-place.md, or choose another path."))
+		out = append(out, warning(name, "%s contains Vault data that has not been imported", s.Path).advise("Follow docs/guides/coming-from-vault.md#take-over-in-place, or choose another path."))
 	case errors.Is(err, fs.ErrNotExist):
 		out = append(out, success(name, "none yet: this node has not been initialized and has not joined a cluster"))
 	case err != nil:

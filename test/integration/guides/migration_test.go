@@ -22,12 +22,9 @@ import (
 // migrationFixtures covers the pages about imports and exports, and the reference pages. Recorded data replaces a real Vault.
 func migrationFixtures() map[string]fixture {
 	return map[string]fixture{
-		"guides/coming-from-vault":  {setup: migrationImport},
-		"guides/take-over-in-place": {setup: migrationTakeover},
-		"guides/copy-a-server":      {setup: migrationCopy},
-		"guides/export":             {install: func(t *testing.T) { installPackage(t, "age", "age-keygen") }, setup: migrationExport},
-		"reference/import-sources":  {setup: migrationSources},
-		"reference/configuration":   {setup: migrationConfiguration},
+		"guides/coming-from-vault": {install: func(t *testing.T) { installPackage(t, "age", "age-keygen") }, setup: migrationGuide},
+		"reference/imports":        {setup: migrationSources},
+		"reference/configuration":  {setup: migrationConfiguration},
 		"reference/commands": {setup: func(_ *testing.T, s *session) {
 			s.terminal.ReplyTo(regexp.MustCompile(`Token \(will be hidden\): $`), func() string { return s.server.Keys.Root })
 		}},
@@ -86,33 +83,37 @@ func migrationAfterPage(t *testing.T, s *session, commands string) {
 	})
 }
 
-func migrationImport(t *testing.T, s *session) {
-	old := migrationKeys(t, migrationVault+"/data.json")
+// migrationUseNewServer points the shell at an empty server with an address of its own.
+func migrationUseNewServer(t *testing.T, s *session) {
+	server := cluster.NewReady(t, 1)
+	s.run(t, fmt.Sprintf("export VAULT_ADDR=%s VAULT_TOKEN=%s", server.Nodes[0].Addr, server.Keys.Root))
+}
+
+// migrationGuide gives each way to migrate its own servers, after checking the result of the previous way.
+// test/integration/takeover types the sections that need Kubernetes, with a real Vault.
+func migrationGuide(t *testing.T, s *session) {
+	snapshot, directory := migrationKeys(t, migrationVault+"/data.json"), volumes.Load(t, "file")
+	old, oldAddress := snapshot, migrationServeSnapshot(t, snapshot.RootToken)
 	migrationEnterKeys(s, &old)
-	s.fill("<OLD_ADDRESS>", migrationServeSnapshot(t, old.RootToken))
+	s.fill("<OLD_ADDRESS>", oldAddress)
 	s.fill("<OLD_TOKEN>", old.RootToken)
 	s.before["If you cannot block the clients"] = func() {
 		s.run(t, "VAULT_TOKEN="+old.RootToken+" vault kv get secret/app\nvault write auth/userpass/login/ann password=pw")
 		migrationNewCluster(t, s)
-		old = volumes.Load(t, "file")
+		old = directory
 		volumes.Unpack(t, "file", migrationDataDir)
 	}
 	s.before["Import into a namespace"] = func() {
 		s.run(t, "VAULT_TOKEN="+old.RootToken+" vault read kv/early")
-		old = migrationKeys(t, migrationVault+"/data.json")
-		migrationAfterPage(t, s, "vault kv get -namespace=team secret/app\nvault read kv/early")
+		old = snapshot
 	}
-}
-
-// migrationTakeover serves the sections that need no Kubernetes. test/integration/takeover types the others, with a real Vault.
-func migrationTakeover(t *testing.T, s *session) {
-	old := migrationKeys(t, migrationVault+"/data.json")
-	migrationEnterKeys(s, &old)
-	s.run(t, fmt.Sprintf("export VAULT_ADDR=%s VAULT_TOKEN=%s", migrationServeSnapshot(t, old.RootToken), old.RootToken))
+	s.before["Prepare the takeover"] = func() {
+		s.run(t, "vault kv get -namespace=team secret/app\nvault read kv/early")
+		s.run(t, fmt.Sprintf("export VAULT_ADDR=%s VAULT_TOKEN=%s", oldAddress, old.RootToken))
+	}
 	s.before["Without Kubernetes"] = func() {
 		check(t, s.server.Stop())
-		old = volumes.Load(t, "file")
-		volumes.Unpack(t, "file", migrationDataDir)
+		old = directory
 		s.save(t, "/etc/vault.d/vault.hcl", fmt.Sprintf(`
 			storage "file" { path = %q }
 			listener "tcp" {
@@ -120,7 +121,19 @@ func migrationTakeover(t *testing.T, s *session) {
 				tls_key_file  = "%[2]s/tls.key"
 			}`, migrationDataDir, s.tlsDir))
 		s.run(t, "export VAULT_ADDR="+serverAddr+" VAULT_TOKEN="+old.RootToken)
-		migrationAfterPage(t, s, "vault read kv/early")
+	}
+	var checkCopy string
+	s.before["Copy a running server"] = func() {
+		s.run(t, "vault read kv/early")
+		checkCopy = migrationCopy(t, s)
+	}
+	s.before["Export all data"] = func() {
+		s.run(t, checkCopy)
+		s.run(t, "vault secrets enable -path=secret kv-v2\nvault kv put secret/app a=b")
+	}
+	s.before["Import an export"] = func() {
+		migrationUseNewServer(t, s)
+		migrationAfterPage(t, s, "vault kv get secret/app")
 	}
 }
 
@@ -129,24 +142,17 @@ func migrationEventually(command string) string {
 	return "until " + command + " >/dev/null 2>&1; do sleep 0.2; done"
 }
 
-// migrationCopy uses a second Strongroom as the old server.
-func migrationCopy(t *testing.T, s *session) {
+// migrationCopy uses a second Strongroom as the old server. It returns commands that check the first sync and a later change.
+func migrationCopy(t *testing.T, s *session) (commands string) {
+	migrationUseNewServer(t, s)
 	old := cluster.NewReady(t, 1)
 	s.fill("<OLD_ADDRESS>", old.Nodes[0].Addr)
 	s.fill("<OLD_TOKEN>", old.Keys.Root)
 	oldVault := fmt.Sprintf("VAULT_ADDR=%s VAULT_TOKEN=%s vault ", old.Nodes[0].Addr, old.Keys.Root)
 	s.run(t, oldVault+"secrets enable -path=apps kv-v2\n"+oldVault+"kv put apps/early a=b")
-	migrationAfterPage(t, s, strings.Join([]string{
+	return strings.Join([]string{
 		migrationEventually("vault kv get apps/early"), oldVault + "kv put apps/late a=b", migrationEventually("vault kv get apps/late"),
-	}, "\n"))
-}
-
-func migrationExport(t *testing.T, s *session) {
-	s.run(t, "vault kv put secret/app a=b")
-	s.before["Import an export"] = func() {
-		migrationNewCluster(t, s)
-		migrationAfterPage(t, s, "vault kv get secret/app")
-	}
+	}, "\n")
 }
 
 // migrationSources gives each section the recorded data of its storage backend or seal.
@@ -156,7 +162,7 @@ func migrationSources(t *testing.T, s *session) {
 	volumes.Unpack(t, "file", migrationDataDir)
 	volumes.Unpack(t, "file", filepath.Join(s.terminal.Dir, "vault-data"))
 
-	s.before["Transit and static"] = func() {
+	s.before["Seals"] = func() {
 		check(t, os.RemoveAll(migrationDataDir))
 		volumes.Unpack(t, "transit", migrationDataDir, "127.0.0.1:10001")
 		s.save(t, "transit-key", string(volumes.File(t, "transit-key")))
@@ -170,7 +176,7 @@ func migrationSources(t *testing.T, s *session) {
 			key_name   = "seal"
 		}`, transit.Nodes[0].Addr, transit.Keys.Root))
 	}
-	s.before["Cloud key services"] = func() {
+	s.before["Unwrap the key yourself"] = func() {
 		s.save(t, "old.snap", string(volumes.File(t, "awskms.snap")))
 		var unwrapped map[string]string
 		check(t, json.Unmarshal(volumes.File(t, "awskms-keys.json"), &unwrapped))

@@ -12,26 +12,26 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
-// A section is the part of a guide under one heading. commands is the number of command lines that the tests expect there.
+// A section is the part of the guide under one heading. commands is the number of command lines that the tests expect there.
 type section struct {
-	page, heading string
-	commands      int
+	heading  string
+	commands int
 }
 
-const inPlaceGuide, importGuide = "../../../docs/guides/take-over-in-place.md", "../../../docs/guides/coming-from-vault.md"
+const guide = "../../../docs/guides/coming-from-vault.md"
 
 var (
-	prepare           = section{inPlaceGuide, "Prepare", 3}
-	upgradeRelease    = section{inPlaceGuide, "Upgrade the release", 1}
-	replacePods       = section{inPlaceGuide, "Replace the pods", 2}
-	importInPod       = section{inPlaceGuide, "Import", 1}
-	unsealPods        = section{inPlaceGuide, "Unseal the others", 2}
-	withoutKubernetes = section{inPlaceGuide, "Without Kubernetes", 3}
-	goBack            = section{inPlaceGuide, "Go back to Vault", 2}
-	tryAgain          = section{inPlaceGuide, "Try again", 1}
-	deleteVaultFiles  = section{inPlaceGuide, "Delete Vault's files", 2}
-	switchOver        = section{importGuide, "Switch to the new cluster", 2}
-	importDirectory   = section{importGuide, "If you cannot block the clients", 1}
+	prepare           = section{"Prepare the takeover", 3}
+	upgradeRelease    = section{"Upgrade the release", 1}
+	replacePods       = section{"Replace the pods", 2}
+	importInPod       = section{"Import Vault's data", 1}
+	unsealPods        = section{"Unseal the others", 2}
+	withoutKubernetes = section{"Without Kubernetes", 3}
+	goBack            = section{"Go back to Vault", 2}
+	tryAgain          = section{"Try again", 1}
+	deleteVaultFiles  = section{"Delete Vault's files", 2}
+	switchOver        = section{"Switch to the new cluster", 2}
+	importDirectory   = section{"If you cannot block the clients", 1}
 )
 
 var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)\n *```")
@@ -39,7 +39,7 @@ var shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)\n *```")
 // lines returns the command lines in the section, from its heading to the next heading.
 func (s section) lines(t *testing.T) (lines []string) {
 	t.Helper()
-	_, text, _ := strings.Cut(string(must(os.ReadFile(s.page))(t)), "# "+s.heading+"\n")
+	_, text, _ := strings.Cut(string(must(os.ReadFile(guide))(t)), "# "+s.heading+"\n")
 	text, _, _ = strings.Cut(text, "\n##")
 	for _, block := range shellBlock.FindAllStringSubmatch(text, -1) {
 		for line := range strings.Lines(block[1]) {
@@ -47,13 +47,13 @@ func (s section) lines(t *testing.T) (lines []string) {
 		}
 	}
 	if len(lines) != s.commands {
-		t.Fatalf("%s has %d commands under %q, and the tests type %d: change them together, and run make takeover", s.page, len(lines), s.heading, s.commands)
+		t.Fatalf("%s has %d commands under %q, and the tests type %d: change them together, and run make takeover", guide, len(lines), s.heading, s.commands)
 	}
 	return lines
 }
 
-// TestGuidesHaveTheTypedCommands needs no Vault. It fails if a guide gains or loses a command. The failure is a reminder to update
-// the tests that run the guides' commands.
+// TestGuidesHaveTheTypedCommands needs no Vault. It fails if the guide gains or loses a command. The failure is a reminder to update
+// the tests that run the guide's commands.
 func TestGuidesHaveTheTypedCommands(t *testing.T) {
 	switchOver.lines(t)
 	importDirectory.lines(t)
@@ -61,11 +61,13 @@ func TestGuidesHaveTheTypedCommands(t *testing.T) {
 	for _, s := range []section{prepare, upgradeRelease, replacePods, importInPod, unsealPods, withoutKubernetes, goBack, tryAgain, deleteVaultFiles} {
 		typed += len(s.lines(t))
 	}
-	for _, block := range shellBlock.FindAllStringSubmatch(string(must(os.ReadFile(inPlaceGuide))(t)), -1) {
+	_, inPlace, _ := strings.Cut(string(must(os.ReadFile(guide))(t)), "\n## Take over in place\n")
+	inPlace, _, _ = strings.Cut(inPlace, "\n## ")
+	for _, block := range shellBlock.FindAllStringSubmatch(inPlace, -1) {
 		typed -= strings.Count(block[1], "\n") + 1
 	}
 	if typed != 0 {
-		t.Errorf("%s has %d commands that no test types", inPlaceGuide, -typed)
+		t.Errorf("%s has %d takeover commands that no test types", guide, -typed)
 	}
 }
 

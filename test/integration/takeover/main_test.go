@@ -1,7 +1,7 @@
 //go:build integration
 
 // Package takeover moves a real Vault cluster to Strongroom while its clients keep working. The tests run the commands
-// from the migration guides.
+// from the migration guide.
 //
 // The tests need Vault's binary, so only `make takeover` runs them.
 package takeover

@@ -25,7 +25,7 @@ type pods struct {
 	token   string // the token from a client's Kubernetes login
 }
 
-// TestPods runs the Kubernetes commands in take-over-in-place.md. It uses the chart in test/integration/charts instead of HashiCorp's chart.
+// TestPods runs the Kubernetes commands in coming-from-vault.md. It uses the chart in test/integration/charts instead of HashiCorp's chart.
 // The pods run the real Vault binary.
 func TestPods(t *testing.T) {
 	archives := buildImages(t, vaultBinary(t))

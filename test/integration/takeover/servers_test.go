@@ -31,7 +31,7 @@ type servers struct {
 // startVault starts an unsealed Vault cluster with Raft and TLS.
 func startVault(t *testing.T) *servers {
 	s := &servers{vault: vaultBinary(t), tlsDir: selfSigned(t, "server"), auditDir: t.TempDir()}
-	config := fmt.Sprintf("audit_directories = [%q]", s.auditDir) // take-over-in-place.md tells users to add this setting
+	config := fmt.Sprintf("audit_directories = [%q]", s.auditDir) // coming-from-vault.md tells users to add this setting
 	s.binary = s.vault
 	s.Cluster = cluster.NewWith(t, cluster.Options{Nodes: 3, Patience: 3, TLSDir: s.tlsDir, Config: config, Wrap: func(_ int, command []string) []string {
 		if s.binary != "" {
