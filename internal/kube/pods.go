@@ -11,7 +11,7 @@ import (
 const (
 	podsAPage = 100
 	maxPage   = 16 << 20 // bytes of a page
-	maxPages  = 1000
+	maxPages  = 1000     // so auto_join reads at most 100,000 pods
 )
 
 // Found is a pod. It has addresses only while it runs.
