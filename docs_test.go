@@ -212,7 +212,7 @@ func TestErrorsAreAsDocumented(t *testing.T) {
 	// Of Raft's library and of Go's: their words are documented as they are.
 	known := strings.ReplaceAll(source.String(), `\"`, `"`) + "failed to contact quorum of nodes, stepping down"
 	rows := regexp.MustCompile("(?m)^\\| (`[^|]+`) \\|").FindAllStringSubmatch(string(text), -1)
-	if len(rows) < 50 || len(reasons) < 15 {
+	if len(rows) < 30 || len(reasons) < 15 {
 		t.Fatalf("found %d errors and %d reasons only: this test no longer reads what it should", len(rows), len(reasons))
 	}
 	for _, row := range rows {

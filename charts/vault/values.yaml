@@ -308,7 +308,7 @@ server:
   # or mounted files. See docs/operations/declarative.md.
   initialize: ""
 
-  # The bucket from which an empty cluster restores itself. Servers that have data ignore these settings. See docs/operations/restore.md.
+  # The bucket from which an empty cluster restores itself. Servers that have data ignore these settings. See docs/operations/backup.md.
   restore:
     # s3://BUCKET/PREFIX. Empty disables the restore.
     url: ""
@@ -614,7 +614,7 @@ server:
 
   # The seals that unseal the servers, in the order in which they are tried. If empty, the servers use key shares or the seal blocks in the
   # configuration. To change the seals of an existing cluster, keep the current seal in the list, and run "vault operator seals apply". See
-  # docs/operations/change-seals.md.
+  # docs/operations/auto-unseal.md.
   #   type        shamir, tpm, static, transit, awskms, gcpckms, azurekeyvault or pkcs11
   #   name        required if two seals have the same type
   #   config      the block's settings (docs/reference/configuration.md); they are stored in a ConfigMap
@@ -654,7 +654,7 @@ server:
     group: 0
 
   # The other servers unseal a restarted server, as long as one of them is unsealed. A new server still needs the key shares once, to join. Before
-  # you enable this, read who can obtain the keys: docs/operations/peer-unseal.md. Peer unsealing requires server.ha.raft and server.authDelegator.
+  # you enable this, read who can obtain the keys: docs/operations/auto-unseal.md. Peer unsealing requires server.ha.raft and server.authDelegator.
   peerUnseal:
     enabled: false
     # The audience and the lifetime of the pods' tokens.

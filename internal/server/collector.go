@@ -8,7 +8,7 @@ import (
 )
 
 // allowance is how many bytes may be allocated between two collections at the
-// least (docs/operations/sizing.md). A server's live data is a few MB, so Go's
+// least (docs/operations/hardening.md). A server's live data is a few MB, so Go's
 // collector would run many times a second. Collections took about a fifth of a read's CPU.
 // A higher fixed percentage would let memory grow with live data, such as during a restore.
 const allowance = 32 << 20

@@ -1,4 +1,4 @@
-{{/* server.restore: the bucket from which an empty cluster restores itself. See docs/operations/restore.md. */}}
+{{/* server.restore: the bucket from which an empty cluster restores itself. See docs/operations/backup.md. */}}
 
 {{/* "true" if the servers get a restore block. */}}
 {{- define "vault.restore.on" -}}

@@ -69,7 +69,7 @@ func testUpdateStrategy(t *testing.T, r release) {
 	r.mustHelm(t, "uninstall")
 }
 
-// testScale checks what docs/operations/kubernetes.md says about scaling, and about the recovery from kubectl scale.
+// testScale checks what docs/operations/nodes.md says about scaling, and about the recovery from kubectl scale.
 func testScale(t *testing.T, r release) {
 	upgrade := func(want string, args ...string) {
 		t.Helper()

@@ -16,10 +16,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/s3test"
 )
 
-const (
-	backupPath  = "../../../docs/operations/backup.md"
-	restorePath = "../../../docs/operations/restore.md"
-)
+const backupPath = "../../../docs/operations/backup.md"
 
 // testDisaster follows the backup page on the production guide's cluster. It then destroys that Kubernetes cluster with
 // all nodes and volumes, and restores on a new one from the bucket's credentials and the unseal keys.
@@ -47,7 +44,7 @@ func testDisaster(t *testing.T, old *pods) {
 	p.useCluster(t, kubetest.NewCluster(t, 3))
 	p.importImages(t)
 	p.connectBucket(t, s3)
-	backupGuide(t, p, s3, restorePath).follow(t, "Restore on Kubernetes", []expectation{
+	backupGuide(t, p, s3, backupPath).follow(t, "Restore on Kubernetes", []expectation{
 		{prints: []string{`^STATUS: deployed$`, `^Empty servers restore a snapshot from s3://`}},
 		{prints: []string{`^Snapshot Source +bucket$`}, sealed: true, before: awaitRestored},
 		{prints: []string{`(?s)^Sealed +false$.*^HA Mode +active$(.*^Sealed +false$.*^HA Mode +standby$){2}`}},

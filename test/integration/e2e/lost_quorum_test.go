@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/poll"
 )
 
-const lostQuorumPath = "../../../docs/operations/lost-quorum.md"
+const nodesPath = "../../../docs/operations/nodes.md"
 
 // TestLostQuorum loses two of three machines with their servers and etcd members, and follows the runbook. It is not
 // parallel, because TestPods builds the same images.
@@ -28,7 +28,7 @@ func TestLostQuorum(t *testing.T) {
 		cluster = kubetest.NewHACluster(t, nodes)
 		return cluster.Cluster
 	})
-	g := newGuide(t, p, lostQuorumPath, nil)
+	g := newGuide(t, p, nodesPath, nil)
 	p.restricted(t, "vault")
 	p.helm(t, "install", "vault", "./charts/vault", "-n", "vault", "--set", "server.ha.enabled=true,server.ha.raft.enabled=true")
 	p.awaitSealed(t, "vault-0")
@@ -100,7 +100,7 @@ func resetK3s(t *testing.T, cluster kubetest.HACluster) {
 		"sudo k3s server --cluster-reset": cluster.ResetEtcd,
 		"sudo systemctl start k3s":        func() error { return cluster.StartControlPlane(t.Context()) },
 	}
-	blocks, err := markdown.Parse(readFile(t, lostQuorumPath))
+	blocks, err := markdown.Parse(readFile(t, nodesPath))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,12 +108,12 @@ func resetK3s(t *testing.T, cluster kubetest.HACluster) {
 		for _, command := range markdown.Commands(b.Text) {
 			run, ok := equivalents[command]
 			if !ok {
-				t.Fatalf("%s:%d: the test has no equivalent of %q", lostQuorumPath, b.Line, command)
+				t.Fatalf("%s:%d: the test has no equivalent of %q", nodesPath, b.Line, command)
 			}
 			if err := run(); err != nil {
 				t.Fatalf("%s: %v", command, err)
 			}
-			t.Logf("%s:%d: %s", lostQuorumPath, b.Line, command)
+			t.Logf("%s:%d: %s", nodesPath, b.Line, command)
 		}
 	}
 }

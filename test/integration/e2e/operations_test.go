@@ -52,37 +52,49 @@ type operations struct {
 func TestOperations(t *testing.T) {
 	t.Parallel()
 	o := newOperations(t)
+	remaining := map[string][]*markdown.Block{} // by page: a page can have several runbooks
 	for _, book := range slices.Concat(clusterRunbooks(), keyRunbooks(), recoveryRunbooks()) {
+		if _, read := remaining[book.path]; !read {
+			remaining[book.path] = operationsBlocks(t, book.path)
+		}
 		if book.before != nil {
 			book.before(t, o, "")
 		}
-		o.follow(t, book)
+		remaining[book.path] = o.follow(t, book, remaining[book.path])
+	}
+	for path, blocks := range remaining {
+		for _, b := range blocks {
+			t.Errorf("%s:%d: the test does not expect the block %q of section %q", path, b.Line, b.FirstLine(), b.Section)
+		}
 	}
 }
 
-// follow types the blocks of a page that are marked for this test.
-func (o *operations) follow(t *testing.T, book runbook) {
+// operationsBlocks returns the blocks of a page that are marked for this test.
+func operationsBlocks(t *testing.T, path string) []*markdown.Block {
 	t.Helper()
-	blocks, err := markdown.Parse(readFile(t, book.path))
+	blocks, err := markdown.Parse(readFile(t, path))
 	if err != nil {
 		t.Fatal(err)
 	}
-	expected := book.blocks
-	for _, b := range blocks {
-		if !b.IsShell() || b.Marks["run by"] != operationsMark {
-			continue
+	return slices.DeleteFunc(blocks, func(b *markdown.Block) bool { return !b.IsShell() || b.Marks["run by"] != operationsMark })
+}
+
+// follow types the runbook's blocks, which must come first in blocks, and returns the rest.
+func (o *operations) follow(t *testing.T, book runbook, blocks []*markdown.Block) []*markdown.Block {
+	t.Helper()
+	for i, e := range book.blocks {
+		if i == len(blocks) {
+			t.Fatalf("%s has lost the block %q of section %q", book.path, e.first, e.section)
 		}
-		if len(expected) == 0 || expected[0].section != b.Section || expected[0].first != b.FirstLine() {
+		b := blocks[i]
+		if e.section != b.Section || e.first != b.FirstLine() {
 			t.Fatalf("%s:%d: the test does not expect the block %q of section %q next", book.path, b.Line, b.FirstLine(), b.Section)
 		}
-		if o.run(t, book.path, b, expected[0]); t.Failed() {
+		if o.run(t, book.path, b, e); t.Failed() {
 			t.FailNow()
 		}
-		expected = expected[1:]
 	}
-	for _, e := range expected {
-		t.Errorf("%s has lost the block %q of section %q", book.path, e.first, e.section)
-	}
+	return blocks[len(book.blocks):]
 }
 
 // alone takes the retry_join blocks from a node that runs, and has it start anew.
@@ -251,7 +263,7 @@ func find(pattern, output string) (found []string) {
 	return found
 }
 
-// runbook is a page, with all blocks that TestOperations types, in order.
+// runbook is a sequence of blocks that TestOperations types. It starts where the page's previous runbook ended.
 type runbook struct {
 	path   string
 	before runbookHook // creates the situation that the page describes; may be nil
@@ -308,7 +320,7 @@ func clusterRunbooks() []runbook {
 			{"Check a cluster's health", listPeers, []string{`^vault-0 +\S+ +leader +true$`, `^Healthy: +true$`, `^Failure Tolerance: +1$`}, nil},
 			{"Check one node", `curl -s -o /dev/null -w '%{http_code}\n' https://vault-0.example.com:8200/v1/sys/health`, []string{`\A200\n429\n\z`}, nil},
 		}},
-		{path: "../../../docs/operations/unseal.md", blocks: []seen{
+		{path: "../../../docs/operations/auto-unseal.md", blocks: []seen{
 			{"Restart a node", "ssh vault-2 sudo systemctl restart strongroom", []string{nothing}, nil},
 			unsealBlock("Unseal a node", "vault-2"),
 		}},
@@ -320,7 +332,7 @@ func clusterRunbooks() []runbook {
 			{active, "vault operator step-down", []string{`^Success! Stepped down: `}, nil},
 			{active, "vault operator members", []string{`^\S+ +https://vault-[12]\S+ +\S+ +true `}, nil},
 		}},
-		{path: "../../../docs/operations/nodes.md", blocks: []seen{
+		{path: nodesPath, blocks: []seen{
 			{"Add a node", "vault operator raft join -address=https://vault-3.example.com:8200 https://vault-0.example.com:8200", []string{`^Joined +true$`}, nil},
 			unsealBlock("Add a node", "vault-3"),
 			{"Add a node", listPeers, []string{`^vault-3 +\S+ +follower +true$`}, nil},
@@ -376,18 +388,16 @@ func recoveryRunbooks() []runbook {
 		o.servers.Nodes[2].Kill()
 	}
 	return []runbook{
-		{path: "../../../docs/operations/backup.md", blocks: []seen{
+		{path: backupPath, blocks: []seen{
 			{"Save a snapshot to a file", "vault operator raft snapshot save backup.snap", []string{`^Cluster ID +\S+$`}, alsoType("vault kv put secret/canary sings=no", `^Success!`)},
 			{directory, "vault write sys/storage/raft/snapshot-auto/config/daily storage_type=local path_prefix=/var/backups/strongroom interval=24h retain=7", []string{`^Success! `}, nil},
 			{directory, "vault read sys/storage/raft/snapshot-auto/status/daily", []string{`^consecutive_errors +0$`, `^last_snapshot_url +\S*/vault-snapshot\S+$`}, nil},
-		}},
-		{path: "../../../docs/operations/restore.md", blocks: []seen{
 			{"Roll back a running cluster", "vault operator raft snapshot restore backup.snap", []string{nothing}, checkCanary},
 			{newCluster, "vault operator raft snapshot restore -address=https://new-0.example.com:8200 backup.snap", []string{`the server is sealed now`}, nil},
 			unsealBlock(newCluster, "new-0"),
 			{newCluster, "vault kv get -address=https://new-0.example.com:8200 secret/canary", []string{`^sings +yes$`}, nil},
 		}},
-		{path: lostQuorumPath, before: loseTwoNodes, blocks: []seen{
+		{path: nodesPath, before: loseTwoNodes, blocks: []seen{
 			{"1. Stop all nodes", "ssh vault-0 sudo systemctl stop strongroom", []string{nothing}, nil},
 			{"2. List the survivors in peers.json", "ssh vault-0 sudo tee /var/lib/strongroom/raft/peers.json <<'END'", []string{`"id": "vault-0"`}, nil},
 			{"3. Start and unseal the survivors", "ssh vault-0 sudo systemctl start strongroom", []string{unsealedByThreeKeys}, nil},

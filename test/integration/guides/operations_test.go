@@ -24,12 +24,9 @@ func operationsFixtures() map[string]fixture {
 		"operations/audit":           {setup: opsAudit},
 		"operations/auto-unseal":     {install: opsInstallTPM, setup: opsAutoUnseal},
 		"operations/backup":          {setup: opsBackup},
-		"operations/change-seals":    {install: opsInstallTPM, setup: opsChangeSeals},
 		"operations/declarative":     {setup: opsDeclarative},
 		"operations/hardening":       {setup: opsHardening},
-		"operations/quotas":          {setup: opsQuotas},
 		"operations/recover-secret":  {setup: opsRecoverSecret},
-		"operations/restore":         {setup: opsLoseSecret},
 		"operations/troubleshooting": {install: func(t *testing.T) { installPackage(t, "sudo", "sudo") }, setup: opsDiagnose},
 	}
 }
@@ -107,12 +104,13 @@ func opsAutoUnseal(t *testing.T, s *session) {
 	s.save(t, "owner-password", "owner")
 	s.run(t, "export TPM2TOOLS_TCTI=swtpm:path="+tpm.Socket)
 	s.before["Static key"] = func() { tpm.Tool("readpublic", "-c", "0x81000001") }
+	opsChangeSeals(t, s)
 }
 
 func opsChangeSeals(t *testing.T, s *session) {
 	tpm := tpmtest.New(t)
 	tpm.Measure(7, "secure boot")
-	config := opsBlock(t, "change-seals", "enable_multiseal").Text
+	config := opsBlock(t, "auto-unseal", "enable_multiseal").Text
 	opsReload(t, s, strings.Replace(config, `seal "tpm" {`, "seal \"tpm\" {\n  device = \""+tpm.Socket+"\"", 1))
 	opsEnterKeys(s)
 	// Three key holders run the same command. The page shows it twice.
@@ -134,12 +132,11 @@ func opsBucket(t *testing.T, s *session) {
 func opsBackup(t *testing.T, s *session) {
 	opsBucket(t, s)
 	opsEnterKeys(s)
-}
-
-// opsLoseSecret deletes a secret that is in the bucket. The page must bring it back.
-func opsLoseSecret(t *testing.T, s *session) {
-	opsBucket(t, s)
-	s.run(t, "vault delete sys/storage/raft/snapshot-auto/config/r2\nvault kv metadata delete secret/longhorn-r2")
+	s.run(t, "vault path-help sys/storage/raft/snapshot-auto/config/NAME | grep retain_weekly")
+	// The restore must bring back a deleted secret.
+	s.before["Restore from a bucket"] = func() {
+		s.run(t, "vault delete sys/storage/raft/snapshot-auto/config/r2\nvault kv metadata delete secret/longhorn-r2")
+	}
 	opsAfterPage(t, s, "vault kv get -field=key secret/longhorn-r2", "original")
 }
 
@@ -173,9 +170,7 @@ func opsDeclarative(t *testing.T, s *session) {
 func opsHardening(t *testing.T, s *session) {
 	opsAfterPage(t, s, `curl -si -H "Origin: https://app.example.com" $VAULT_ADDR/v1/sys/health | tr A-Z a-z; curl -si $VAULT_ADDR/ui/ | tr A-Z a-z`,
 		"access-control-allow-origin: https://app.example.com\nx-frame-options: sameorigin")
-}
-
-func opsQuotas(t *testing.T, s *session) {
+	s.before["Quotas"] = func() { s.run(t, "vault read sys/config/state/sanitized") }
 	opsAfterPage(t, s, "vault write sys/quotas/lease-count/tokens max_leases=2; for i in 1 2 3; do vault token create -policy=default; done", "…lease count quota exceeded…")
 }
 

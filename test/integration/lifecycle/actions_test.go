@@ -262,7 +262,7 @@ func loseMostDisks(o *owner, survivor *machine) {
 	recoverQuorum(o, survivor)
 }
 
-// recoverQuorum follows docs/operations/lost-quorum.md on a survivor that is off.
+// recoverQuorum follows docs/operations/nodes.md on a survivor that is off.
 func recoverQuorum(o *owner, survivor *machine) {
 	peers, _ := json.Marshal([]object{{"id": survivor.name, "address": survivor.clusterAddr(), "non_voter": false}})
 	o.site.must(os.WriteFile(filepath.Join(survivor.data(), "raft", "peers.json"), peers, 0o600))

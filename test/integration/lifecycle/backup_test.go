@@ -255,7 +255,7 @@ func restoreBlock(server *s3test.Server, url string) string {
 // ambiguous matches the refusal to choose between clusters, or between copies of one.
 var ambiguous = regexp.MustCompile(`several clusters|two copies of the cluster`)
 
-// restoreNewest follows docs/operations/restore.md on empty machines that are off. It returns when the first is unsealed,
+// restoreNewest follows docs/operations/backup.md on empty machines that are off. It returns when the first is unsealed,
 // and reports whether the owner had to name a snapshot.
 func restoreNewest(o *owner, s *schedule, nodes []*machine, useBlock bool) (refused bool) {
 	restore := restoreByCommand

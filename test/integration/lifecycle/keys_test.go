@@ -155,7 +155,7 @@ func approveSeals(o *owner) {
 	})
 }
 
-// changeSeals follows "Add or remove a seal" in docs/operations/change-seals.md.
+// changeSeals follows "Add or remove a seal" in docs/operations/auto-unseal.md.
 func changeSeals(o *owner) {
 	o.keys.multiseal = true
 	o.configure()
