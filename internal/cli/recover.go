@@ -113,11 +113,11 @@ func (o *recoverOptions) checkServer(ctx context.Context, c *call, client *api.C
 	_, err := client.Logical().ReadWithDataWithContext(ctx, "sys/internal/ui/mounts", map[string][]string{"read_snapshot_id": {o.snapshotID}})
 	switch {
 	case err == nil:
-		return answerf("This server cannot recover from a snapshot, so nothing was written. Upgrade every node of the cluster first")
+		return answerf("This server cannot recover from a snapshot. Upgrade every node of the cluster first")
 	case isStatus(err, http.StatusBadRequest):
 		return nil
 	}
-	return apiError("Error reaching the server, so nothing was recovered", err)
+	return apiError("Error reaching the server", err)
 }
 
 func (o *recoverOptions) recoverPath(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {

@@ -100,7 +100,7 @@ func (o *recoverOptions) listBelow(ctx context.Context, c *call, client *api.Cli
 	path := root.child(subfolder).path("metadata")
 	secret, err := (&page{snapshot: snapshotID(o.snapshotID)}).list(ctx, c, client, path)
 	if err != nil || secret == nil {
-		return nil, apiError("Error listing "+path+", so nothing was recovered", err)
+		return nil, apiError("Error listing "+path, err)
 	}
 	var names []string
 	keys, _ := secret.Data["keys"].([]any)

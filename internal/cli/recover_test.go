@@ -60,3 +60,20 @@ func TestRecoverSaysWhenValuesWereNotCompared(t *testing.T) {
 		},
 	})
 }
+
+// A search checks older snapshots after it has recovered paths, so these steps cannot know that nothing was recovered.
+func TestRecoverStepsDoNotDenyEarlierWork(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }))
+	defer server.Close()
+	client, err := api.NewClient(&api.Config{Address: server.URL})
+	if err != nil {
+		t.Fatal(err)
+	}
+	o, c := recoverOptions{snapshotID: "id"}, &call{screen: screen{options: &options{}}, flags: new(flag.FlagSet)}
+	_, listErr := o.listBelow(t.Context(), c, client, kvTarget{key: "kv"}, "")
+	for _, err := range []error{listErr, o.checkServer(t.Context(), c, client)} {
+		if err == nil || strings.Contains(err.Error(), "nothing was") {
+			t.Errorf("got %v", err)
+		}
+	}
+}
