@@ -203,7 +203,9 @@ func (tx *Tx) Commit(ctx context.Context) error {
 	}
 	slices.SortFunc(b.Checks, func(x, y Check) int { return strings.Compare(x.Key, y.Key) })
 	slices.SortFunc(b.Writes, func(x, y Write) int { return strings.Compare(x.Key, y.Key) })
-	return tx.store.Apply(ctx, b)
+	err := tx.store.Apply(ctx, b)
+	countCommit(ctx, err)
+	return err
 }
 
 // validate compares what was read with the store. Nothing is compared before

@@ -60,5 +60,8 @@ func wasNotServed(response *http.Response, err error) bool {
 	if err != nil {
 		return errors.As(err, &opErr) && opErr.Op == "dial"
 	}
+	if response.Header.Get("X-Strongroom-No-Retry") != "" { // the server did part of the request
+		return false
+	}
 	return response.StatusCode == http.StatusServiceUnavailable || response.StatusCode == http.StatusPreconditionFailed
 }

@@ -21,6 +21,10 @@ func TestPatient(t *testing.T) {
 		sent   int32
 	}{
 		{"a sealed node", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }, 200, 2},
+		{"a partly served request", func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("X-Strongroom-No-Retry", "1")
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}, 503, 1},
 		{"a connection that is lost", func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }, 0, 1},
 		{"a fault of the server", func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) }, 500, 1},
 	} {

@@ -19,7 +19,7 @@ type committer struct {
 }
 
 // errNoMount: the mount is disabled, or its namespace deleted.
-var errNoMount = engine.Errorf(engine.NotFound, "the mount has been disabled: nothing was written")
+var errNoMount = engine.Errorf(engine.NotFound, "the mount has been disabled")
 
 // Commit implements engine.Committer. The mount table is a condition of the commit, so
 // that nothing is written for a mount that no longer exists. Events that do emits are

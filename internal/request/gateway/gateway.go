@@ -87,10 +87,12 @@ func New(c Config) *Gateway {
 	return g
 }
 
-// Serve answers req. Whatever it writes is durable when it returns without an
-// error. After storage.ErrNotLeader nothing has happened and another node may be asked.
+// Serve responds to req. Whatever it writes is durable when it returns without an error. If a request fails after
+// it may have had an effect, the error is a *PartialError. After storage.ErrNotLeader another node may repeat the request.
 func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 	start := time.Now()
+	effects := &storage.Effects{Context: ctx}
+	ctx = effects
 	do, rec := g.once, &recording{auditor: g.auditor}
 	if helpAsked(req) {
 		do = g.admission.help
@@ -114,7 +116,7 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 		resp = nil
 	}
 	defer func() { g.meter.served(start, rec.last, resp) }()
-	out, err := rec.response(ctx, resp, err)
+	out, err := rec.response(ctx, resp, withProgress(err, effects))
 	if err != nil {
 		g.lender.withdraw(ctx, resp)
 	} else if v := rec.last; v != nil && v.engReq != nil && v.engReq.SecretRead.Name != "" {
@@ -213,6 +215,7 @@ func (g *Gateway) external(ctx context.Context, v *visit) (*Response, error) {
 	}
 	v.engReq.Storage, v.engReq.Passwords = v.slice(), passwords{v.Tx, v.Namespace}
 	v.engReq.Committer = committer{g, v.Namespace, v.Mount.Entry.UUID}
+	storage.MarkExternal(ctx)
 	resp, err := g.perform(ctx, v)
 	if err != nil {
 		return nil, err
@@ -221,7 +224,7 @@ func (g *Gateway) external(ctx context.Context, v *visit) (*Response, error) {
 		return nil, err
 	}
 	if err := v.Tx.Commit(ctx); err != nil {
-		return nil, engine.Errorf(engine.Internal, "the request took effect, but the server could not store the result: %v", err)
+		return nil, engine.Errorf(engine.Internal, "the server could not store the result (%v)", err)
 	}
 	return resp, nil
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // lender gives clients leases of the secrets that engines make for them.
@@ -121,6 +122,7 @@ func (l *lender) act(ctx context.Context, resp *Response) error {
 	if resp.act == nil {
 		return nil
 	}
+	storage.MarkExternal(ctx)
 	err := func() error {
 		defer resp.acted() // also after a panic: the end of the lease waits for it
 		if err := resp.act(ctx); err != nil || resp.completion == nil {

@@ -95,6 +95,7 @@ func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 	if err := v.Tx.Commit(ctx); err != nil {
 		return nil, err
 	}
+	storage.MarkExternal(ctx)
 	result, err := v.handler(ctx, v.engReq)
 	if err != nil {
 		return nil, final(err)
@@ -172,8 +173,7 @@ func (l *lender) revokeUnrecorded(ctx context.Context, v *visit, result *engine.
 	}
 }
 
-// final converts the error of a request that has reached a plugin, so that nothing repeats the request, and so that
-// the client is not told that nothing happened.
+// final converts the error of a request that has reached a plugin, so that nothing repeats the request.
 func final(err error) error {
 	repeats := errors.Is(err, storage.ErrConflict) || errors.Is(err, storage.ErrNotLeader)
 	if e, ok := err.(*engine.Error); ok && !repeats && e != errContended {

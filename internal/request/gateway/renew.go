@@ -25,6 +25,7 @@ func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place
 		return nil, engine.Invalidf("lease not found")
 	}
 	if e, ok := m.Engine.(engine.LeaseRenewer); ok {
+		storage.MarkExternal(ctx)
 		got, err := e.RenewLease(ctx, leaseRequest(tx, in.Here.ID, m, rec, increment, memo), engine.Lease{TTL: ttl, MaxTTL: left, Renewable: true, Revoke: rec.Revoke})
 		if err != nil {
 			return nil, err

@@ -23,7 +23,7 @@ const (
 	longestYield   = 250 * time.Millisecond
 )
 
-var errContended = engine.Errorf(engine.Unavailable, "too many clients are writing the same data, so nothing was written: try again")
+var errContended = engine.Errorf(engine.Unavailable, "too many clients are writing the same data: try again")
 
 // retry runs do until its transaction meets no conflict.
 func retry(ctx context.Context, do func() error) error {

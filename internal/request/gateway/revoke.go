@@ -245,6 +245,7 @@ func (r *LeaseRevoker) revoke(ctx context.Context, tx *storage.Tx, ns string, re
 	}
 	ctx, cancel := context.WithTimeout(ctx, revokeTimeout)
 	defer cancel()
+	storage.MarkExternal(ctx)
 	return e.Revoke(ctx, leaseRequest(tx, ns, m, rec, 0, memo), rec.Revoke)
 }
 

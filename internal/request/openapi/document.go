@@ -65,7 +65,7 @@ func (d *Document) Object() schema.Object {
 		"paths":   d.paths,
 		"components": schema.Object{
 			"schemas":   d.book.Schemas,
-			"responses": schema.Object{"Refused": schema.Object{"description": "The request failed. Nothing was changed, unless the error states otherwise.", "content": content("application/json", refused)}},
+			"responses": schema.Object{"Refused": schema.Object{"description": "The request failed. A request with several steps may have completed some of them: see the error.", "content": content("application/json", refused)}},
 		},
 	}
 }

@@ -22,10 +22,13 @@ func writeErrors(w http.ResponseWriter, code int, texts ...string) {
 	writeJSON(w, code, map[string]any{"errors": texts})
 }
 
+// noRetryHeader tells our own clients that the request may have taken effect, so that they do not repeat it.
+const noRetryHeader = "X-Strongroom-No-Retry"
+
 // markNoRetry marks the statuses after which a request may have taken effect, so that a client can tell them from a proxy's.
 func markNoRetry(w http.ResponseWriter, status int) {
 	if status == http.StatusInternalServerError || status == http.StatusBadGateway {
-		w.Header().Set("X-Strongroom-No-Retry", "1")
+		w.Header().Set(noRetryHeader, "1")
 	}
 }
 

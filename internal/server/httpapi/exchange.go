@@ -28,6 +28,7 @@ type exchange struct {
 	path      string // below /v1/
 	body      []byte
 	forwarded bool
+	repeated  bool // an earlier attempt, here or on another node, may have had an effect that is safe to repeat
 	snapshot  gateway.SnapshotRef
 	streamed  bool
 	recorder  statusRecorder // w points here if the request is counted in the history

@@ -23,6 +23,12 @@ import (
 const (
 	// remoteHeader carries the client's address between nodes.
 	remoteHeader = "X-Strongroom-Remote"
+	// repeatedHeader carries exchange.repeated.
+	repeatedHeader = "X-Strongroom-Repeated"
+	// timeoutHeader carries what is left of max_request_duration. The standby waits for responseGrace longer,
+	// so that the client gets the leader's error, which says how much was done.
+	timeoutHeader = "X-Strongroom-Timeout"
+	responseGrace = 5 * time.Second
 	// patience is how long a standby waits for a leader before it gives up:
 	// longer than a failover takes.
 	patience = 10 * time.Second
@@ -45,10 +51,10 @@ func (x *exchange) withBody() *http.Request {
 type forwarder struct{ *responder }
 
 // forward has the leader serve x. For as long as a failover may take, it repeats requests
-// that surely had no effect: those that were never sent, those that a node which does not
-// lead refused, and reads that count no use of their token. (A read that lends may lend
-// again: a lease without an answer ends with its time.) It returns false, and has not
-// answered, if this node leads by now.
+// that are safe to repeat: those that were never sent, those that a node refused before
+// their first commit, and reads that count no use of their token. (A read may issue a
+// second lease: the undelivered one expires.) It returns false, and has not responded,
+// if this node leads by now.
 func (f *forwarder) forward(x *exchange) (answered bool) {
 	grace := patience // extends the deadline, because a leader may hold the request while it drains its plugins
 	for deadline := f.deadline(); ; {
@@ -64,6 +70,7 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 				copyResponse(x.w, resp)
 				return true
 			}
+			x.repeated = x.repeated || sent
 			if err == nil {
 				resp.Body.Close()
 				held := min(time.Since(start), grace)
@@ -102,6 +109,7 @@ func (f *forwarder) atLeader(x *exchange, serve func(*exchange, node.Session) er
 				f.respondError(x.w, x.id, err)
 				return
 			}
+			x.repeated = true
 		}
 		leader, ok := f.node.Member().Leader()
 		// Who has sent it here may not be able to send it again: it waits for a leader that
@@ -145,7 +153,11 @@ func (x *exchange) wait(deadline time.Time) bool {
 		return true
 	}
 	x.w.Header().Set("Retry-After", "1")
-	writeErrors(x.w, http.StatusServiceUnavailable, "local node not active but active cluster node not found: nothing was done; check that a majority of the nodes are running and at least one is unsealed, then try again")
+	outcome := "nothing was done; "
+	if x.repeated {
+		outcome = ""
+	}
+	writeErrors(x.w, http.StatusServiceUnavailable, "local node not active but active cluster node not found: "+outcome+"check that a majority of the nodes are running and at least one is unsealed, then try again")
 	return false
 }
 
@@ -161,6 +173,9 @@ func (x *exchange) outgoing(ctx context.Context, leader member.Leader, body io.R
 		}
 	}
 	out.Header.Set(remoteHeader, x.r.RemoteAddr)
+	if x.repeated {
+		out.Header.Set(repeatedHeader, "1")
+	}
 	x.setPeer(out.Header)
 	return out, nil
 }
@@ -200,14 +215,16 @@ func isRead(method string) bool {
 
 // send puts the request to the leader once; sent says whether it may have arrived.
 func (f *forwarder) send(x *exchange, leader member.Leader) (resp *http.Response, sent bool, err error) {
-	var wrote atomic.Bool                     // the transport writes in a goroutine of its own
-	ctx, abandon := context.WithCancel(x.ctx) // the answer's body needs it for as long as x lasts
+	var wrote atomic.Bool // the transport writes in a goroutine of its own
+	deadline, _ := x.ctx.Deadline()
+	ctx, abandon := context.WithDeadline(x.r.Context(), deadline.Add(responseGrace)) // the response's body needs it for as long as x lasts
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { wrote.Store(true) }})
 	out, err := x.outgoing(ctx, leader, bytes.NewReader(x.body))
 	if err != nil {
 		abandon()
 		return nil, false, err
 	}
+	out.Header.Set(timeoutHeader, time.Until(deadline).String())
 	stop := f.untilReplaced(leader, abandon)
 	resp, err = f.node.Member().Peer(leader.ClusterAddr).RoundTrip(out)
 	stop()

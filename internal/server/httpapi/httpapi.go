@@ -5,7 +5,6 @@ package httpapi
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"net/http"
 	"strings"
@@ -158,8 +157,13 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, forwarded bool) 
 	}
 	start := time.Now()
 	ctx := &deadline{parent: r.Context(), at: start.Add(h.config.MaxDuration)}
+	if forwarded {
+		if left, err := time.ParseDuration(header(r, timeoutHeader)); err == nil {
+			ctx.at = start.Add(min(left, h.config.MaxDuration))
+		}
+	}
 	defer ctx.end()
-	x := &exchange{w: w, r: r, ctx: ctx, id: requestID(), path: path, forwarded: forwarded}
+	x := &exchange{w: w, r: r, ctx: ctx, id: requestID(), path: path, forwarded: forwarded, repeated: forwarded && header(r, repeatedHeader) != ""}
 	if h.observes(x) {
 		x.recorder.ResponseWriter, x.w = w, &x.recorder
 		defer h.observe(x, start)
@@ -289,7 +293,7 @@ func (h *Handler) dispatch(x *exchange) {
 			h.respondError(x.w, x.id, err)
 			return
 		}
-		// Leadership, or the keys, went away before anything was written.
+		x.repeated = true // leadership or the keys were lost before the first commit
 	} else if s := h.node.Reader(); s != nil && x.servedHere() && h.opened(x) == nil && h.read(x, s) {
 		return
 	}
@@ -319,7 +323,8 @@ func (h *Handler) read(x *exchange, s node.Session) bool {
 	if err == nil {
 		return true
 	}
-	if e := new(engine.Error); errors.As(err, &e) {
+	served, _ := errors.AsType[servedError](err)
+	if e := new(engine.Error); errors.As(err, &e) || served.timedOut() {
 		h.respondError(x.w, x.id, err)
 		return true
 	}
@@ -341,10 +346,7 @@ func (h *Handler) perform(x *exchange, s node.Session) error {
 	resp, err := s.Serve(x.ctx, req)
 	setRate(x.w, req)
 	if err != nil {
-		if errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, storage.ErrUnknownOutcome) {
-			return engine.Errorf(engine.Unavailable, "the request took longer than max_request_duration; nothing was written")
-		}
-		return err
+		return x.served(err)
 	}
 	mark(h.node, x)
 	h.respond(x.w, x.id, resp)

@@ -3,8 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"cmp"
-	"context"
-	"errors"
 	"maps"
 	"net/http"
 
@@ -15,8 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/member"
 	"github.com/strongroom/strongroom/internal/cluster/node"
 	"github.com/strongroom/strongroom/internal/request/gateway"
-	"github.com/strongroom/strongroom/internal/storage"
-	"github.com/strongroom/strongroom/internal/storage/barrier"
 )
 
 // statusCodes is the only map from what went wrong to HTTP.
@@ -37,38 +33,6 @@ type responder struct {
 	node    *node.Node
 	logger  hclog.Logger
 	buffers buffers
-}
-
-// respondError answers err as Vault does: {"errors": [text]}. What is not meant
-// for the client is logged and named by the request's id.
-func (r *responder) respondError(w http.ResponseWriter, id string, err error) {
-	code, text := http.StatusInternalServerError, ""
-	var e *engine.Error
-	switch {
-	case errors.As(err, &e) && (e.Kind != engine.Internal || e.Text != ""):
-		code, text = statusCodes[e.Kind], e.Text
-		if e.Err != nil {
-			r.logger.Warn("request failed", "request_id", id, "error", e.Err)
-		}
-	case errors.Is(err, barrier.ErrSealed):
-		code, text = http.StatusServiceUnavailable, r.whySealed()
-	case errors.Is(err, storage.ErrBusy):
-		w.Header().Set("Retry-After", "1")
-		code, text = http.StatusServiceUnavailable, "too many writes are queued; nothing was written: try again"
-	case errors.Is(err, storage.ErrTooLarge):
-		code, text = http.StatusRequestEntityTooLarge, "the request exceeds the size limit for a single write; nothing was written"
-	case errors.Is(err, storage.ErrUnknownOutcome):
-		text = "leadership or storage was lost during the write; the write may or may not have been applied: read the current state before you retry"
-		r.logger.Error("a write has an unknown outcome", "request_id", id, "error", err)
-	case errors.Is(err, storage.ErrClosed):
-		code, text = http.StatusServiceUnavailable, "this server is shutting down; nothing was written"
-	case errors.Is(err, context.Canceled): // the client has gone
-		code, text = http.StatusServiceUnavailable, "the client cancelled the request; nothing was written"
-	default:
-		r.logger.Error("request failed", "request_id", id, "error", err)
-		text = "internal error: for details, search the server's log for request " + id
-	}
-	writeErrors(w, code, text)
 }
 
 // respond writes a gateway's response in Vault's envelope.

@@ -1,0 +1,70 @@
+package gateway
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/barrier"
+)
+
+// PartialError is the error of a request that had, or may have had, an effect before it failed.
+type PartialError struct {
+	Err error
+	// Progress tells the client what was done. It is empty if Err is a handler's own error, which explains that better.
+	Progress string
+	// Committed is set if the request has written to storage, or may have. Only the client may then repeat it.
+	Committed bool
+}
+
+func (e *PartialError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *PartialError) Unwrap() error { return e.Err }
+
+// withProgress returns err as a *PartialError if the request may have had an effect.
+func withProgress(err error, effects *storage.Effects) error {
+	committed, unknown, external := effects.Committed.Load(), effects.Unknown.Load(), effects.External.Load()
+	if err == nil || committed+unknown == 0 && !external {
+		return err
+	}
+	out := &PartialError{Err: err, Committed: committed+unknown > 0}
+	own, _ := errors.AsType[*engine.Error](err)
+	if own == nil && errors.Is(err, storage.ErrUnknownOutcome) {
+		unknown-- // the error itself reports this one
+	}
+	if own == nil || own.Kind == engine.Internal || own == errContended || own == errNoMount {
+		out.Progress = describeProgress(committed, unknown, external)
+	}
+	// These two causes are dropped, because a standby repeats the request after them.
+	notLeader, sealed := errors.Is(err, storage.ErrNotLeader), errors.Is(err, barrier.ErrSealed)
+	switch {
+	case !out.Committed || !notLeader && !sealed:
+	case own != nil:
+		out.Err = &engine.Error{Kind: own.Kind, Text: own.Text}
+	case sealed:
+		out.Err = engine.Errorf(engine.Unavailable, "Vault is sealed")
+	default:
+		out.Err = engine.Errorf(engine.Unavailable, "the active node changed")
+	}
+	return out
+}
+
+func describeProgress(committed, unknown int64, external bool) string {
+	var done []string
+	if committed > 0 {
+		done = append(done, fmt.Sprintf("%d of its writes succeeded", committed))
+	}
+	if unknown > 0 {
+		done = append(done, fmt.Sprintf("%d of its writes may have succeeded", unknown))
+	}
+	if external {
+		done = append(done, "it may have changed something outside storage")
+	}
+	if len(done) == 0 {
+		return ""
+	}
+	return "The request did not finish, but " + strings.Join(done, ", and ") + ". Check the current state before you retry"
+}

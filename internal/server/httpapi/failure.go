@@ -1,0 +1,83 @@
+package httpapi
+
+import (
+	"context"
+	"errors"
+	"net/http"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/request/gateway"
+	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/barrier"
+)
+
+// servedError is an error of gateway.Serve.
+type servedError struct {
+	error
+	noEffect bool // the request is known to have changed nothing. No other error may say so
+}
+
+// Unwrap returns the cause.
+func (e servedError) Unwrap() error { return e.error }
+
+// timedOut reports whether max_request_duration stopped the request.
+func (e servedError) timedOut() bool { return errors.Is(e.error, context.DeadlineExceeded) }
+
+// served adds what is known about the effects of x to an error of gateway.Serve.
+func (x *exchange) served(err error) error {
+	_, partial := errors.AsType[*gateway.PartialError](err)
+	return servedError{err, !partial && !x.repeated}
+}
+
+// respondError responds as Vault does: {"errors": [text]}. The text says how much of the request was done, if that is known.
+func (r *responder) respondError(w http.ResponseWriter, id string, err error) {
+	code, text := r.describeError(id, err)
+	partial, _ := errors.AsType[*gateway.PartialError](err)
+	if partial != nil && partial.Progress != "" {
+		text += ". " + partial.Progress
+	}
+	if partial != nil && partial.Committed {
+		w.Header().Set(noRetryHeader, "1")
+	} else if errors.Is(err, storage.ErrBusy) {
+		w.Header().Set("Retry-After", "1")
+	}
+	writeErrors(w, code, text)
+}
+
+// describeError returns the status and the text for the cause of err. It logs the details that are not for the client.
+func (r *responder) describeError(id string, err error) (code int, text string) {
+	outcome, retry := "", ""
+	served, _ := errors.AsType[servedError](err)
+	if served.noEffect {
+		outcome, retry = "; nothing was written", ": try again"
+	}
+	cancelled := errors.Is(err, context.Canceled)
+	switch e, ok := errors.AsType[*engine.Error](err); {
+	case ok && (e.Kind != engine.Internal || e.Text != ""):
+		if e.Err != nil {
+			r.logger.Warn("request failed", "request_id", id, "error", e.Err)
+		}
+		return statusCodes[e.Kind], e.Text
+	case errors.Is(err, storage.ErrUnknownOutcome):
+		r.logger.Error("a write has an unknown outcome", "request_id", id, "error", err)
+		text = "leadership or storage was lost during the write"
+		if served.timedOut() || cancelled {
+			text = "the request timed out or was cancelled during the write"
+		}
+		return http.StatusInternalServerError, text + "; the write may or may not have been applied: read the current state before you retry"
+	case errors.Is(err, barrier.ErrSealed):
+		return http.StatusServiceUnavailable, r.whySealed()
+	case errors.Is(err, storage.ErrBusy):
+		return http.StatusServiceUnavailable, "too many writes are queued" + outcome + retry
+	case errors.Is(err, storage.ErrTooLarge):
+		return http.StatusRequestEntityTooLarge, "the request exceeds the size limit for a single write" + outcome
+	case errors.Is(err, storage.ErrClosed):
+		return http.StatusServiceUnavailable, "this server is shutting down" + outcome
+	case served.timedOut():
+		return http.StatusServiceUnavailable, "the request took longer than max_request_duration" + outcome
+	case cancelled:
+		return http.StatusServiceUnavailable, "the client cancelled the request" + outcome
+	}
+	r.logger.Error("request failed", "request_id", id, "error", err)
+	return http.StatusInternalServerError, "internal error: for details, search the server's log for request " + id
+}
