@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/engine/database/mysql"
 	"github.com/strongroom/strongroom/engine/password"
 )
 
@@ -34,6 +35,8 @@ type lent struct {
 	// Maker is the backend that makes the user, which does not begin after Until (Unix).
 	Maker string `json:"maker,omitempty"`
 	Until int64  `json:"until,omitempty"`
+	// Accounts are the user's accounts in MySQL.
+	Accounts *mysql.Accounts `json:"accounts,omitempty"`
 }
 
 // password generates a password by rolePolicy, or else by the policy of c.
@@ -78,7 +81,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	}
 	ttl, limit := r.lives(req.Mount)
 	until := time.Now().Add(operation).Round(0) // by the clock that all nodes share, which goes on while one is frozen
-	revoke, err := json.Marshal(lent{c.name, r.name, user, r.Revocation, b.id, until.Unix()})
+	revoke, err := json.Marshal(lent{c.name, r.name, user, r.Revocation, b.id, until.Unix(), r.accounts(c)})
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +101,7 @@ func (b *backend) make(ctx context.Context, until time.Time, c *connection, r *r
 	if err != nil {
 		return engine.NothingDone{Err: upstream(what, err)}
 	}
-	err = srv.(creator).Create(ctx, r.Creation, v)
+	err = withAccounts(srv, r.accounts(c)).(creator).Create(ctx, r.Creation, v)
 	if f, ok := errors.AsType[*dbms.Failure](err); ok && (f.Taken || f.NotStarted) {
 		return engine.NothingDone{Err: upstream(what, err)} // neither a rollback nor a revocation may drop somebody else's user
 	}
@@ -126,6 +129,9 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	if err != nil {
 		return err
 	}
+	if err := l.inferAccounts(ctx, req.Storage, c); err != nil {
+		return err
+	}
 	statements := l.Revocation
 	if r, err := loadRole(ctx, req.Storage, l.Role); err != nil {
 		return err
@@ -137,6 +143,7 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	found := false
 	srv, _, err := b.server(ctx, c)
 	if err == nil {
+		srv = withAccounts(srv, l.Accounts)
 		found, err = engine.Once(req, "drop", func() (bool, error) { return srv.Drop(ctx, statements, l.Name) }) // a plugin may fail for a user that is gone
 	}
 	if err == nil && !found && b.mayBegin(l) {

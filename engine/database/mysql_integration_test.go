@@ -4,10 +4,7 @@ package database
 
 import (
 	"errors"
-	"fmt"
 	"regexp"
-	"slices"
-	"strings"
 	"testing"
 
 	"github.com/strongroom/strongroom/engine"
@@ -18,11 +15,11 @@ import (
 const mysqlCreation = `CREATE USER '{{name}}'@'127.0.0.1' IDENTIFIED BY '{{password}}'; CREATE USER '{{name}}'@'10.%' IDENTIFIED BY '{{password}}';
 GRANT SELECT ON app.* TO '{{name}}'@'127.0.0.1';`
 
-// newMySQL starts a server whose user keeper has only the privileges that docs/guides/mysql.md lists.
+// newMySQL starts a server whose user keeper has only the privileges that Vault needs.
 func newMySQL(t *testing.T) *mysqltest.Server {
 	db := mysqltest.New(t)
 	db.Query(t, `CREATE USER keeper IDENTIFIED BY 'first'; CREATE USER app IDENTIFIED BY 'first';
-		GRANT CREATE USER ON *.* TO keeper; GRANT SELECT (User, Host) ON mysql.user TO keeper; GRANT SELECT ON app.* TO keeper WITH GRANT OPTION`)
+		GRANT CREATE USER ON *.* TO keeper; GRANT SELECT ON app.* TO keeper WITH GRANT OPTION`)
 	return db
 }
 
@@ -51,7 +48,10 @@ func TestMySQL(t *testing.T) {
 	t.Run("dynamic user", func(t *testing.T) { testMySQLDynamicUser(t, db) })
 	t.Run("existing user", func(t *testing.T) { testMySQLExistingUser(t, db) })
 	t.Run("partial rotation", func(t *testing.T) { testMySQLPartialRotation(t, db) })
-	t.Run("rotation", func(t *testing.T) { testMySQLRotation(t, db) }) // last: it changes the password of keeper
+	t.Run("revocation", func(t *testing.T) { testMySQLRevocation(t, db) })
+	t.Run("procedures", func(t *testing.T) { testMySQLProcedures(t, db) })
+	t.Run("static role", func(t *testing.T) { testMySQLStaticRole(t, db) })
+	t.Run("root rotation", func(t *testing.T) { testMySQLRootRotation(t, db) })
 }
 
 func testMySQLDynamicUser(t *testing.T, db *mysqltest.Server) {
@@ -85,23 +85,6 @@ func testMySQLDynamicUser(t *testing.T, db *mysqltest.Server) {
 	}
 }
 
-// A name that is taken, on any host, is neither changed nor dropped: not by the rollback, and not by the lease.
-func testMySQLExistingUser(t *testing.T, db *mysqltest.Server) {
-	m := mountMySQL(t, db)
-	m.must(engine.Update, "config/my", object{"username_template": "app"})
-	m.must(engine.Update, "roles/reader", object{"rollback_statements": "DROP USER '{{name}}'"})
-	for _, c := range []struct{ password, why string }{{"first", "already has a user"}, {"wrong", "username and password"}} {
-		m.must(engine.Update, "config/my", object{"password": c.password, "verify_connection": false})
-		_, err := m.Do(engine.Read, "creds/reader", nil)
-		if _, nothing := errors.AsType[engine.NothingDone](err); !nothing || !strings.Contains(err.Error(), c.why) {
-			t.Errorf("got %#v, want NothingDone with %q", err, c.why)
-		}
-		if hosts := db.Hosts(t, "app"); !slices.Equal(hosts, []string{"%"}) || db.Login("app", "first") != nil {
-			t.Fatalf("the existing user has changed: hosts %q", hosts)
-		}
-	}
-}
-
 // The first statement changes the password, and the second is refused. The new password must not be forgotten.
 func testMySQLPartialRotation(t *testing.T, db *mysqltest.Server) {
 	const partial = "ALTER USER '{{name}}' IDENTIFIED BY '{{password}}'; GRANT NOTHING"
@@ -118,25 +101,5 @@ func testMySQLPartialRotation(t *testing.T, db *mysqltest.Server) {
 	m.must(engine.Update, "rotate-root/my", nil)
 	if c := m.connection("my"); c.Root.Pending != "" || db.Login("half", c.Password) != nil {
 		t.Error("the stored password does not log in")
-	}
-}
-
-func testMySQLRotation(t *testing.T, db *mysqltest.Server) {
-	db.Query(t, `CREATE USER app@'127.0.0.1' IDENTIFIED BY 'first'; CREATE USER keeper@'127.0.0.%' IDENTIFIED BY 'first';
-		GRANT ALL ON *.* TO keeper@'127.0.0.%'`)
-	m := mountMySQL(t, db)
-	m.fails(engine.Update, "static-roles/none", object{"db_name": "my", "username": "none", "rotation_period": "1h"}, engine.Upstream, "no user with this name")
-	m.fails(engine.Read, "static-creds/none", nil, engine.Invalid, "unknown role")
-	m.must(engine.Update, "static-roles/app", object{"db_name": "my", "username": "app", "rotation_period": "1h"})
-	m.must(engine.Update, "rotate-root/my", nil)
-	m.must(engine.Update, "rotate-role/app", nil)
-	passwords := map[string]string{"app": fmt.Sprint(m.must(engine.Read, "static-creds/app", nil)["password"]), "keeper": m.connection("my").Password}
-	for _, then := range []string{`DROP USER app@'127.0.0.1', keeper@'127.0.0.%'`, `DO 1`} { // the drop exposes the accounts on %
-		for user, password := range passwords {
-			if err := db.Login(user, password); err != nil || db.Login(user, "first") == nil {
-				t.Errorf("%s on %q: only the new password must log in: %v", user, db.Hosts(t, user), err)
-			}
-		}
-		db.Query(t, then)
 	}
 }

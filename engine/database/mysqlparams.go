@@ -29,7 +29,7 @@ func mysqlKind(template string) kind {
 }
 
 // importedRotation returns the rotation statements of an imported connection or static role of that plugin. Vault's
-// default for MySQL changes only the host %. Ours would overwrite the passwords of the user's other accounts too.
+// default for MySQL always changes the host %. Ours refuses a user that has several accounts.
 func importedRotation(plugin string, statements []string) []string {
 	if len(statements) > 0 || paramsOf(plugin) != (mysqlParams{}) {
 		return statements

@@ -138,10 +138,16 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	case r.MaxTTL > 0 && r.DefaultTTL > r.MaxTTL:
 		return nil, engine.Invalidf("default_ttl cannot be greater than max_ttl")
 	}
+	if err := saveFormerAccounts(ctx, req, r.name); err != nil {
+		return nil, err
+	}
 	return warn(warnings), storage.PutJSON(req.Storage, rolePrefix+r.name, r)
 }
 
-func deleteRole(_ context.Context, req *engine.Request) (*engine.Response, error) {
+func deleteRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
+	if err := saveFormerAccounts(ctx, req, req.Data.String("name")); err != nil {
+		return nil, err
+	}
 	req.Storage.Delete(rolePrefix + req.Data.String("name"))
 	return nil, nil
 }

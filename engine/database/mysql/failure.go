@@ -13,10 +13,14 @@ import (
 
 // Error numbers, which MySQL and MariaDB share (https://mariadb.com/kb/en/mariadb-error-codes/).
 const (
+	errDatabaseAccess         = 1044
 	errAccessDenied           = 1045
 	errSyntax                 = 1064
+	errNoMatchingUser         = 1133 // MariaDB ignores the account because of skip-name-resolve
 	errTableAccess            = 1142
 	errColumnAccess           = 1143
+	errPrivilegeNeeded        = 1227
+	errCannotUser             = 1396 // the account is missing or, for CREATE USER, exists
 	errAccessDeniedNoPassword = 1698
 )
 
@@ -34,9 +38,19 @@ func interrupted(number uint16) bool {
 	return slices.Contains([]uint16{1053, 1180, 1317, 1927, 1969, 3024}, number)
 }
 
+// denied reports whether err says that the connection's user lacks a privilege.
+func denied(err error) bool {
+	return slices.Contains([]uint16{errDatabaseAccess, errTableAccess, errColumnAccess, errPrivilegeNeeded}, errorNumber(err))
+}
+
+// accountExists reports whether err is the server's response to creating an account of that user a second time.
+func accountExists(err error, user string) bool {
+	return errorNumber(err) == errCannotUser && strings.Contains(err.Error(), "CREATE USER") && strings.Contains(err.Error(), user)
+}
+
 // alreadyGone reports whether err is the server's response to revoking a grant or dropping an account that does not exist.
 func alreadyGone(err error) bool {
-	return slices.Contains([]uint16{1141, 1147, 1269, 1396, 1403}, errorNumber(err))
+	return slices.Contains([]uint16{1141, 1147, 1269, errCannotUser, 1403}, errorNumber(err))
 }
 
 // refusal is a failure that this package detects.

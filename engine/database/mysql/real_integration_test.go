@@ -35,7 +35,6 @@ func TestRealServer(t *testing.T) {
 	t.Run("errors hide the password", d.errorsHidePassword)
 	t.Run("session state", d.sessionState)
 	t.Run("local files", d.localFiles)
-	t.Run("missing privilege", d.missingPrivilege)
 	t.Run("restart", d.restart)
 }
 
@@ -115,13 +114,13 @@ func (d db) drop(t *testing.T) {
 // Revocation statements run even if no account has the name of the lease.
 func (d db) dropWithoutAccount(t *testing.T) {
 	srv := d.admin(t, "")
-	d.Query(t, "CREATE USER app_left; CREATE DATABASE `left`")
-	statements := []string{"DROP USER '{{name}}'; DROP USER 'app_{{name}}'; DROP DATABASE `{{name}}`"}
-	for range 2 { // the second time, the server refuses all three
+	d.Query(t, "CREATE DATABASE `left`")
+	statements := []string{"DROP USER '{{name}}'; DROP DATABASE `{{name}}`"}
+	for range 2 { // the second time, the server refuses both
 		if found, err := srv.Drop(t.Context(), statements, "left"); found || err != nil {
 			t.Fatalf("found %t, %v", found, err)
 		}
-		if left := append(d.Hosts(t, "app_left"), d.Query(t, "SHOW DATABASES LIKE 'left'")...); len(left) > 0 {
+		if left := d.Query(t, "SHOW DATABASES LIKE 'left'"); len(left) > 0 {
 			t.Errorf("%q remain", left)
 		}
 	}
@@ -132,7 +131,11 @@ func (d db) dropWithoutAccount(t *testing.T) {
 // A creation is held up between its two accounts. A Drop must not report success before the second is gone too.
 func (d db) lateCreate(t *testing.T) {
 	release := d.hold(t, "gate")
-	creator, dropper, created := d.admin(t, ""), d.admin(t, ""), make(chan error, 1)
+	d.Query(t, "CREATE USER minimal IDENTIFIED BY 'secret'; GRANT CREATE USER ON *.* TO minimal")
+	minimal := func() *Server {
+		return open(t, dbms.Settings{URL: d.URL(), Username: "minimal", Password: "secret"}).WithAccounts(AccountsOf([]string{createTwo}))
+	}
+	creator, dropper, created := minimal(), minimal(), make(chan error, 1)
 	go func() {
 		created <- creator.Create(t.Context(), []string{strings.Replace(createTwo, ";", "; DO GET_LOCK('gate', 60);", 1)}, dbms.Values{Name: "late", Password: "secret"})
 	}()
@@ -203,6 +206,7 @@ func (d db) doubt(t *testing.T) {
 		"NOTHING": false,
 		`ALTER USER doubt IDENTIFIED BY '{{password}}'; ` + missing: true,
 		missing + `, doubt IDENTIFIED BY '{{password}}'`:            true,
+		`ALTER USER doubt IDENTIFIED BY '{{password}}', nobody`:     true,
 		`KILL CONNECTION_ID()`:                                      true,
 	} {
 		err := d.admin(t, "").Run(t.Context(), []string{statement}, dbms.Values{Name: "doubt", Password: "Zq8-kkk"})
@@ -245,16 +249,6 @@ func (d db) localFiles(t *testing.T) {
 	if failure(t, err, "LOAD DATA LOCAL is not allowed"); len(d.Query(t, "SELECT line FROM app.loaded")) > 0 {
 		t.Error("the database read a file of this server")
 	}
-}
-
-func (d db) missingPrivilege(t *testing.T) {
-	d.Query(t, "CREATE USER blind IDENTIFIED BY 'secret'; GRANT CREATE USER ON *.* TO blind")
-	srv := open(t, dbms.Settings{URL: d.URL(), Username: "blind", Password: "secret"})
-	if f := failure(t, srv.Create(t.Context(), []string{create}, dbms.Values{Name: "unseen", Password: "secret"}), "grant that user SELECT (User, Host)"); !f.NotStarted {
-		t.Errorf("%+v", *f)
-	}
-	_, err := srv.Drop(t.Context(), nil, "unseen")
-	failure(t, err, "grant that user SELECT (User, Host)")
 }
 
 func (d db) restart(t *testing.T) {

@@ -82,27 +82,6 @@ func checkDeadline(ctx context.Context) error {
 	return nil
 }
 
-// hosts returns the hosts for which the user has an account.
-func (c *session) hosts(ctx context.Context) ([]string, error) {
-	rows, err := c.conn.QueryContext(ctx, fmt.Sprintf("SELECT Host FROM mysql.user WHERE User = CONVERT(X'%x' USING utf8) COLLATE utf8_bin", c.values.Name))
-	if n := errorNumber(err); n == errTableAccess || n == errColumnAccess {
-		return nil, refusal("the connection's user cannot look up accounts: grant that user SELECT (User, Host) ON mysql.user")
-	}
-	if err != nil {
-		return nil, err
-	}
-	defer rows.Close()
-	var hosts []string
-	for rows.Next() {
-		var host string
-		if err := rows.Scan(&host); err != nil {
-			return nil, err
-		}
-		hosts = append(hosts, host)
-	}
-	return hosts, rows.Err()
-}
-
 // dialect asks how the server reads quotes in this session.
 func (c *session) dialect(ctx context.Context) (dialect, error) {
 	var mode, charset string
@@ -157,7 +136,7 @@ func (c *session) exec(ctx context.Context, s statement) error {
 	_, err := c.conn.ExecContext(ctx, s.text)
 	n := errorNumber(err)
 	// MariaDB applies a statement for several accounts to those that it can.
-	noEffect := n == errSyntax || n != 0 && !interrupted(n) && s.simple() && s.passwords <= 1
+	noEffect := n == errSyntax || n != 0 && !interrupted(n) && s.simple() && !s.list
 	c.changed = c.changed || !noEffect
 	return err
 }

@@ -35,8 +35,8 @@ func (d dialect) escapes(quote byte) bool {
 
 // statement is one statement with its values filled in. Its text is "" if it had only comments.
 type statement struct {
-	text      string
-	passwords int // how often it names the password
+	text string
+	list bool // it has a comma outside quotes, so it may name several accounts
 }
 
 func (s statement) simple() bool { return simpleStart.MatchString(s.text + " ") }
@@ -59,10 +59,11 @@ func (d dialect) next(text string, v dbms.Values) (s statement, rest string, err
 			if n = d.quotedLength(text); n == 0 {
 				return s, "", refusal("a statement has an unclosed quote")
 			}
-			s.passwords += strings.Count(text[:n], passwordPlaceholder)
 			if token, err = d.fillQuoted(text[:n], v); err == nil && versioned && (strings.Contains(token, "*/") || strings.Contains(token, "/*")) {
 				err = refusal("a value that contains /* or */ cannot appear inside /*! … */: move the value out of the comment")
 			}
+		case text[0] == ',':
+			s.list = true
 		case text[0] == '{':
 			if name := placeholder.FindString(text[:min(len(text), len("{{expiration}}"))]); name != "" && strings.HasPrefix(text, name) {
 				if n, token = len(name), value(name, v); name == passwordPlaceholder || !bareWord.MatchString(token) {

@@ -19,7 +19,7 @@ import (
 func TestMySQLOfVault(t *testing.T) {
 	old, db := vaultdata.Load(t, "mysql"), mysqltest.New(t)
 	user := old.Value(t, "user")
-	db.Query(t, fmt.Sprintf("CREATE USER keeper IDENTIFIED BY '%s', app IDENTIFIED BY '%s', '%s'@'127.0.0.%%'; GRANT ALL ON *.* TO keeper WITH GRANT OPTION", old.Value(t, "root"), old.Value(t, "static"), user))
+	db.Query(t, fmt.Sprintf("CREATE USER keeper IDENTIFIED BY '%s', app IDENTIFIED BY '%s', '%s'@'127.0.0.%%'; GRANT CREATE USER ON *.* TO keeper; GRANT SELECT ON app.* TO keeper WITH GRANT OPTION", old.Value(t, "root"), old.Value(t, "static"), user))
 	db.Query(t, "CREATE USER keeper@'10.%' IDENTIFIED BY 'other', app@'10.%' IDENTIFIED BY 'other'") // same users on another host; rotation must not change their passwords
 	const otherHosts = "SELECT authentication_string FROM mysql.user WHERE Host = '10.%' ORDER BY User"
 	before := db.Query(t, otherHosts)

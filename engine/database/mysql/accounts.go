@@ -1,0 +1,98 @@
+package mysql
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+// Accounts are the accounts of a dynamic user, according to its role's statements. They let a connection that may not
+// read mysql.user find the user. Leases store them.
+type Accounts struct {
+	// Names have the form '{{name}}'@`host`.
+	Names []string `json:"names"`
+	// Incomplete means that the user may have accounts that no statement names, such as those that a procedure creates.
+	Incomplete bool `json:"incomplete,omitempty"`
+	// Inferred means that the lease does not store its accounts, so they come from later versions of the role.
+	Inferred bool `json:"-"`
+}
+
+const (
+	// nameMarker is the user name while statements are parsed.
+	nameMarker  = "StrongroomNameMarker"
+	quotedOrNot = "'(?:[^']|'')*'|\"(?:[^\"]|\"\")*\"|`(?:[^`]|``)*`|[\\w$.]+"
+)
+
+var (
+	// accountName matches what introduces an account, if anything, then the user, and then the host, if any.
+	accountName = regexp.MustCompile(`(?i)(\b(?:USER(?:\s+IF(?:\s+NOT)?\s+EXISTS)?|TO|FROM)\s*|,\s*)?` +
+		"['\"`]?([^\\s'\"`@,()]*" + nameMarker + "[^\\s'\"`@,()]*)['\"`]?" + `(?:\s*@\s*(` + quotedOrNot + `))?`)
+	// indirectStart matches statements that may run other statements.
+	indirectStart = regexp.MustCompile(`(?i)^(?:/\*M?!\d*\s*)?(?:CALL|EXECUTE)\b`)
+)
+
+// AccountsOf returns the accounts that a role's creation statements and its other statements name.
+func AccountsOf(creation []string, others ...[]string) Accounts {
+	created, indirect := namedAccounts(creation)
+	more, _ := namedAccounts(slices.Concat(others...))
+	a := Accounts{Names: union(created, more), Incomplete: indirect || len(created) == 0}
+	if a.Incomplete {
+		a.Names = union(a.Names, []string{account("%")})
+	}
+	return a
+}
+
+// Merge returns the accounts of both a and b.
+func (a Accounts) Merge(b Accounts) Accounts {
+	return Accounts{union(a.Names, b.Names), a.Incomplete || b.Incomplete, a.Inferred || b.Inferred}
+}
+
+// namedAccounts returns the accounts in texts whose user contains {{name}}. indirect reports whether the statements
+// may also change accounts that they do not name.
+func namedAccounts(texts []string) (names []string, indirect bool) {
+	for _, text := range texts {
+		for text != "" {
+			s, rest, err := dialect{}.next(text, dbms.Values{Name: nameMarker, Password: "password"})
+			text, indirect = rest, indirect || err != nil || indirectStart.MatchString(s.text)
+			for _, m := range accountName.FindAllStringSubmatch(s.text, -1) {
+				user, host := m[2], m[3]
+				if host == "" && (m[1] == "" || !s.simple() && !strings.HasPrefix(s.text, "/*")) {
+					continue // a database, a table or a value
+				}
+				name := "'" + user + "'" + hostSuffix(unquote(host))
+				names = append(names, strings.ReplaceAll(name, nameMarker, "{{name}}"))
+			}
+		}
+	}
+	return union(names), indirect
+}
+
+func unquote(s string) string {
+	if s == "" || !strings.Contains("'\"`", s[:1]) {
+		return s
+	}
+	return strings.ReplaceAll(s[1:len(s)-1], s[:1]+s[:1], s[:1])
+}
+
+// account is the user's account at host.
+func account(host string) string { return "'{{name}}'" + hostSuffix(host) }
+
+// hostSuffix normalizes a host as the server does. Backticks work under every sql_mode.
+func hostSuffix(host string) string {
+	if host == "" {
+		host = "%"
+	}
+	return "@`" + strings.ReplaceAll(strings.ToLower(host), "`", "``") + "`"
+}
+
+// union returns the sorted names that are in any of the lists.
+func union(lists ...[]string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
+}
+
+// without returns the names that are not in excluded.
+func without(names, excluded []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(excluded, name) })
+}

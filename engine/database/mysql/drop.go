@@ -1,0 +1,147 @@
+package mysql
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+// Drop locks the user's accounts, and then runs the statements or, without any, drops the accounts.
+// When it returns nil, none of the accounts can log in, and no Create of the user is in flight.
+func (s *Server) Drop(ctx context.Context, statements []string, name string) (found bool, err error) {
+	err = s.withSession(ctx, dbms.Values{Name: name}, func(c *session) error {
+		r := newRevocation(c, s.accounts, statements)
+		defer func() { found = r.found }()
+		// Any user can take the lock, also this one. So the accounts go first, whoever holds it.
+		lockErr := c.lock(ctx, 0)
+		if err := r.remove(ctx); err != nil {
+			return err
+		}
+		if lockErr != nil {
+			if err := c.lock(ctx, lockWait); err != nil {
+				return err
+			}
+			if err := r.remove(ctx); err != nil {
+				return err
+			}
+		}
+		return r.checkComplete()
+	})
+	return found, err
+}
+
+// revocation is the state of one Drop.
+type revocation struct {
+	*session
+	accounts   Accounts
+	statements []string
+	named      []string // the accounts that the statements name
+	indirect   bool     // the statements may drop other accounts too
+
+	cleanUpFailed bool
+	found         bool
+	visible       bool     // the connection may list accounts
+	foreign       []string // accounts with the user's name that its creation statements did not create
+}
+
+func newRevocation(c *session, accounts Accounts, statements []string) *revocation {
+	r := &revocation{session: c, accounts: accounts, statements: statements}
+	r.named, r.indirect = namedAccounts(statements)
+	if !r.exact() {
+		r.accounts.Names = union(accounts.Names, r.named, []string{account("%")})
+	}
+	return r
+}
+
+// exact reports whether the lease names all of the user's accounts.
+func (r *revocation) exact() bool { return !r.accounts.Incomplete && !r.accounts.Inferred }
+
+// remove is one pass of Drop.
+func (r *revocation) remove(ctx context.Context) error {
+	l, err := r.findAccounts(ctx, r.accounts.Names)
+	if err != nil {
+		return err
+	}
+	if r.visible = l.visible; r.exact() {
+		r.foreign = without(l.existing, r.accounts.Names)
+	}
+	existing := without(l.existing, r.foreign)
+	r.found = r.found || len(existing) > 0
+	targets, statements := union(existing, l.unknown), r.statements
+	if len(statements) == 0 {
+		// With skip-name-resolve, MariaDB's ALTER USER does not find an account for a host name, but DROP USER does.
+		for _, name := range union(targets, r.accounts.Names) {
+			statements = append(statements, "DROP USER "+name)
+		}
+	}
+	if len(targets) == 0 {
+		return r.cleanUp(ctx, statements)
+	}
+	var locked []string
+	for _, name := range targets { // the statements may fail, or miss an account
+		if err := r.alterUser(ctx, name+" ACCOUNT LOCK"); err == nil {
+			locked = append(locked, name)
+		} else if errorNumber(err) == 0 { // servers before MySQL 5.7 and MariaDB 10.4 refuse it
+			return err
+		}
+	}
+	return r.runAndVerify(ctx, statements, targets, locked)
+}
+
+// runAndVerify runs the statements, and fails if one of the targets may still be able to log in.
+func (r *revocation) runAndVerify(ctx context.Context, statements, targets, locked []string) error {
+	// An earlier attempt may have run some of the statements. Their errors matter only if an account remains.
+	var skipped error
+	err := r.run(ctx, statements, func(err error) bool {
+		if !alreadyGone(err) {
+			return false
+		}
+		skipped = err
+		return true
+	})
+	if err != nil || skipped == nil && len(locked) == len(targets) {
+		return err
+	}
+	l, err := r.findAccounts(ctx, targets)
+	if err != nil {
+		return err
+	}
+	remaining := without(l.existing, r.foreign)
+	if skipped != nil && len(remaining) > 0 {
+		return skipped
+	}
+	if len(r.statements) > 0 && !r.indirect {
+		remaining = slices.Concat(remaining, without(l.unknown, r.named))
+	}
+	if open := without(remaining, locked); len(open) > 0 {
+		return refusal("the database does not lock %s, and revocation_statements do not drop it: add DROP USER for that account", r.describe(open...))
+	}
+	return nil
+}
+
+// cleanUp runs the revocation statements of a user that has no account. They may drop more than that, such as a schema
+// that an interrupted attempt left. A refusal is expected, and does not keep the lease.
+func (r *revocation) cleanUp(ctx context.Context, statements []string) error {
+	err := r.run(ctx, statements, alreadyGone)
+	_, malformed := errors.AsType[*dbms.Failure](err)
+	if n := errorNumber(err); malformed || n != 0 && !interrupted(n) {
+		r.stateful = true // a transaction may be open
+		r.cleanUpFailed = true
+		return nil
+	}
+	return err
+}
+
+// checkComplete fails if the user may have an account that the revocation did not touch.
+func (r *revocation) checkComplete() error {
+	const force = "revoke the lease with -force"
+	if len(r.foreign) > 0 { // it was renamed, or belongs to someone else
+		return refusal("the account %s has the user's name, but the role did not create it: drop that account, or keep it and %s", r.describe(r.foreign...), force)
+	}
+	if r.accounts.Incomplete && !r.visible && !r.found && (!r.indirect || r.cleanUpFailed) {
+		return refusal("there is no account %s, but the user may have one for another host: grant the connection's user SELECT (User, Host) ON mysql.user, or drop the user yourself and %s", r.describe(r.accounts.Names...), force)
+	}
+	return nil
+}

@@ -1,0 +1,74 @@
+package mysql
+
+import (
+	"context"
+	"fmt"
+	"strings"
+)
+
+// listAccounts returns the user's accounts on all hosts. visible is false if the connection may not read mysql.user.
+func (c *session) listAccounts(ctx context.Context) (accounts []string, visible bool, err error) {
+	rows, err := c.conn.QueryContext(ctx, fmt.Sprintf("SELECT Host FROM mysql.user WHERE User = CONVERT(X'%x' USING utf8) COLLATE utf8_bin", c.values.Name))
+	if denied(err) {
+		return nil, false, nil
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		var host string
+		if err := rows.Scan(&host); err != nil {
+			return nil, false, err
+		}
+		accounts = append(accounts, account(host))
+	}
+	return union(accounts), true, rows.Err()
+}
+
+// lookup is what the server reveals about a user's accounts.
+type lookup struct {
+	existing []string
+	unknown  []string // the server does not say whether these exist
+	visible  bool     // existing includes the user's accounts on all hosts
+}
+
+// findAccounts looks for the candidates, and for the user's other accounts if the connection may list them.
+func (c *session) findAccounts(ctx context.Context, candidates []string) (l lookup, err error) {
+	if l.existing, l.visible, err = c.listAccounts(ctx); err != nil {
+		return l, err
+	}
+	for _, name := range candidates {
+		if l.visible && strings.HasPrefix(name, "'{{name}}'@") {
+			continue
+		}
+		// ALTER USER without options changes nothing, and needs only the privilege CREATE USER.
+		switch err := c.alterUser(ctx, name); {
+		case err == nil:
+			l.existing = append(l.existing, name)
+		case denied(err) || errorNumber(err) == errSyntax: // before MySQL 5.7 and MariaDB 10.2
+			l.unknown = append(l.unknown, name)
+		case errorNumber(err) != errCannotUser:
+			return l, err
+		}
+	}
+	return l, nil
+}
+
+// alterUser sends an ALTER USER that sets no password.
+func (c *session) alterUser(ctx context.Context, arguments string) error {
+	d, err := c.dialect(ctx)
+	if err != nil {
+		return err
+	}
+	s, _, err := d.next("ALTER USER "+arguments, c.values)
+	if err == nil {
+		_, err = c.conn.ExecContext(ctx, s.text)
+	}
+	return err
+}
+
+// describe lists accounts for a message.
+func (c *session) describe(accounts ...string) string {
+	return strings.NewReplacer("{{name}}", c.values.Name, "`", "'").Replace(strings.Join(accounts, ", "))
+}

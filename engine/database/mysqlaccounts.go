@@ -1,0 +1,130 @@
+package database
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/database/mysql"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// formerAccountsPrefix holds, by role, the MySQL accounts that the role's earlier versions named. Leases from Vault and
+// from earlier releases do not store their accounts, and can outlive their role.
+const formerAccountsPrefix = "former-accounts/"
+
+func (c *connection) isMySQL() bool { return c != nil && c.params() == (mysqlParams{}) }
+
+// accounts returns the accounts that r creates in the database of c, or nil if that is not MySQL.
+func (r *role) accounts(c *connection) *mysql.Accounts {
+	if !c.isMySQL() {
+		return nil
+	}
+	return new(mysql.AccountsOf(r.Creation, r.Revocation, r.Rollback))
+}
+
+// withAccounts tells a MySQL server which accounts the user has.
+func withAccounts(srv server, accounts *mysql.Accounts) server {
+	if m, ok := srv.(*mysql.Server); ok && accounts != nil {
+		return m.WithAccounts(*accounts)
+	}
+	return srv
+}
+
+// roleAccounts returns the accounts that any known version of a role names, or nil if there is none.
+func roleAccounts(ctx context.Context, v storage.View, name string) (*mysql.Accounts, error) {
+	var all mysql.Accounts
+	found, err := storage.GetJSON(ctx, v, formerAccountsPrefix+name, &all)
+	if err != nil {
+		return nil, err
+	}
+	r, err := loadRole(ctx, v, name)
+	if err != nil {
+		return nil, err
+	}
+	if r != nil {
+		c, err := loadConnection(ctx, v, r.Connection)
+		if err != nil {
+			return nil, err
+		}
+		if current := r.accounts(c); current != nil {
+			all, found = all.Merge(*current), true
+		}
+	}
+	if !found {
+		return nil, nil
+	}
+	return &all, nil
+}
+
+// saveFormerAccounts records the accounts of a role that is about to be overwritten or deleted.
+func saveFormerAccounts(ctx context.Context, req *engine.Request, name string) error {
+	all, err := roleAccounts(ctx, req.Storage, name)
+	if err != nil || all == nil {
+		return err
+	}
+	return storage.PutJSON(req.Storage, formerAccountsPrefix+name, all)
+}
+
+// inferAccounts fills in the accounts of a MySQL lease that does not store them.
+func (l *lent) inferAccounts(ctx context.Context, v storage.View, c *connection) error {
+	if l.Accounts != nil || !c.isMySQL() {
+		return nil
+	}
+	known, err := roleAccounts(ctx, v, l.Role)
+	if err != nil {
+		return err
+	}
+	l.Accounts = new(mysql.AccountsOf(nil, l.Revocation))
+	if known != nil {
+		l.Accounts.Incomplete = false
+		*l.Accounts = l.Accounts.Merge(*known)
+	}
+	l.Accounts.Inferred = true
+	return nil
+}
+
+// warnOfOtherAccounts adds to resp, which may be nil, what a successful default rotation on MySQL left unchanged.
+// staticRole is "" after a rotation of the connection's own password.
+func (b *backend) warnOfOtherAccounts(ctx context.Context, req *engine.Request, resp *engine.Response, c *connection, staticRole string) *engine.Response {
+	if !c.isMySQL() {
+		return resp
+	}
+	warnings, err := b.rotationWarnings(ctx, req.Committer, c.name, staticRole)
+	if err != nil {
+		warnings = []string{fmt.Sprintf("One account was rotated. The user's accounts for other hosts, if any, keep their passwords, and could not be listed: %v.", err)}
+	}
+	if resp == nil {
+		return warn(warnings)
+	}
+	resp.Warnings = append(resp.Warnings, warnings...)
+	return resp
+}
+
+func (b *backend) rotationWarnings(ctx context.Context, committer engine.Committer, name, staticRole string) ([]string, error) {
+	var c *connection
+	var s *static
+	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
+		if c, err = needConnection(ctx, req.Storage, name); err == nil && staticRole != "" {
+			s, err = loadStatic(ctx, req.Storage, staticRole)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	user, statements := c.Username, c.Rotation
+	if s != nil {
+		user, statements = s.Username, s.Rotation
+	}
+	if len(statements) > 0 {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, operation)
+	defer cancel()
+	srv, _, err := b.server(ctx, c)
+	if m, ok := srv.(*mysql.Server); ok && err == nil {
+		return m.RotationWarnings(ctx, user)
+	}
+	return nil, err
+}
