@@ -13,11 +13,11 @@ import (
 // from earlier releases do not store their accounts, and can outlive their role.
 const formerAccountsPrefix = "former-accounts/"
 
-func (c *connection) isMySQL() bool { return c != nil && c.params() == (mysqlParams{}) }
+func isMySQL(c *connection) bool { return c != nil && c.params() == (mysqlParams{}) }
 
 // accounts returns the accounts that r creates in the database of c, or nil if that is not MySQL.
 func (r *role) accounts(c *connection) *mysql.Accounts {
-	if !c.isMySQL() {
+	if !isMySQL(c) {
 		return nil
 	}
 	return new(mysql.AccountsOf(r.Creation, r.Revocation, r.Rollback))
@@ -68,7 +68,7 @@ func saveFormerAccounts(ctx context.Context, req *engine.Request, name string) e
 
 // inferAccounts fills in the accounts of a MySQL lease that does not store them.
 func (l *lent) inferAccounts(ctx context.Context, v storage.View, c *connection) error {
-	if l.Accounts != nil || !c.isMySQL() {
+	if l.Accounts != nil || !isMySQL(c) {
 		return nil
 	}
 	known, err := roleAccounts(ctx, v, l.Role)
@@ -86,11 +86,11 @@ func (l *lent) inferAccounts(ctx context.Context, v storage.View, c *connection)
 
 // warnOfOtherAccounts adds to resp, which may be nil, what a successful default rotation on MySQL left unchanged.
 // staticRole is "" after a rotation of the connection's own password.
-func (b *backend) warnOfOtherAccounts(ctx context.Context, req *engine.Request, resp *engine.Response, c *connection, staticRole string) *engine.Response {
-	if !c.isMySQL() {
+func warnOfOtherAccounts(ctx context.Context, b *backend, req *engine.Request, resp *engine.Response, c *connection, staticRole string) *engine.Response {
+	if !isMySQL(c) {
 		return resp
 	}
-	warnings, err := b.rotationWarnings(ctx, req.Committer, c.name, staticRole)
+	warnings, err := rotationWarnings(ctx, b, req.Committer, c.name, staticRole)
 	if err != nil {
 		warnings = []string{fmt.Sprintf("One account was rotated. The user's accounts for other hosts, if any, keep their passwords, and could not be listed: %v.", err)}
 	}
@@ -101,7 +101,7 @@ func (b *backend) warnOfOtherAccounts(ctx context.Context, req *engine.Request, 
 	return resp
 }
 
-func (b *backend) rotationWarnings(ctx context.Context, committer engine.Committer, name, staticRole string) ([]string, error) {
+func rotationWarnings(ctx context.Context, b *backend, committer engine.Committer, name, staticRole string) ([]string, error) {
 	var c *connection
 	var s *static
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {

@@ -63,7 +63,7 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 	if err := b.setRoot(ctx, req.Committer, name); err != nil {
 		return nil, err
 	}
-	return b.warnOfOtherAccounts(ctx, req, warn(durability.Warnings), c, ""), nil
+	return warnOfOtherAccounts(ctx, b, req, warn(durability.Warnings), c, ""), nil
 }
 
 // currentConnection is loadConnection in a transaction of its own.

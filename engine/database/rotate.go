@@ -239,5 +239,5 @@ func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.
 	if err != nil {
 		return nil, err
 	}
-	return b.warnOfOtherAccounts(ctx, req, b.warnOfDurability(ctx, c), c, name), nil
+	return warnOfOtherAccounts(ctx, b, req, b.warnOfDurability(ctx, c), c, name), nil
 }

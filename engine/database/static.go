@@ -159,7 +159,7 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 	if err := b.rotate(ctx, req.Committer, d.String("name"), false); err != nil {
 		return nil, abandon(ctx, b.logger, req.Committer, d.String("name"), err)
 	}
-	return b.warnOfOtherAccounts(ctx, req, b.warnOfDurability(ctx, c), c, d.String("name")), nil
+	return warnOfOtherAccounts(ctx, b, req, b.warnOfDurability(ctx, c), c, d.String("name")), nil
 }
 
 // abandon deletes a new static role whose first rotation failed with cause, and returns the error for the client.

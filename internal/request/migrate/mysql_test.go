@@ -19,7 +19,7 @@ import (
 func TestMySQLOfVault(t *testing.T) {
 	old, db := vaultdata.Load(t, "mysql"), mysqltest.New(t)
 	user := old.Value(t, "user")
-	db.Query(t, fmt.Sprintf("CREATE USER keeper IDENTIFIED BY '%s', app IDENTIFIED BY '%s', '%s'@'127.0.0.%%'; GRANT CREATE USER ON *.* TO keeper; GRANT SELECT ON app.* TO keeper WITH GRANT OPTION", old.Value(t, "root"), old.Value(t, "static"), user))
+	db.Query(t, fmt.Sprintf("CREATE USER keeper IDENTIFIED BY '%s', app IDENTIFIED BY '%s', '%s'@'127.0.0.%%'; GRANT CREATE USER ON *.* TO keeper", old.Value(t, "root"), old.Value(t, "static"), user))
 	db.Query(t, "CREATE USER keeper@'10.%' IDENTIFIED BY 'other', app@'10.%' IDENTIFIED BY 'other'") // same users on another host; rotation must not change their passwords
 	const otherHosts = "SELECT authentication_string FROM mysql.user WHERE Host = '10.%' ORDER BY User"
 	before := db.Query(t, otherHosts)
@@ -41,6 +41,8 @@ func TestMySQLOfVault(t *testing.T) {
 		if got := read("database/static-creds/app")["password"]; got != old.Value(t, "static") {
 			t.Errorf("the static role has the password %v", got)
 		}
+		// The role grants this privilege. It applies to new sessions, which rotate-root opens.
+		db.Query(t, "GRANT SELECT ON *.* TO keeper WITH GRANT OPTION")
 		s.Must(s.Root, engine.Update, "database/rotate-root/my", "")
 		s.Must(s.Root, engine.Update, "database/rotate-role/app", "")
 		if after := db.Query(t, otherHosts); !slices.Equal(after, before) {
