@@ -12,15 +12,33 @@ type Committer interface {
 	Commit(ctx context.Context, do func(ctx context.Context, req *Request) error) error
 }
 
-// Worker is implemented by an engine that has work to do elsewhere at a time,
-// such as changing a password in a database. Each mount's work is a queue of
-// its own, so that a system that is gone holds up nobody else.
+// Worker is implemented by an engine that has scheduled work in an external system,
+// such as changing a password in a database. Each mount has its own queue and workers.
 type Worker interface {
 	// Work does what Request.Work.Add noted as id for the time at. It runs on the
 	// active node alone, for a minute at the most, beside other items of the mount.
 	// The item stands in the queue until Work has returned nil, so it is done at
 	// least once; after an error, a minute later again.
 	Work(ctx context.Context, committer Committer, at int64, id string) error
+}
+
+// Rotator is implemented by a Worker whose work items rotate passwords.
+type Rotator interface {
+	// RotationStatus describes the work item id, or returns nil if its role or connection no longer exists. It only reads req.Storage.
+	RotationStatus(ctx context.Context, req *Request, id string) (*RotationStatus, error)
+}
+
+// RotationStatus is the stored state of a queued rotation.
+type RotationStatus struct {
+	System string // the external system, as in MultiSystem; "" if the mount has only one
+	Failed bool   // the last attempt failed, and the item is its retry
+}
+
+// MultiSystem is implemented by a Revoker whose mount can use several external systems, such as database connections.
+// Each system gets its own workers, so one that hangs does not delay the others.
+type MultiSystem interface {
+	// LeaseSystem names the system of the lease that has this Lease.Revoke.
+	LeaseSystem(revoke []byte) string
 }
 
 // Closer is implemented by an engine that holds what memory management does not

@@ -1,0 +1,32 @@
+package database
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// LeaseSystem returns the name of the lease's connection. It implements engine.MultiSystem.
+func (b *backend) LeaseSystem(revoke []byte) string {
+	var l lent
+	_ = json.Unmarshal(revoke, &l) // Revoke reports a malformed lease
+	return l.Connection
+}
+
+// RotationStatus implements engine.Rotator.
+func (b *backend) RotationStatus(ctx context.Context, req *engine.Request, id string) (*engine.RotationStatus, error) {
+	if name, ok := strings.CutPrefix(id, rootWork); ok {
+		c, err := loadConnection(ctx, req.Storage, name)
+		if c == nil {
+			return nil, err
+		}
+		return &engine.RotationStatus{System: name, Failed: c.Root.Tries > 0}, nil
+	}
+	s, err := loadStatic(ctx, req.Storage, strings.TrimPrefix(id, staticWork))
+	if s == nil {
+		return nil, err
+	}
+	return &engine.RotationStatus{System: s.Connection, Failed: s.Tries > 0}, nil
+}

@@ -1,0 +1,24 @@
+package ldap
+
+import (
+	"context"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine"
+)
+
+// RotationStatus implements engine.Rotator. A mount has only one directory, so the status names no system.
+func (b *backend) RotationStatus(ctx context.Context, req *engine.Request, id string) (*engine.RotationStatus, error) {
+	if id == rootWork {
+		c, err := loadConfig(ctx, req)
+		if c == nil {
+			return nil, err
+		}
+		return &engine.RotationStatus{Failed: c.Root.Tries > 0}, nil
+	}
+	r, err := loadRole(ctx, req, strings.TrimPrefix(id, rolePrefix))
+	if r == nil {
+		return nil, err
+	}
+	return &engine.RotationStatus{Failed: r.Tries > 0}, nil
+}
