@@ -390,7 +390,7 @@ func TestRefusedRotation(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if waits != "10s 20s 40s 1m20s 2m40s 5m20s 10m0s 10m0s 10m0s " {
+	if waits != "10s 20s 40s 1m20s 2m0s 2m0s 2m0s 2m0s 2m0s " {
 		t.Errorf("waits of %s", waits)
 	}
 	db.refuse = ""

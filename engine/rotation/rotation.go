@@ -11,8 +11,9 @@ import (
 const (
 	// MinPeriod is the shortest rotation_period.
 	MinPeriod = 5 * time.Second
-	// MaxBackoff is the longest wait between two attempts.
-	MaxBackoff   = 10 * time.Minute
+	// MaxBackoff is the longest wait between two attempts to rotate a password or to revoke a lease.
+	// It bounds how long a credential stays valid after its system has recovered.
+	MaxBackoff   = 2 * time.Minute
 	firstBackoff = 10 * time.Second
 )
 

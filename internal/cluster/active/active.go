@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -81,6 +82,7 @@ type Session struct {
 	loaded   *loaded.Slot
 
 	leaseCounter leaseCounter // active node only
+	requeued     atomic.Bool  // lease.RequeuePostponed has run since the last import
 }
 
 // Browser returns the browser settings in this node's copy of the state.
@@ -110,7 +112,7 @@ func Open(ctx context.Context, c Config) (*Session, error) {
 	maps.Copy(types, c.Types)
 	deps.Mounts = mount.NewManager(types, c.Limits, c.Logger)
 	deps.Plugins = newPluginHost(c, deps.Mounts, root)
-	leases := gateway.NewLeaseRevoker(c.Store, deps.Mounts, deps.Plugins, root.Tokens, deps.Quotas, c.Logger)
+	leases := gateway.NewLeaseRevoker(c.Store, deps.Mounts, deps.Plugins, root.Tokens, deps.Quotas, c.Metrics, c.Logger)
 	deps.Leases = leases
 	if err := completeMounts(ctx, c, deps.Mounts); err != nil {
 		return nil, err

@@ -58,6 +58,7 @@ func (s *Session) runImport(run func(migrate.Config) (*takeover.Report, error)) 
 		return nil, engine.Errorf(engine.Unavailable, "another import is in progress: wait until it has finished")
 	}
 	defer s.importer.busy.Store(false)
+	defer s.requeued.Store(false) // an export may come from an earlier release
 	scratch, err := s.importer.openScratch()
 	if err != nil {
 		return nil, err

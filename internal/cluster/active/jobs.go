@@ -20,8 +20,12 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 	s.done.Go(func() { s.bus.Run(ctx) })
 	s.done.Go(func() { lease.Run(ctx, c.Logger.Named("sweep"), nil, s.storageJobs(c, root, consumers)) })
 	s.done.Go(func() {
-		lease.Run(ctx, c.Logger.Named("lease"), leases.Woken(), leaseJobs(c, root, leases))
+		lease.Run(ctx, c.Logger.Named("lease"), leases.Woken(), s.leaseJobs(c, leases))
 		leases.Wait()
+	})
+	s.done.Go(func() { // in its own loop, because it calls external systems, which may hang
+		namespaces := gateway.NewNamespaceDeleter(c.Store, root.Tokens, leases, c.Logger)
+		lease.Run(ctx, c.Logger.Named("lease"), leases.Woken(), map[string]lease.Job{"delete namespaces": namespaces.Sweep})
 	})
 	s.done.Go(func() {
 		workers := gateway.NewWorkers(s.Gateway, c.Logger)
@@ -49,14 +53,20 @@ func (s *Session) storageJobs(c Config, root call.Realm, consumers *consumer.Reg
 	}
 }
 
-// leaseJobs returns the jobs that revoke secrets in external systems, or wait for such revocations.
-func leaseJobs(c Config, root call.Realm, leases *gateway.LeaseRevoker) map[string]lease.Job {
-	namespaces := gateway.NewNamespaceDeleter(c.Store, root.Tokens, leases, c.Logger)
+// leaseJobs returns the jobs that start revocations in external systems, or check whether those are done. None waits for such a system.
+func (s *Session) leaseJobs(c Config, leases *gateway.LeaseRevoker) map[string]lease.Job {
 	return map[string]lease.Job{
 		"revoke expired leases":              leases.Sweep,
 		"revoke leases by prefix":            leases.SweepLater,
 		"revoke the leases of moved mounts":  leases.SweepMoved,
-		"delete namespaces":                  namespaces.Sweep,
 		"delete the data of disabled mounts": func(ctx context.Context) (int, error) { return mount.Sweep(ctx, c.Store, leases.Settle) },
+		"requeue leases that an earlier release postponed": func(ctx context.Context) (n int, err error) {
+			if !s.requeued.Swap(true) {
+				if n, err = lease.RequeuePostponed(ctx, c.Store); err != nil {
+					s.requeued.Store(false)
+				}
+			}
+			return n, err
+		},
 	}
 }

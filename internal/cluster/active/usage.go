@@ -48,7 +48,7 @@ type mountLeases struct {
 // maxLabelled limits how many mounts get their own label, because each is a time series in the scraper.
 const maxLabelled = 500
 
-// Usage emits the gauges for events, snapshot schedules, stale secrets, leases and tokens. It serves cached lease and token counts, and
+// Usage emits the gauges for events, snapshot schedules, stale secrets, stuck work, leases and tokens. It serves cached lease and token counts, and
 // refreshes them once they are older than usage_gauge_period. The first call waits for the count until ctx is done.
 func (s *Session) Usage(ctx context.Context, emit metrics.Emit) {
 	if s.bus != nil {
@@ -59,11 +59,29 @@ func (s *Session) Usage(ctx context.Context, emit metrics.Emit) {
 	}
 	s.emitSchedules(ctx, emit)
 	s.Stale.EmitGauges(emit)
+	s.emitStuck(ctx, emit)
 	if c := s.usage.get(ctx); c != nil {
 		emit("expire.num_leases", float64(c.leases))
 		emit("token.count", float64(c.tokens))
 		for _, m := range c.byMount {
 			emit("expire.leases.by_mount", float64(m.leases), metrics.Label{Name: "namespace", Value: m.namespace}, metrics.Label{Name: "mount_point", Value: m.mount})
+		}
+	}
+}
+
+// emitStuck emits the gauges for alerts, which are never cached. After an error it omits zeros, which would look healthy.
+func (s *Session) emitStuck(ctx context.Context, emit metrics.Emit) {
+	stuck, err := gateway.CountStuck(ctx, s.store, s.mounts)
+	if err != nil {
+		s.usage.logger.Warn("cannot count all failing revocations and rotations for the metrics", "error", err)
+	}
+	for name, n := range map[string]int{
+		"expire.num_irrevocable_leases": stuck.IrrevocableLeases,
+		"expire.num_overdue_leases":     stuck.OverdueLeases,
+		"rotation.num_failing":          stuck.FailingRotations,
+	} {
+		if err == nil || n > 0 {
+			emit(name, float64(n))
 		}
 	}
 }

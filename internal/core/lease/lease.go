@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"math"
 	"strconv"
 	"strings"
 	"time"
@@ -51,13 +52,22 @@ func parseDue(key string) (Item, error) {
 
 // Queue yields the items of kind in the order of their time, due or not.
 func Queue(ctx context.Context, store storage.Store, kind string) iter.Seq2[Item, error] {
+	return items(ctx, store, kind, "", math.MaxInt64)
+}
+
+// DueAfter yields the items of kind that are due at now, the oldest first. It starts after the key after ("": at the start).
+func DueAfter(ctx context.Context, store storage.Store, kind, after string, now time.Time) iter.Seq2[Item, error] {
+	return items(ctx, store, kind, after, now.Unix())
+}
+
+func items(ctx context.Context, store storage.Store, kind, after string, until int64) iter.Seq2[Item, error] {
 	return func(yield func(Item, error) bool) {
-		for k, err := range store.Keys(ctx, duePrefix+kind+"/", "") {
+		for k, err := range store.Keys(ctx, duePrefix+kind+"/", after) {
 			var it Item
 			if err == nil {
 				it, err = parseDue(k)
 			}
-			if !yield(it, err) || err != nil {
+			if it.At > until || !yield(it, err) || err != nil {
 				return
 			}
 		}
@@ -66,17 +76,16 @@ func Queue(ctx context.Context, store storage.Store, kind string) iter.Seq2[Item
 
 // Due returns up to limit items of kind that are due at now, the oldest first.
 func Due(ctx context.Context, store storage.Store, kind string, now time.Time, limit int) ([]Item, error) {
-	var items []Item
-	for it, err := range Queue(ctx, store, kind) {
+	var due []Item
+	for it, err := range DueAfter(ctx, store, kind, "", now) {
 		if err != nil {
 			return nil, err
 		}
-		if it.At > now.Unix() || len(items) == limit {
+		if due = append(due, it); len(due) == limit {
 			break
 		}
-		items = append(items, it)
 	}
-	return items, nil
+	return due, nil
 }
 
 // Expirer ends one due item in a transaction, the index key included; it is

@@ -28,6 +28,7 @@ type Lease struct {
 	Renewable bool   `json:"renewable,omitempty"`
 	Revoke    []byte `json:"revoke"`          // the engine's
 	Tries     int    `json:"tries,omitempty"` // failed attempts to end it
+	Retry     int64  `json:"retry,omitempty"` // the previous Due, while End has brought the attempt forward
 	Error     string `json:"error,omitempty"` // of the last one
 	Quota     string `json:"quota,omitempty"` // the mark of what counts it
 	// The nanoseconds by which the exact times are before Issued, Renewed and Expires; see engine.RoundUp.
@@ -65,19 +66,6 @@ func CappedWarning(asked, granted time.Duration) string {
 
 // Over says whether the lease has ended, though its secret may still work.
 func (l *Lease) Over(now time.Time) bool { return !now.Before(l.ExpiresAt()) }
-
-// Irrevocable says whether the lease could not be ended so often that it is
-// tried once a day only.
-func (l *Lease) Irrevocable() bool { return l.Tries >= MaxTries }
-
-// Ending a lease that fails is tried again after retryFirst, doubled each time;
-// after MaxTries it is irrevocable, and tried again once in retryLast.
-const (
-	retryFirst = 10 * time.Second
-	retryLast  = 24 * time.Hour
-	MaxTries   = 6
-	maxError   = 256 // bytes of an error that are kept
-)
 
 // Book keeps the leases of one namespace. Nothing of them is held in memory.
 type Book struct {
@@ -137,9 +125,15 @@ func (b *Book) queue(mount string) string { return queueKind + mount + ":" + b.n
 
 const queueKind = "secret:"
 
-// Queues lists the mounts that have leases, by UUID, and their namespaces. It
-// costs as much as there are mounts.
-func Queues(ctx context.Context, store storage.Store) ([][2]string, error) {
+// MountQueue identifies one mount's queue in the due index.
+type MountQueue struct {
+	Kind      string
+	Mount     string // UUID
+	Namespace string
+}
+
+// Queues lists the queues of the mounts that have leases. Its cost grows only with the number of mounts.
+func Queues(ctx context.Context, store storage.Store) ([]MountQueue, error) {
 	return queues(ctx, store, queueKind)
 }
 
@@ -149,12 +143,12 @@ const workKind = "work:"
 func WorkKind(mount, ns string) string { return workKind + mount + ":" + ns }
 
 // WorkQueues is Queues for the mounts whose engines have work to do.
-func WorkQueues(ctx context.Context, store storage.Store) ([][2]string, error) {
+func WorkQueues(ctx context.Context, store storage.Store) ([]MountQueue, error) {
 	return queues(ctx, store, workKind)
 }
 
-func queues(ctx context.Context, store storage.Store, kind string) ([][2]string, error) {
-	var out [][2]string
+func queues(ctx context.Context, store storage.Store, kind string) ([]MountQueue, error) {
+	var out []MountQueue
 	names, err := storage.Begin(store).View(duePrefix).List(ctx, "", kind, 0)
 	for _, name := range names {
 		rest, found := strings.CutPrefix(strings.TrimSuffix(name, "/"), kind)
@@ -162,7 +156,7 @@ func queues(ctx context.Context, store storage.Store, kind string) ([][2]string,
 			break
 		}
 		if mount, ns, ok := strings.Cut(rest, ":"); ok {
-			out = append(out, [2]string{mount, ns})
+			out = append(out, MountQueue{kind + rest, mount, ns})
 		}
 	}
 	return out, err
@@ -171,11 +165,6 @@ func queues(ctx context.Context, store storage.Store, kind string) ([][2]string,
 // Queue yields the items of all leases of a mount, the first that ends before the others.
 func (b *Book) Queue(ctx context.Context, store storage.Store, mount string) iter.Seq2[Item, error] {
 	return Queue(ctx, store, b.queue(mount))
-}
-
-// Due returns up to limit leases of a mount that are to be ended now.
-func (b *Book) Due(ctx context.Context, store storage.Store, mount string, limit int) ([]Item, error) {
-	return Due(ctx, store, b.queue(mount), time.Now(), limit)
 }
 
 // Add stores l, a new lease of a request to path whose times are set, and gives it its id.
@@ -238,31 +227,6 @@ func (b *Book) Complete(tx *storage.Tx, l *Lease, ttl int64, revoke []byte) erro
 	return b.put(tx, l, l.Expires)
 }
 
-// End has l ended as soon as may be, by whoever works its mount's queue off.
-func (b *Book) End(tx *storage.Tx, l *Lease) error {
-	now := time.Now()
-	tx.Delete(b.stuckKey(l.ID))
-	l.expire(now)
-	l.Tries = 0
-	return b.put(tx, l, now.Unix())
-}
-
-// Failed notes that l could not be ended, and when that is to be tried again.
-func (b *Book) Failed(tx *storage.Tx, l *Lease, cause error) error {
-	now := time.Now()
-	l.expire(now)
-	l.Tries, l.Error = l.Tries+1, cause.Error()
-	if len(l.Error) > maxError {
-		l.Error = strings.ToValidUTF8(l.Error[:maxError], "")
-	}
-	wait := retryFirst << (l.Tries - 1)
-	if l.Irrevocable() {
-		l.Tries, wait = MaxTries, retryLast
-		tx.Put(b.stuckKey(l.ID), nil)
-	}
-	return b.put(tx, l, now.Add(wait).Unix())
-}
-
 // Mark has l counted by mark.
 func (b *Book) Mark(tx *storage.Tx, l *Lease, mark string) error {
 	l.Quota = mark
@@ -291,11 +255,6 @@ func (b *Book) Under(ctx context.Context, store storage.Store, prefix, after str
 		after = b.idKey(after)
 	}
 	return trimmed(store.Keys(ctx, b.idKey(prefix), after), b.idKey(""))
-}
-
-// Irrevocables yields the ids of the leases that could not be ended.
-func (b *Book) Irrevocables(ctx context.Context, tx *storage.Tx) iter.Seq2[string, error] {
-	return trimmed(tx.Keys(ctx, b.stuckKey(""), ""), b.stuckKey(""))
 }
 
 // Owned yields the ids of the leases that end with a token.

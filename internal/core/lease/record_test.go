@@ -30,13 +30,13 @@ func TestLeaseForm(t *testing.T) {
 	store, b := storage.NewMem(), Open("root")
 	put(t, store, "x")
 	change(t, store, func(tx *storage.Tx) error {
-		tx.Put("ns/root/lease/id/db/creds/app/X", []byte(`{"mount":"m","owner":"o","issued":1,"renewed":2,"expires":61,"due":61,"ttl":60,"max":3600,"renewable":true,"revoke":"dXNlcg==","tries":1,"error":"e"}`))
+		tx.Put("ns/root/lease/id/db/creds/app/X", []byte(`{"mount":"m","owner":"o","issued":1,"renewed":2,"expires":61,"due":61,"ttl":60,"max":3600,"renewable":true,"revoke":"dXNlcg==","tries":1,"retry":70,"error":"e"}`))
 		tx.Put("ns/root/lease/id/auth/login/hT", nil)
 		return nil
 	})
 	l, tok, err := b.Get(t.Context(), storage.Begin(store), "db/creds/app/X")
 	if err != nil || tok != "" || l.ID != "db/creds/app/X" || l.Mount != "m" || l.Owner != "o" || l.Issued != 1 || l.Renewed != 2 || l.Expires != 61 || l.Due != 61 ||
-		l.TTL != 60 || l.Max != 3600 || !l.Renewable || string(l.Revoke) != "user" || l.Tries != 1 || l.Error != "e" {
+		l.TTL != 60 || l.Max != 3600 || !l.Renewable || string(l.Revoke) != "user" || l.Tries != 1 || l.Retry != 70 || l.Error != "e" {
 		t.Errorf("read as %+v, %v", l, err)
 	}
 	if l, tok, err := b.Get(t.Context(), storage.Begin(store), "auth/login/hT"); l != nil || tok != "T" || err != nil {
@@ -66,7 +66,7 @@ func TestBookModel(t *testing.T) {
 			for range 200 {
 				time.Sleep(time.Duration(rnd.IntN(5)) * time.Second)
 				now := time.Now().Unix()
-				l, op := pick(), rnd.IntN(5)
+				l, op := pick(), rnd.IntN(6)
 				if l == nil {
 					op = 0
 				}
@@ -83,6 +83,8 @@ func TestBookModel(t *testing.T) {
 						return b.End(tx, l)
 					case 3:
 						return b.Failed(tx, l, errors.New(strings.Repeat("é", 200)))
+					case 4:
+						return b.RequestFailed(tx, l, errors.New("refused"))
 					}
 					b.Remove(tx, l)
 					delete(model, l.ID)
@@ -117,8 +119,8 @@ func check(t *testing.T, store storage.Store, b *Book, model map[string]*Lease) 
 		t.Errorf("%d queues, want %d, %v", len(queues), len(mounts), err)
 	}
 	for _, q := range queues {
-		for it := range b.Queue(t.Context(), store, q[0]) {
-			got = append(got, fmt.Sprintf("%s %d %s", q[0], it.At, it.ID))
+		for it := range b.Queue(t.Context(), store, q.Mount) {
+			got = append(got, fmt.Sprintf("%s %d %s", q.Mount, it.At, it.ID))
 		}
 	}
 	slices.Sort(want)

@@ -210,8 +210,7 @@ func TestScaleOfEnds(t *testing.T) {
 	}
 }
 
-// What cannot be ended is tried again, ever more seldom, then listed, and ends
-// by hand, by force, or when the other system is back.
+// A failed revocation is retried at most two minutes apart. The lease is listed until its system is back, or it is removed by force.
 func TestIrrevocable(t *testing.T) {
 	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 		id, user := s.Borrow(s.Root, `{"ttl":"1m"}`)
@@ -230,7 +229,7 @@ func TestIrrevocable(t *testing.T) {
 		}
 		s.Fails(engine.Upstream, "out of order", s.Root, engine.Update, "sys/leases/revoke", `{"lease_id":"`+id+`","sync":true}`)
 		time.Sleep(time.Hour)
-		if w.Ended(user) != 6 || count() != 1 {
+		if n := w.Ended(user); n < 30 || n > 36 || count() != 1 {
 			t.Errorf("%d attempts in an hour, %v irrevocable", w.Ended(user), count())
 		}
 		got := activetest.Data(t, s.Must(s.Root, engine.Read, "sys/leases", `{"type":"irrevocable"}`))
@@ -243,9 +242,10 @@ func TestIrrevocable(t *testing.T) {
 		}
 		s.Fails(engine.Invalid, "only \"irrevocable\"", s.Root, engine.Read, "sys/leases", `{"type":"x"}`)
 		w.Fail(false, false)
-		time.Sleep(24 * time.Hour)
+		time.Sleep(2 * time.Minute)
+		activetest.Settle()
 		if n := count(); n != 0 || len(w.Alive()) != 0 || len(leaseKeys(s)) != 0 {
-			t.Errorf("a day later %v are irrevocable, alive %v, left %v", n, w.Alive(), leaseKeys(s))
+			t.Errorf("two minutes later %v are irrevocable, alive %v, left %v", n, w.Alive(), leaseKeys(s))
 		}
 		// By force the lease is forgotten, and its user stays.
 		s.Borrow(s.Root, `{}`)

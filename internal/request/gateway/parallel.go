@@ -1,6 +1,6 @@
 package gateway
 
-// atOnce is how many items of one mount are worked on at the same time.
+// atOnce is how many items of one external system are processed concurrently.
 const atOnce = 8
 
 // each calls do for all items, a few at a time, and returns one of the errors.

@@ -98,8 +98,8 @@ func (r *recounter) all(ctx context.Context) (moved int, err error) {
 		return moved, err
 	}
 	for _, q := range queues {
-		for it, err := range lease.Open(q[1]).Queue(ctx, r.store, q[0]) {
-			n := tree.ByID(q[1])
+		for it, err := range lease.Queue(ctx, r.store, q.Kind) {
+			n := tree.ByID(q.Namespace)
 			if n == nil {
 				continue
 			}

@@ -15,6 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/pluginmount"
 	"github.com/strongroom/strongroom/internal/core/quota"
 	"github.com/strongroom/strongroom/internal/core/token"
+	"github.com/strongroom/strongroom/internal/observe/metrics"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -23,34 +24,50 @@ const (
 	leaseBatch    = 200         // leases that one transaction changes at the most
 )
 
-// LeaseRevoker ends leases, and has engines revoke the secrets. Each mount has workers
-// of its own, so that a system that does not answer delays no other mount. It keeps in
-// memory only which mounts it is working on. Safe for concurrent use.
+// LeaseRevoker revokes leases, and has their engines revoke the secrets. Safe for concurrent use.
 type LeaseRevoker struct {
-	store   storage.Store
-	mounts  *mount.Manager
-	plugins *pluginmount.Host
-	tokens  *token.Store
-	logger  hclog.Logger
-	quotas  *quota.Store // nil: none
-	woken   chan struct{}
+	store     storage.Store
+	mounts    *mount.Manager
+	plugins   *pluginmount.Host
+	tokens    *token.Store
+	logger    hclog.Logger
+	quotas    *quota.Store // nil: none
+	failures  *metrics.Counter
+	scheduler *scheduler
 
 	mu      sync.Mutex
-	busy    map[string]bool          // mounts, by UUID, whose leases are being ended
-	settled map[string]bool          // disabled mounts all of whose leases have been told to end
-	acting  map[string]chan struct{} // leases, by id, whose effect is under way; closed when it is over
-	work    sync.WaitGroup
+	woken   []chan struct{}
+	settled map[string]bool          // disabled mounts whose leases are all queued for revocation
+	acting  map[string]chan struct{} // leases, by ID, whose secret is being created; closed when that is done
 }
 
-// NewLeaseRevoker makes a LeaseRevoker over an open barrier. tokens are those of the root
-// namespace; without quotas, that is nil.
-func NewLeaseRevoker(store storage.Store, mounts *mount.Manager, plugins *pluginmount.Host, tokens *token.Store, quotas *quota.Store, logger hclog.Logger) *LeaseRevoker {
-	return &LeaseRevoker{store: store, mounts: mounts, plugins: plugins, tokens: tokens, quotas: quotas, logger: logger,
-		woken: make(chan struct{}, 1), busy: map[string]bool{}, settled: map[string]bool{}, acting: map[string]chan struct{}{}}
+// NewLeaseRevoker creates a LeaseRevoker over an open barrier. tokens are those of the root namespace. quotas and registry may be nil.
+func NewLeaseRevoker(store storage.Store, mounts *mount.Manager, plugins *pluginmount.Host, tokens *token.Store, quotas *quota.Store, registry *metrics.Registry, logger hclog.Logger) *LeaseRevoker {
+	r := &LeaseRevoker{store: store, mounts: mounts, plugins: plugins, tokens: tokens, quotas: quotas, logger: logger,
+		failures: registry.Counter("expire.lease_expiration.error"), settled: map[string]bool{}, acting: map[string]chan struct{}{}}
+	r.scheduler = newScheduler(store, leaseHandler{r}, logger, "cannot revoke some leases; will retry")
+	return r
 }
 
-// Woken has something to read when somebody waits for what the jobs that end leases do.
-func (r *LeaseRevoker) Woken() <-chan struct{} { return r.woken }
+// Woken returns a new channel, which receives a value whenever a request waits for background revocations.
+func (r *LeaseRevoker) Woken() <-chan struct{} {
+	woken := make(chan struct{}, 1)
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.woken = append(r.woken, woken)
+	return woken
+}
+
+func (r *LeaseRevoker) wake() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, woken := range r.woken {
+		select {
+		case woken <- struct{}{}:
+		default:
+		}
+	}
+}
 
 // settleLimit is how long an answer waits for background work that it began. The time between two looks grows from settleStep to
 // settlePause: each look also starts the sweep of all leases, which many slow revocations must not keep running.
@@ -68,10 +85,7 @@ func (r *LeaseRevoker) settle(ctx context.Context, done func(context.Context) (b
 		if over, err := done(ctx); over || err != nil {
 			return over
 		}
-		select {
-		case r.woken <- struct{}{}:
-		default:
-		}
+		r.wake()
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
@@ -80,62 +94,45 @@ func (r *LeaseRevoker) settle(ctx context.Context, done func(context.Context) (b
 	}
 }
 
-// Sweep starts to end the leases that are due, and does not wait for it.
+// Sweep starts to revoke the leases that are due, and does not wait for that.
 func (r *LeaseRevoker) Sweep(ctx context.Context) (int, error) {
 	queues, err := lease.Queues(ctx, r.store)
 	if err != nil {
 		return 0, err
 	}
-	started := 0
-	for _, q := range queues {
-		items, err := lease.Open(q[1]).Due(ctx, r.store, q[0], 1)
-		if err != nil {
-			return started, err
-		}
-		r.mu.Lock()
-		if len(items) > 0 && !r.busy[q[0]] {
-			r.busy[q[0]] = true
-			r.work.Go(func() { r.workOff(ctx, q[1], q[0]) })
-			started++
-		}
-		r.mu.Unlock()
-	}
-	return started, nil
+	return r.scheduler.sweep(ctx, queues)
 }
 
-// Wait waits for what Sweep has started; its context has ended.
-func (r *LeaseRevoker) Wait() { r.work.Wait() }
+// Wait waits for the work that Sweep started. Cancel Sweep's context first.
+func (r *LeaseRevoker) Wait() { r.scheduler.running.Wait() }
 
-// workOff ends the due leases of one mount, until one cannot be ended.
-func (r *LeaseRevoker) workOff(ctx context.Context, ns, uuid string) {
-	defer func() {
-		r.mu.Lock()
-		defer r.mu.Unlock()
-		delete(r.busy, uuid)
-	}()
-	book := lease.Open(ns)
-	for ctx.Err() == nil {
-		items, err := book.Due(ctx, r.store, uuid, leaseBatch)
-		if err != nil {
-			r.logger.Error("cannot find the leases to revoke; will retry", "error", err)
-		}
-		if err != nil || len(items) == 0 {
-			return
-		}
-		err = each(items, func(it lease.Item) error {
-			rec, err := r.end(ctx, ns, it.ID, it.At, lease.Revocation{})
-			if err == nil && rec == nil {
-				err = r.forget(ctx, ns, it)
-			}
-			return err
-		})
-		if err != nil {
-			if ctx.Err() == nil {
-				r.logger.Warn("cannot revoke some leases; will retry", "mount", uuid, "error", err)
-			}
-			return
+// systemOf names the external system that revoking rec calls. Leases of different mounts never share a name.
+func (r *LeaseRevoker) systemOf(ctx context.Context, ns string, rec *lease.Lease) string {
+	if m, _ := r.mounts.ByUUID(ctx, storage.Begin(r.store), ns, rec.Mount); m != nil { // the revocation reports any error
+		if e, ok := m.Engine.(engine.MultiSystem); ok {
+			return rec.Mount + "/" + e.LeaseSystem(rec.Revoke)
 		}
 	}
+	return rec.Mount
+}
+
+// leaseHandler is the queueHandler for leases.
+type leaseHandler struct{ *LeaseRevoker }
+
+func (h leaseHandler) system(ctx context.Context, q lease.MountQueue, it lease.Item) string {
+	rec, _, _ := lease.Open(q.Namespace).Get(ctx, storage.Begin(h.store), it.ID) // process reports any error
+	if rec == nil {
+		return ""
+	}
+	return h.systemOf(ctx, q.Namespace, rec)
+}
+
+func (h leaseHandler) process(ctx context.Context, q lease.MountQueue, it lease.Item) error {
+	rec, err := h.end(ctx, q.Namespace, it.ID, it.At, lease.Revocation{})
+	if err == nil && rec == nil {
+		return h.forget(ctx, q.Namespace, it)
+	}
+	return err
 }
 
 // begin notes that the effect of the lease id is under way, until done is called. The
@@ -180,9 +177,9 @@ func (r *LeaseRevoker) forget(ctx context.Context, ns string, it lease.Item) err
 	return tx.Commit(ctx)
 }
 
-// end ends the lease id and returns its record. The record is nil if there is no such
-// lease, or if it is not due at the time due (0: at any time). If the engine fails, end
-// notes the error and returns it; with how.Force it deletes the lease anyway.
+// end revokes the lease id and returns its record. due is the time of the lease's queue item, or 0 for a client's request.
+// The record is nil if there is no such lease, or if it is queued for another time. If the engine fails, end records
+// the error and returns it; with how.Force it deletes the lease anyway.
 func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
 	book := lease.Open(ns)
 	r.await(ctx, id)
@@ -197,15 +194,21 @@ func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how le
 		switch {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
+		case errors.Is(cause, storage.ErrConflict): // not a failure of the external system
+			continue
 		case cause != nil: // what the engine has written is dropped
+			r.failures.Add(1)
 			tx = storage.Begin(r.store)
 			if rec, _, err = book.Get(ctx, tx, id); err != nil || rec == nil {
 				return nil, err
 			}
 		}
-		if cause != nil && !how.Force {
+		switch {
+		case cause != nil && !how.Force && due == 0:
+			err = book.RequestFailed(tx, rec, cause)
+		case cause != nil && !how.Force:
 			err = book.Failed(tx, rec, cause)
-		} else {
+		default:
 			book.Remove(tx, rec)
 			freeQuota(r.quotas, tx, rec)
 			if how.Essential {

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -30,75 +29,43 @@ func (w *work) key(at int64, id string) string {
 	return lease.DueKey(at, lease.WorkKind(w.Mount.Entry.UUID, w.Namespace), id)
 }
 
-// Workers has engines do their scheduled work on other systems. Each mount has a worker
-// of its own, as with LeaseRevoker. Safe for concurrent use.
+// Workers runs engines' scheduled work in external systems. Safe for concurrent use.
 type Workers struct {
-	gateway *Gateway
-	store   storage.Store
-	logger  hclog.Logger
-
-	mu   sync.Mutex
-	busy map[string]bool // mounts, by UUID, whose work is being done
-	work sync.WaitGroup
+	gateway   *Gateway
+	store     storage.Store
+	logger    hclog.Logger
+	scheduler *scheduler
 }
 
 // NewWorkers returns Workers for the mounts of g.
 func NewWorkers(g *Gateway, logger hclog.Logger) *Workers {
-	return &Workers{gateway: g, store: g.store, logger: logger, busy: map[string]bool{}}
+	w := &Workers{gateway: g, store: g.store, logger: logger}
+	w.scheduler = newScheduler(g.store, w, logger, "cannot mark an engine's background task as done, so it will run again")
+	return w
 }
 
-// Sweep starts to do what is due, and does not wait for it.
+// Sweep starts the work that is due, and does not wait for it.
 func (w *Workers) Sweep(ctx context.Context) (int, error) {
 	queues, err := lease.WorkQueues(ctx, w.store)
 	if err != nil {
 		return 0, err
 	}
-	started := 0
-	for _, q := range queues {
-		c := committer{w.gateway, q[1], q[0]}
-		items, err := w.due(ctx, c)
-		if err != nil {
-			return started, err
-		}
-		w.mu.Lock()
-		if len(items) > 0 && !w.busy[c.uuid] {
-			w.busy[c.uuid] = true
-			w.work.Go(func() {
-				defer w.idle(c.uuid)
-				w.workOff(ctx, c, items)
-			})
-			started++
-		}
-		w.mu.Unlock()
+	return w.scheduler.sweep(ctx, queues)
+}
+
+// Wait waits for the work that Sweep started. Cancel Sweep's context first.
+func (w *Workers) Wait() { w.scheduler.running.Wait() }
+
+func (w *Workers) system(ctx context.Context, q lease.MountQueue, it lease.Item) string {
+	status, _ := rotationStatus(ctx, w.store, w.gateway.places.mounts, q, it.ID) // process reports any error
+	if status == nil {
+		return ""
 	}
-	return started, nil
+	return status.System
 }
 
-func (w *Workers) due(ctx context.Context, c committer) ([]lease.Item, error) {
-	return lease.Due(ctx, w.store, lease.WorkKind(c.uuid, c.ns), time.Now(), leaseBatch)
-}
-
-func (w *Workers) idle(uuid string) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	delete(w.busy, uuid)
-}
-
-// Wait waits for what Sweep has started; its context has ended.
-func (w *Workers) Wait() { w.work.Wait() }
-
-// workOff does the items, a few at a time. Each leaves its place in the queue whatever
-// comes of it, so that none delays the others.
-func (w *Workers) workOff(ctx context.Context, c committer, items []lease.Item) {
-	err := each(items, func(it lease.Item) error {
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		return w.settle(ctx, it, w.do(ctx, c, it))
-	})
-	if err != nil && ctx.Err() == nil {
-		w.logger.Warn("cannot mark an engine's background task as done, so it will run again", "mount", c.uuid, "error", err)
-	}
+func (w *Workers) process(ctx context.Context, q lease.MountQueue, it lease.Item) error {
+	return w.settle(ctx, it, w.do(ctx, committer{w.gateway, q.Namespace, q.Mount}, it))
 }
 
 // do has the engine do the item. Items of disabled mounts count as done.

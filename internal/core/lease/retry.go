@@ -1,0 +1,112 @@
+package lease
+
+import (
+	"context"
+	"iter"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine/rotation"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+const (
+	// MaxTries is the number of failed attempts after which a lease is listed as irrevocable. Retries continue.
+	MaxTries = 6
+	maxError = 256 // bytes of an error that are stored
+)
+
+// Irrevocable reports whether revoking the lease has failed MaxTries times.
+func (l *Lease) Irrevocable() bool { return l.Tries >= MaxTries }
+
+// End expires l, and queues its revocation for now. A lease that is already due keeps its place in the queue.
+func (b *Book) End(tx *storage.Tx, l *Lease) error {
+	now := time.Now()
+	if l.Due <= now.Unix() {
+		return nil
+	}
+	l.expire(now)
+	l.Retry = l.Due
+	return b.put(tx, l, now.Unix())
+}
+
+// Failed records that the queued attempt to revoke l has failed, and queues the next one. An attempt that End brought
+// forward counts as a client's request.
+func (b *Book) Failed(tx *storage.Tx, l *Lease, cause error) error {
+	latest := l.Retry
+	if l.Retry = 0; latest <= time.Now().Unix() {
+		l.Tries, latest = min(l.Tries+1, MaxTries), math.MaxInt64
+	}
+	if l.Irrevocable() {
+		tx.Put(b.stuckKey(l.ID), nil)
+	}
+	return b.queueRetry(tx, l, cause, latest)
+}
+
+// RequestFailed records that a client's request to revoke l has failed. That neither advances the backoff nor postpones the next attempt.
+func (b *Book) RequestFailed(tx *storage.Tx, l *Lease, cause error) error {
+	return b.queueRetry(tx, l, cause, l.Due)
+}
+
+// queueRetry expires l, stores the error, and queues l after its backoff, but no later than latest.
+func (b *Book) queueRetry(tx *storage.Tx, l *Lease, cause error, latest int64) error {
+	now := time.Now()
+	l.expire(now)
+	if l.Error = cause.Error(); len(l.Error) > maxError {
+		l.Error = strings.ToValidUTF8(l.Error[:maxError], "")
+	}
+	return b.put(tx, l, min(latest, now.Add(rotation.Backoff(l.Tries)).Unix()))
+}
+
+// Irrevocables yields the IDs of the irrevocable leases.
+func (b *Book) Irrevocables(ctx context.Context, tx *storage.Tx) iter.Seq2[string, error] {
+	return trimmed(tx.Keys(ctx, b.stuckKey(""), ""), b.stuckKey(""))
+}
+
+// AllIrrevocable yields the IDs of the irrevocable leases in the namespaces of queues, which is the result of Queues.
+func AllIrrevocable(ctx context.Context, store storage.Store, queues []MountQueue) iter.Seq2[string, error] {
+	return func(yield func(string, error) bool) {
+		seen := map[string]bool{}
+		for _, q := range queues {
+			if seen[q.Namespace] {
+				continue
+			}
+			seen[q.Namespace] = true
+			for id, err := range Open(q.Namespace).Irrevocables(ctx, storage.Begin(store)) {
+				if !yield(id, err) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// RequeuePostponed queues for now the irrevocable leases that an earlier release postponed by a day. It returns their number.
+func RequeuePostponed(ctx context.Context, store storage.Store) (n int, err error) {
+	queues, err := Queues(ctx, store)
+	if err != nil {
+		return 0, err
+	}
+	for id, err := range AllIrrevocable(ctx, store, queues) {
+		if err != nil {
+			return n, err
+		}
+		postponed := false
+		err = attempt(ctx, store, Item{ID: id}, func(ctx context.Context, tx *storage.Tx, _ Item) error {
+			book := Open(Namespace(id))
+			l, _, err := book.Get(ctx, tx, id)
+			if postponed = l != nil && l.Due > time.Now().Add(rotation.MaxBackoff).Unix(); !postponed {
+				return err
+			}
+			return book.put(tx, l, time.Now().Unix())
+		})
+		if err != nil {
+			return n, err
+		}
+		if postponed {
+			n++
+		}
+	}
+	return n, nil
+}
