@@ -79,6 +79,7 @@ func kinds() map[string]kind {
 // backend is one mounted engine.
 type backend struct {
 	importer
+	statusReader
 	id      string // of this one alone, of all that there ever are for the mount
 	logger  hclog.Logger
 	kinds   map[string]kind

@@ -8,15 +8,18 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
+// statusReader is the part of a backend that describes leases and queued rotations to the server. It calls no database.
+type statusReader struct{}
+
 // LeaseSystem returns the name of the lease's connection. It implements engine.MultiSystem.
-func (b *backend) LeaseSystem(revoke []byte) string {
+func (statusReader) LeaseSystem(revoke []byte) string {
 	var l lent
 	_ = json.Unmarshal(revoke, &l) // Revoke reports a malformed lease
 	return l.Connection
 }
 
 // RotationStatus implements engine.Rotator.
-func (b *backend) RotationStatus(ctx context.Context, req *engine.Request, id string) (*engine.RotationStatus, error) {
+func (statusReader) RotationStatus(ctx context.Context, req *engine.Request, id string) (*engine.RotationStatus, error) {
 	if name, ok := strings.CutPrefix(id, rootWork); ok {
 		c, err := loadConnection(ctx, req.Storage, name)
 		if c == nil {

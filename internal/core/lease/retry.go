@@ -41,22 +41,22 @@ func (b *Book) Failed(tx *storage.Tx, l *Lease, cause error) error {
 	if l.Irrevocable() {
 		tx.Put(b.stuckKey(l.ID), nil)
 	}
-	return b.queueRetry(tx, l, cause, latest)
+	return b.put(tx, l, min(latest, l.recordFailure(cause)))
 }
 
 // RequestFailed records that a client's request to revoke l has failed. That neither advances the backoff nor postpones the next attempt.
 func (b *Book) RequestFailed(tx *storage.Tx, l *Lease, cause error) error {
-	return b.queueRetry(tx, l, cause, l.Due)
+	return b.put(tx, l, min(l.Due, l.recordFailure(cause)))
 }
 
-// queueRetry expires l, stores the error, and queues l after its backoff, but no later than latest.
-func (b *Book) queueRetry(tx *storage.Tx, l *Lease, cause error, latest int64) error {
+// recordFailure expires l, stores the error, and returns the time at which its backoff ends.
+func (l *Lease) recordFailure(cause error) int64 {
 	now := time.Now()
 	l.expire(now)
 	if l.Error = cause.Error(); len(l.Error) > maxError {
 		l.Error = strings.ToValidUTF8(l.Error[:maxError], "")
 	}
-	return b.put(tx, l, min(latest, now.Add(rotation.Backoff(l.Tries)).Unix()))
+	return now.Add(rotation.Backoff(l.Tries)).Unix()
 }
 
 // Irrevocables yields the IDs of the irrevocable leases.
