@@ -16,25 +16,30 @@ var (
 
 	urlScheme = regexp.MustCompile(`^\s*(?:jdbc:)?[\w+.-]+://`)
 	// The second form has an unescaped "/" or "?", and does not start like a port.
-	urlPassword = regexp.MustCompile(`^[^/]*//[^:/?\[]*:([^/?]+|(?:\D|\d+[^\d/?,;]).*)@`)
+	urlPassword = regexp.MustCompile(`(?s)^[^/]*//[^:/?\[]*:([^/?]+|(?:\D|\d+[^\d/?,;]).*)@`)
 	// dsnPassword matches user:password@host, and Oracle's user/password@host.
-	dsnPassword = regexp.MustCompile(`^\s*[^:/=\s]*[:/]("?\{\{password\}\}"?|.+)@`)
-	// The separator before a key decides where its value ends.
-	queryPassword     = passwordPair(`[?&]`, `[^&]*`)
-	semicolonPassword = passwordPair(`(?:^|;)\s*`, `[^;]*`)
-	spacePassword     = passwordPair(`(?:^|[^\w.?&;-])`, `\S*`)
+	dsnPassword = regexp.MustCompile(`(?s)^\s*[^:/=\s]*[:/]("?\{\{password\}\}"?|.+)@`)
+	// The separator before a key decides where its value ends. Each syntax has its own quotes.
+	queryPassword     = passwordPair(`[?&]`, doubledQuotes, `[^&]*`)
+	semicolonPassword = passwordPair(`(?:^|;)\s*`, doubledQuotes, `[^;]*`)
+	spacePassword     = passwordPair(`(?:^|[^\w.?&;-])`, doubledQuotes, `\S*`)
+	libpqPassword     = passwordPair(`(?:^|[\s\v'])`, `'(?:[^'\\]|\\.)*'`, `(?:\\.|\S)*`)
+
+	backslashEscape = regexp.MustCompile(`(?s)\\(.)`)
 )
 
+// doubledQuotes matches a quoted value of ADO.NET or ODBC, in which the closing character is doubled.
+const doubledQuotes = `(?:'[^']*')+|(?:"[^"]*")+|\{(?:[^}]|\}\})*\}`
+
 // passwordPair matches a key such as "pwd" after separator. Its group is the quoted or plain value.
-func passwordPair(separator, plainValue string) *regexp.Regexp {
-	const quoted = `(?:'(?:[^'\\]|\\.)*')+|(?:"[^"]*")+|\{(?:[^{}]|\}\})*\}`
-	return regexp.MustCompile(`(?i)` + separator + `[\w.-]*(?:password|passwd|pwd)\s*=\s*(['"]?\{\{password\}\}[^\s;,&)]*|(?:` + quoted + `)?(?:` + plainValue + `))`)
+func passwordPair(separator, quoted, plainValue string) *regexp.Regexp {
+	return regexp.MustCompile(`(?is)` + separator + `[\w.-]*(?:password|passwd|pwd)\s*=\s*(['"]?\{\{password\}\}[^\s;,&)]*|(?:` + quoted + `)?(?:` + plainValue + `))`)
 }
 
 // findPasswords returns the start and end of each password in a connection_url of unknown syntax, sorted by start.
 // They overlap if the syntax is ambiguous.
 func findPasswords(url string) (spans [][]int) {
-	patterns := []*regexp.Regexp{dsnPassword, queryPassword, spacePassword}
+	patterns := []*regexp.Regexp{dsnPassword, queryPassword, spacePassword, libpqPassword}
 	if urlScheme.MatchString(url) {
 		patterns[0] = urlPassword
 	}
@@ -70,8 +75,7 @@ func redact(text string, s dbms.Settings, others ...string) string {
 	secrets := slices.Concat(others, secretsIn(pluginConfigOf(s), false))
 	for _, span := range findPasswords(s.URL) {
 		inline := s.URL[span[0]:span[1]]
-		decoded, _ := url.PathUnescape(inline)
-		secrets = append(secrets, inline, decoded, strings.Trim(inline, `'"{}`))
+		secrets = append(secrets, decodings(inline)...)
 		if end := strings.IndexAny(inline, ";,)"); end > 0 { // the span may include the next parameters
 			secrets = append(secrets, inline[:end])
 		}
@@ -88,6 +92,18 @@ func redact(text string, s dbms.Settings, others ...string) string {
 		pairs = append(pairs, form, "[redacted]")
 	}
 	return strings.NewReplacer(pairs...).Replace(text)
+}
+
+// decodings returns a value of a connection string, and what each syntax would read it as.
+func decodings(value string) []string {
+	path, _ := url.PathUnescape(value)
+	query, _ := url.QueryUnescape(value)
+	all := []string{value, path, query, backslashEscape.ReplaceAllString(value, "$1")}
+	if end := strings.LastIndexAny(value, `'"}`); end > 0 && strings.ContainsAny(value[:1], `'"{`) {
+		inner, quote := value[1:end], value[end:end+1]
+		all = append(all, inner, strings.ReplaceAll(inner, quote+quote, quote), backslashEscape.ReplaceAllString(inner, "$1"))
+	}
+	return all
 }
 
 // secretsIn returns the strings in a JSON value that are below a secretName.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/database/postgres"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -66,7 +67,7 @@ func TestConnectionSettings(t *testing.T) {
 	m.fails(engine.Update, "rotate-root/pg", nil, engine.Upstream, "")
 	db.lose = false
 	m.must(engine.Update, "config/pg", object{"password": db.password("admin")})
-	if c := m.connection("pg"); c.Root != (root{}) {
+	if c := m.connection("pg"); c.Root.Pending != "" {
 		t.Errorf("kept %+v", c.Root)
 	}
 	if n, err := m.Work(time.Now().Add(24 * time.Hour)); n != 0 || err != nil {
@@ -238,13 +239,15 @@ func TestMask(t *testing.T) {
 		"host=db user=u password=secret dbname=x":                       "host=db user=u password=***** dbname=x",
 		`host=db password = 'se\'c ret' user=u`:                         "host=db password =***** user=u",
 		"host=db password='{{password}}' user={{username}}":             "",
+		"postgres://u@db?pass%77ord=secret":                             "postgres://u@db?pass%77ord=*****",
+		"user='a password=' password='b c'":                             "user='a password=' password=*****",
 		"host=db sslpassword=secret":                                    "host=db sslpassword=*****",
 		"host=db PASSWORD='open":                                        "host=db PASSWORD=*****",
 	} {
 		if want == "" {
 			want = url
 		}
-		if got := mask(url); got != want {
+		if got := postgres.Mask(url); got != want {
 			t.Errorf("%s: %s, not %s", url, got, want)
 		}
 	}

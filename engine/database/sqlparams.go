@@ -7,6 +7,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/engine/database/postgres"
 )
 
 // poolLimits are the limits of a SQL connection's pool.
@@ -76,7 +77,7 @@ func (c *connection) takeURL(d engine.Data, masked func(string) string) error {
 func (sqlParams) apply(*connection, *dbms.Settings) {}
 
 func (sqlParams) show(c *connection, d *Details) {
-	d.URL, d.CA = mask(c.URL), c.CA
+	d.CA = c.CA
 	d.MaxOpen, d.MaxIdle, d.MaxLifetime, d.Escaped = &c.MaxOpen, &c.MaxIdle, (time.Duration(c.MaxLifetime) * time.Second).String(), &c.Escaped
 }
 
@@ -88,7 +89,7 @@ func (p postgresParams) names() []string {
 }
 
 func (p postgresParams) take(c *connection, d engine.Data) error {
-	if err := p.takeSQL(c, d, mask); err != nil {
+	if err := p.takeSQL(c, d, postgres.Mask); err != nil {
 		return err
 	}
 	takeStrings(d, map[string]*string{"tls_certificate": &c.Certificate, "private_key": &c.Key})
@@ -106,7 +107,7 @@ func (p postgresParams) take(c *connection, d engine.Data) error {
 
 func (p postgresParams) show(c *connection, d *Details) {
 	p.sqlParams.show(c, d)
-	d.Authentication, d.Certificate = c.authentication(), c.Certificate
+	d.URL, d.Authentication, d.Certificate = postgres.Mask(c.URL), c.authentication(), c.Certificate
 }
 
 // authentication is password_authentication as it was written.
@@ -130,26 +131,3 @@ func (c *connection) idle() int {
 
 // bounded is n as a number of connections.
 func bounded(n int64) int { return int(min(max(n, -1), 10_000)) }
-
-// mask is url without what stands in the place of a password.
-func mask(url string) string {
-	if strings.Contains(url, "://") {
-		scheme, rest, _ := strings.Cut(url, "://")
-		authority := rest[:max(strings.IndexAny(rest, "/?"), 0)]
-		if authority == "" && !strings.ContainsAny(rest, "/?") {
-			authority = rest
-		}
-		if at := strings.LastIndexByte(authority, '@'); at >= 0 {
-			if user, password, ok := strings.Cut(authority[:at], ":"); ok && password != "{{password}}" {
-				url = scheme + "://" + user + ":*****" + rest[at:]
-			}
-		}
-	}
-	return hidden.ReplaceAllStringFunc(url, func(found string) string {
-		name, value, _ := strings.Cut(found, "=")
-		if strings.Trim(strings.TrimSpace(value), "'") == "{{password}}" {
-			return found
-		}
-		return name + "=*****"
-	})
-}

@@ -3,14 +3,10 @@ package database
 import (
 	"encoding/base64"
 	"encoding/json"
-	"regexp"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
 )
-
-// hidden finds password=… in a connection string.
-var hidden = regexp.MustCompile(`(?i)\b(?:ssl)?password\s*=\s*(?:'(?:[^'\\]|\\.)*'?|[^\s&]*)`)
 
 // quotable says what a name may be that statements hold between quotes.
 const quotable = `a name must not contain a quote, backslash, semicolon, dollar sign, brace or control character, because statements enclose the name in quotes`

@@ -101,10 +101,8 @@ func known(name string) bool {
 // places: they are put there after it was read, so no character of theirs needs escaping.
 func options(s dbms.Settings) (map[string]string, error) {
 	read := keywords
-	for _, scheme := range []string{"postgres://", "postgresql://"} {
-		if strings.HasPrefix(s.URL, scheme) {
-			read = location
-		}
+	if isURL(s.URL) {
+		read = location
 	}
 	o, err := read(s.URL)
 	if err != nil {

@@ -1,0 +1,44 @@
+package postgres
+
+import (
+	"net/url"
+	"regexp"
+	"strings"
+)
+
+var (
+	// userPassword matches the password before the host, where location finds it.
+	userPassword = regexp.MustCompile(`^([^/]*//[^:/?]*:)([^/?]*)@`)
+	// queryPair and keywordPair match every option, as location and keywords read them. So no match starts inside a value.
+	queryPair   = regexp.MustCompile(`([^&=]*)=([^&]*)`)
+	keywordPair = regexp.MustCompile(`(?s)([^=]*)=[\s\v]*('(?:[^'\\]|\\.?)*'?|(?:[^\s\v\\]|\\.?)*)`)
+)
+
+func isURL(text string) bool {
+	return strings.HasPrefix(text, "postgres://") || strings.HasPrefix(text, "postgresql://")
+}
+
+// Mask hides the literal passwords in a connection_url.
+func Mask(text string) string {
+	if !isURL(text) {
+		return maskOptions(text, keywordPair)
+	}
+	if m := userPassword.FindStringSubmatch(text); m != nil && m[2] != "{{password}}" {
+		text = m[1] + "*****@" + text[len(m[0]):]
+	}
+	if address, query, ok := strings.Cut(text, "?"); ok {
+		return address + "?" + maskOptions(query, queryPair)
+	}
+	return text
+}
+
+func maskOptions(text string, pair *regexp.Regexp) string {
+	return pair.ReplaceAllStringFunc(text, func(option string) string {
+		m := pair.FindStringSubmatch(option)
+		name, _ := url.QueryUnescape(m[1])
+		if !strings.HasSuffix(strings.ToLower(strings.TrimSpace(name)), "password") || m[2] == "{{password}}" || m[2] == "'{{password}}'" {
+			return option
+		}
+		return m[1] + "=*****"
+	})
+}
