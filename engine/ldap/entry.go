@@ -39,7 +39,7 @@ func (s *session) search(base string, scope int, filter string) (*ldap.Entry, er
 	switch {
 	case hasCode(err, ldap.LDAPResultSizeLimitExceeded) || err == nil && len(result.Entries) > 1:
 		return nil, engine.Invalidf("several entries below %q match %s: set dn on the role, or set a more specific userdn in the config", base, filter)
-	case hasCode(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInvalidDNSyntax):
+	case hasCode(err, ldap.LDAPResultNoSuchObject, ldap.LDAPResultInvalidDNSyntax, ldap.LDAPResultInsufficientAccessRights):
 		return nil, nil
 	case err != nil:
 		return nil, engine.Errorf(engine.Upstream, "cannot search the directory at %q: %s", base, describe(err))

@@ -74,6 +74,8 @@ type Failure struct {
 	Text string // for people; it holds no secret, and nothing of the connection's settings
 	// Doubt: it may have happened all the same.
 	Doubt bool
+	// Rejected: the database responded to a statement with an error. With Doubt, earlier statements may have applied.
+	Rejected bool
 	// Login: the database takes the user name and password of the connection no more.
 	Login bool
 	// Taken: a user that was to be made was there before. Nothing was done.

@@ -8,49 +8,57 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// removal takes the role called name away, in the present database: what it owns becomes the connection's own, so that no data is lost,
-// and its privileges go, default ones and those on tablespaces and parameters too. Who may create roles may be a member of them.
-// https://www.postgresql.org/docs/current/role-removal.html
-func removal(name string) []string {
-	role := pgx.Identifier{name}.Sanitize()
-	return []string{"REASSIGN OWNED BY " + role + " TO CURRENT_USER", "DROP OWNED BY " + role, "DROP ROLE " + role}
-}
-
-// Drop takes the role called name away by statements or, without any, by removal. Whatever becomes of these, the role cannot log in any
-// more: that is committed before. If none is found, no Create of it is under way either.
+// Drop removes the role called name, with the statements if there are any. It first commits NOLOGIN, so that the role
+// cannot log in even if they fail. If it finds no role, no Create of it is in flight either.
 func (s *Server) Drop(ctx context.Context, statements []string, name string) (found bool, err error) {
-	fill := strings.NewReplacer("{{name}}", name, "{{username}}", name)
 	return found, s.within(ctx, nil, func(c *pgconn.PgConn) error {
 		if found, err = lockOut(ctx, c, name); err != nil || !found {
 			return err
 		}
-		run := removal(name)
-		if len(statements) > 0 {
-			run = nil
-			for _, statement := range statements {
-				run = append(run, fill.Replace(statement))
-			}
-		} else {
-			// Not of a superuser, who needs no membership, nor where it is one already.
-			_ = exec(ctx, c, "GRANT "+pgx.Identifier{name}.Sanitize()+" TO CURRENT_USER")
+		if len(statements) == 0 {
+			return remove(ctx, c, name)
 		}
 		return transaction(ctx, c, readCommitted, func() error {
-			for _, statement := range run {
-				if err := exec(ctx, c, statement); err != nil {
-					return err
-				}
-			}
-			return nil
+			return execAll(ctx, c, statements, strings.NewReplacer("{{name}}", name, "{{username}}", name))
 		})
 	})
 }
 
+// remove drops a role and its privileges in the current database. The connection's user gets what the role owns, so that no data is lost.
+// https://www.postgresql.org/docs/current/role-removal.html
+func remove(ctx context.Context, c *pgconn.PgConn, name string) error {
+	role := pgx.Identifier{name}.Sanitize()
+	_ = exec(ctx, c, "GRANT "+role+" TO CURRENT_USER") // a superuser or a member does not need it
+	err := exec(ctx, c, "REASSIGN OWNED BY "+role+" TO CURRENT_USER; DROP OWNED BY "+role+"; DROP ROLE "+role)
+	if !denied(err) {
+		return err
+	}
+	// The connection's user cannot inherit from the role: it is NOINHERIT, or the role is its member.
+	// It can still revoke its own grants, and drop a role that owns nothing.
+	grants := c.ExecParams(ctx, revocations, [][]byte{[]byte(name)}, nil, nil, nil).Read()
+	if grants.Err != nil {
+		return grants.Err
+	}
+	var statements strings.Builder
+	for _, row := range grants.Rows {
+		statements.Write(row[0])
+	}
+	return exec(ctx, c, statements.String()+"DROP ROLE "+role)
+}
+
+// revocations returns a REVOKE for each object on which the role $1 has privileges. pg_identify_object quotes the names.
+const revocations = `SELECT DISTINCT format('REVOKE ALL ON %s %s FROM %I CASCADE;',
+	CASE WHEN d.classid = 'pg_class'::regclass THEN 'TABLE' WHEN d.classid = 'pg_proc'::regclass THEN 'ROUTINE' ELSE o.type END, o.identity, r.rolname)
+FROM pg_roles r JOIN pg_shdepend d ON d.refobjid = r.oid AND d.deptype = 'a', pg_identify_object(d.classid, d.objid, 0) o
+WHERE r.rolname = $1 AND d.dbid IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))
+	AND d.classid IN ('pg_class'::regclass, 'pg_proc'::regclass, 'pg_namespace'::regclass, 'pg_database'::regclass)`
+
 // readCommitted begins a transaction in which each read sees what was committed before it, whatever isolation the database has by default.
 const readCommitted = "BEGIN ISOLATION LEVEL READ COMMITTED"
 
-// lockOut keeps the role called name from logging in, and says whether there is one.
+// lockOut keeps the role called name from logging in, if the connection's user may do that, and reports whether the role exists.
 func lockOut(ctx context.Context, c *pgconn.PgConn, name string) (found bool, err error) {
-	return found, transaction(ctx, c, readCommitted, func() error {
+	err = transaction(ctx, c, readCommitted, func() error {
 		if found, err = exists(ctx, c, name); err == nil && !found { // only now: a user that is there could hold its own fence for ever
 			if err = exec(ctx, c, fence(name)); err == nil {
 				found, err = exists(ctx, c, name)
@@ -61,6 +69,10 @@ func lockOut(ctx context.Context, c *pgconn.PgConn, name string) (found bool, er
 		}
 		return exec(ctx, c, "ALTER ROLE "+pgx.Identifier{name}.Sanitize()+" NOLOGIN")
 	})
+	if found && denied(err) { // the statements may call a SECURITY DEFINER function instead
+		err = exec(ctx, c, "ROLLBACK")
+	}
+	return found, err
 }
 
 // exists says whether there is a role called name.

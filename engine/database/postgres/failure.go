@@ -13,8 +13,9 @@ import (
 
 // SQLSTATEs (https://www.postgresql.org/docs/current/errcodes-appendix.html).
 const (
-	classLogin  = "28" // invalid_authorization_specification, invalid_password
-	syntaxError = "42601"
+	classLogin            = "28" // invalid_authorization_specification, invalid_password
+	syntaxError           = "42601"
+	insufficientPrivilege = "42501"
 )
 
 // connecting says why there is no connection. The driver's own text would hold user,
@@ -43,7 +44,16 @@ func running(err error, secrets []string) error {
 	if pg.Code == syntaxError || slices.ContainsFunc(secrets, func(secret string) bool { return dbms.Reveals(pg.Message, secret) }) {
 		text = "the database rejected an invalid statement (SQLSTATE " + pg.Code + "); check that the placeholders are quoted, as in '{{password}}' and \"{{name}}\""
 	}
-	return &dbms.Failure{Text: text}
+	return &dbms.Failure{Text: text, Doubt: errors.Is(err, errMayBeCommitted), Rejected: !fatal(pg)}
+}
+
+// fatal reports whether the error ended the session. A shutdown or a pooler can do that after a commit.
+func fatal(pg *pgconn.PgError) bool { return cmp.Or(pg.SeverityUnlocalized, pg.Severity) != "ERROR" }
+
+// denied reports whether the connection's user lacks a privilege.
+func denied(err error) bool {
+	pg, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && pg.Code == insufficientPrivilege
 }
 
 // cause describes err without the settings of the connection.

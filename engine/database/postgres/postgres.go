@@ -97,12 +97,7 @@ func (s *Server) run(ctx context.Context, begin string, statements []string, v d
 					return err
 				}
 			}
-			for _, statement := range statements {
-				if err := exec(ctx, c, fill.Replace(statement)); err != nil {
-					return err
-				}
-			}
-			return nil
+			return execAll(ctx, c, statements, fill)
 		})
 	})
 }
@@ -128,8 +123,8 @@ func (s *Server) within(ctx context.Context, secrets []string, do func(*pgconn.P
 	return nil
 }
 
-// errCommit: whether the transaction was committed is not known.
-var errCommit = errors.New("no response to COMMIT")
+// errMayBeCommitted marks an error after which changes may remain.
+var errMayBeCommitted = errors.New("the transaction may have been committed")
 
 // transaction begins by the statements begin, and commits what do has done.
 func transaction(ctx context.Context, c *pgconn.PgConn, begin string, do func() error) error {
@@ -144,10 +139,27 @@ func transaction(ctx context.Context, c *pgconn.PgConn, begin string, do func() 
 		return err
 	}
 	err := exec(ctx, c, "COMMIT")
-	if _, refused := errors.AsType[*pgconn.PgError](err); err != nil && !refused {
-		return errors.Join(errCommit, err)
+	if pg, ok := errors.AsType[*pgconn.PgError](err); ok && fatal(pg) {
+		return errors.Join(errMayBeCommitted, err)
 	}
 	return err
+}
+
+// execAll runs a user's statements. These may end the transaction themselves, so that a later error does not undo them.
+func execAll(ctx context.Context, c *pgconn.PgConn, statements []string, fill *strings.Replacer) error {
+	var ended error
+	for _, statement := range statements {
+		results := c.Exec(ctx, fill.Replace(statement))
+		for results.NextResult() {
+			if tag, _ := results.ResultReader().Close(); tag.String() == "COMMIT" || tag.String() == "ROLLBACK" {
+				ended = errMayBeCommitted
+			}
+		}
+		if err := results.Close(); err != nil {
+			return errors.Join(err, ended)
+		}
+	}
+	return nil
 }
 
 func exec(ctx context.Context, c *pgconn.PgConn, text string) error {

@@ -91,6 +91,7 @@ type session struct {
 	settings dbms.Redis
 	deadline time.Time // zero: none
 	hello    any       // the reply to HELLO
+	skipped  bool      // a safeguard was skipped for lack of permission
 }
 
 // connect logs in under a client name, and calls use. The connection is closed when ctx is done.

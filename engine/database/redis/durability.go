@@ -18,6 +18,8 @@ const (
 const (
 	unsavedWarning = "the database does not save its users to disk: after a restart, dynamic users are lost and rotated passwords revert. " +
 		"Configure an aclfile on the database, or set persistence_mode=rewrite"
+	skippedWarning = "the connection's user may not run all of ACL GETUSER, ACL SAVE, CLIENT LIST, CLIENT KILL and ROLE. " +
+		"So the server may not save users to disk, or notice replicas, existing users and delayed commands: grant that user +@admin"
 	saveAdvice = "; let the database write its users to disk, or set persistence_mode=none if you accept losing all changes to users on a restart"
 )
 
@@ -35,12 +37,18 @@ func (s *Server) Check(ctx context.Context) (d dbms.Durability, err error) {
 		if err := c.fence(""); err != nil { // a revocation needs this permission only now and then
 			return err
 		}
+		if _, err := c.do("ACL GETUSER", s.settings.Username); c.optional(err) != nil {
+			return err
+		}
 		saved, err := c.save()
+		if c.skipped {
+			d.Warnings = append(d.Warnings, skippedWarning)
+		}
 		if !saved {
 			d.Warnings = append(d.Warnings, unsavedWarning)
 		}
 		if !saved && c.settings.Persistence != PersistNone {
-			d.RootRisk = "the database has no ACL file, so a restart would restore the old password, and this connection could no longer log in. " +
+			d.RootRisk = "the database has no ACL file, or the connection's user may not run ACL SAVE. A restart would restore the old password, and this connection could no longer log in. " +
 				"Configure an aclfile, set persistence_mode=rewrite, or accept the risk with persistence_mode=none"
 		}
 		return err
@@ -63,6 +71,9 @@ func (c *session) save() (saved bool, err error) {
 		return false, nil
 	}
 	_, err = c.do("ACL SAVE")
+	if denied(err) && (mode == "" || mode == PersistAuto) {
+		return false, c.optional(err)
+	}
 	if errors.Is(err, errNoACLFile) && mode != PersistACLFile {
 		if mode != PersistRewrite {
 			return false, nil
@@ -79,7 +90,7 @@ func (c *session) save() (saved bool, err error) {
 // unless single_node accepts it, because the other nodes would not have the users.
 func (c *session) checkTopology() (string, error) {
 	reply, err := c.do("ROLE")
-	if err != nil {
+	if c.optional(err) != nil {
 		return "", err
 	}
 	role, _ := reply.([]any) // of a primary: "master", the offset, the replicas
@@ -87,9 +98,9 @@ func (c *session) checkTopology() (string, error) {
 	switch {
 	case stringOf(field(c.hello, "mode")) != "standalone":
 		topology = "runs in cluster or sentinel mode"
-	case len(role) != 3 || stringOf(role[0]) != "master":
+	case stringOf(field(c.hello, "role")) != "master":
 		topology = "is a replica"
-	default:
+	case len(role) == 3:
 		if replicas, _ := role[2].([]any); len(replicas) > 0 {
 			topology = "has replicas"
 		}

@@ -18,6 +18,27 @@ import (
 // errNoACLFile is the failure of ACL SAVE on a server without an ACL file.
 var errNoACLFile = &dbms.Failure{Text: "the database has no ACL file"}
 
+// deniedError is the failure of a command that the connection's user may not run.
+type deniedError struct{ error }
+
+func (e deniedError) Unwrap() error { return e.error }
+
+// denied reports whether err is a deniedError. Vault needs only ACL SETUSER, ACL DELUSER and, to rotate, ACL GETUSER.
+// The safeguards that need more are skipped without the permission, and Check warns of that.
+func denied(err error) bool {
+	_, ok := errors.AsType[deniedError](err)
+	return ok
+}
+
+// optional returns err, unless it is a deniedError.
+func (c *session) optional(err error) error {
+	if denied(err) {
+		c.skipped = true
+		return nil
+	}
+	return err
+}
+
 // hashes matches password hashes, also those that the server has cut short.
 var hashes = regexp.MustCompile(`[0-9a-f]{16,}|#[0-9a-f]+`)
 
@@ -47,7 +68,7 @@ func commandFailure(command string, err error) error {
 	case strings.Contains(string(refusal), "not configured to use an ACL file"):
 		return errNoACLFile
 	case strings.HasPrefix(string(refusal), "NOPERM"):
-		return &dbms.Failure{Text: fmt.Sprintf("the connection's user may not run %s: grant that user +@admin", command)}
+		return deniedError{&dbms.Failure{Text: fmt.Sprintf("the connection's user may not run %s: grant that user +@admin", command)}}
 	}
 	return &dbms.Failure{Text: fmt.Sprintf("the database rejected %s: %.300s", command, hashes.ReplaceAllString(string(refusal), "[hash]"))}
 }

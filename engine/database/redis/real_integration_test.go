@@ -121,9 +121,9 @@ func TestRotationRaces(t *testing.T) {
 
 func TestErrorsNameTheCauseAndNoPassword(t *testing.T) {
 	real := redistest.New(t, redistest.Options{})
-	real.Do(t, "ACL", "SETUSER", redistest.Admin, "-client")
-	_, err := must(Open(settings(real.Port))).Check(t.Context())
-	wantFailure(t, err, "may not run CLIENT LIST")
+	real.Do(t, "ACL", "SETUSER", redistest.Admin, "-acl")
+	_, err := must(Open(settings(real.Port))).Drop(t.Context(), nil, "app")
+	wantFailure(t, err, "may not run ACL DELUSER")
 
 	// A server without HELLO echoes the arguments of the command.
 	real = redistest.New(t, redistest.Options{Config: []string{`rename-command HELLO ""`}})

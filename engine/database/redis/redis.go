@@ -37,7 +37,7 @@ func (s *Server) Run(ctx context.Context, _ []string, v dbms.Values) error {
 	case !v.Expiration.IsZero():
 		return s.connect(ctx, defaultClient, func(c *session) error {
 			_, err := c.credentials(v.Name)
-			return err
+			return c.optional(err)
 		})
 	}
 	return s.connect(ctx, defaultClient, func(*session) error { return nil })
@@ -55,7 +55,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 	}
 	return s.connect(ctx, clientName(v.Name), func(c *session) error {
 		user, err := c.do("ACL GETUSER", v.Name)
-		if err != nil {
+		if c.optional(err) != nil {
 			return err
 		}
 		if user != nil { // ACL SETUSER would merge the two
@@ -172,7 +172,7 @@ func clientName(user string) string {
 func (c *session) fence(user string) error {
 	reply, err := c.do("CLIENT LIST", "TYPE", "normal")
 	if err != nil {
-		return err
+		return c.optional(err)
 	}
 	name := " name=" + clientName(user) + " "
 	for line := range strings.Lines(stringOf(reply)) {
@@ -181,7 +181,7 @@ func (c *session) fence(user string) error {
 		}
 		id, _, _ := strings.Cut(strings.TrimPrefix(line, "id="), " ")
 		if _, err := c.do("CLIENT KILL", "ID", id, "SKIPME", "yes"); err != nil {
-			return err
+			return c.optional(err)
 		}
 	}
 	return nil
