@@ -49,6 +49,8 @@ type root struct {
 	Pending string `json:"pending,omitempty"` // the password that is being set; "": none
 	Next    int64  `json:"next,omitempty"`    // when to go on with it: its place in the queue
 	Tries   int    `json:"tries,omitempty"`
+	// Earlier are pending passwords that were replaced. They did not log in then, but a database may apply a change late.
+	Earlier []string `json:"earlier,omitempty"`
 }
 
 func (b *backend) connectionRoutes() []engine.Route {
@@ -238,12 +240,12 @@ func (c *connection) cancelRotation(req *engine.Request) (warnings []string) {
 		return nil
 	}
 	sameUser := !d.Has("username") || d.String("username") == c.Username
-	if sameUser && isStoredPassword(c, d) {
-		return []string{"an earlier rotate-root is still pending and will replace this password. To cancel the rotation, set a different password in the database, then write that password to this connection"}
+	if !sameUser || !isStoredPassword(c, d) {
+		req.Work.Remove(c.Root.Next, rootWork+c.name)
+		c.Root = root{}
 	}
-	req.Work.Remove(c.Root.Next, rootWork+c.name)
-	c.Root = root{}
-	return nil
+	// One warning for both cases, so that it does not confirm a guessed password.
+	return []string{"an earlier rotate-root was still pending. If this request changed the username or password, that rotation is cancelled. Otherwise it continues, and will replace this password"}
 }
 
 // isStoredPassword reports whether d repeats the stored password.

@@ -3,6 +3,7 @@ package database
 import (
 	"errors"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -88,7 +89,7 @@ func (f *fakeServer) Run(c ctx, statements []string, v dbms.Values) error {
 	for _, s := range statements {
 		if s == f.db.refuse {
 			f.db.mu.Unlock()
-			return &dbms.Failure{Text: "refused"}
+			return &dbms.Failure{Text: "refused", Rejected: true}
 		}
 		if s == "drop" {
 			delete(f.db.users, v.Name)
@@ -207,7 +208,7 @@ func TestDeathAtEveryStep(t *testing.T) {
 					t.Errorf("step %d: died is %v, and the answer %v", steps, died, err)
 				}
 				m = recovered(t, store, db, 0)
-				if c := m.connection("pg"); c.Password != db.password("admin") || c.Root != (root{}) {
+				if c := m.connection("pg"); c.Password != db.password("admin") || !reflect.DeepEqual(c.Root, root{}) {
 					t.Errorf("step %d: the connection keeps a password that does not work: %+v", steps, c.Root)
 				}
 				for _, name := range must(storage.Begin(store).View(prefix).List(t.Context(), staticPrefix, "", 0)) {
@@ -277,7 +278,7 @@ func TestLostAnswers(t *testing.T) {
 	m.configured()
 	m.must(engine.Update, "static-roles/app", object{"db_name": "pg", "username": "app", "rotation_schedule": "0 0 1 1 *", "rotation_window": "1h"})
 	db.lose = true
-	m.fails(engine.Update, "rotate-role/app", nil, engine.Upstream, "could not be changed")
+	m.fails(engine.Update, "rotate-role/app", nil, engine.Upstream, "did not finish")
 	m.fails(engine.Update, "rotate-root/pg", nil, engine.Upstream, "may or may not have changed")
 	if db.password("app") != m.static("app").Pending || db.password("admin") != m.connection("pg").Root.Pending {
 		t.Error("a password was set that is stored nowhere")
@@ -307,7 +308,7 @@ func TestLostAnswers(t *testing.T) {
 	if s := m.static("app"); s.Password != db.password("app") || s.Pending != "" {
 		t.Errorf("static role %+v", s)
 	}
-	if c := m.connection("pg"); c.Password != db.password("admin") || c.Root != (root{}) {
+	if c := m.connection("pg"); c.Password != db.password("admin") || !reflect.DeepEqual(c.Root, root{}) {
 		t.Errorf("connection %+v", c.Root)
 	}
 }
@@ -326,7 +327,7 @@ func TestNoPasswordTwice(t *testing.T) {
 	if s := m.static("app"); s.Password != db.password("app") || s.Pending != "" {
 		t.Errorf("static role %+v", s)
 	}
-	if c := m.connection("pg"); c.Password != db.password("admin") || c.Root != (root{}) {
+	if c := m.connection("pg"); c.Password != db.password("admin") || !reflect.DeepEqual(c.Root, root{}) {
 		t.Errorf("connection %+v", c.Root)
 	}
 }
@@ -359,7 +360,7 @@ func TestFrozenNode(t *testing.T) {
 	if _, err := other.Work(time.Now()); err != nil {
 		t.Fatal(err)
 	}
-	if c := m.connection("pg"); c.Password != db.password("admin") || c.Root != (root{}) {
+	if c := m.connection("pg"); c.Password != db.password("admin") || !reflect.DeepEqual(c.Root, root{}) {
 		t.Errorf("connection %+v", c.Root)
 	}
 }
@@ -375,7 +376,7 @@ func TestRefusedRotation(t *testing.T) {
 	db.refuse = "password"
 	m.fails(engine.Update, "rotate-role/app", nil, engine.Upstream, "refused")
 	m.fails(engine.Update, "rotate-root/pg", nil, engine.Upstream, "was not changed")
-	if c := m.connection("pg"); c.Password != admin || c.Root != (root{}) {
+	if c := m.connection("pg"); c.Password != admin || !reflect.DeepEqual(c.Root, root{}) {
 		t.Errorf("connection %+v", c)
 	}
 	waits := ""

@@ -2,7 +2,6 @@ package database
 
 import (
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"sync"
@@ -74,7 +73,7 @@ func (p *pluginServer) call(ctx context.Context, method string, in, out any, pas
 	f := &dbms.Failure{Text: redact(err.Error(), p.settings, string(password)), Doubt: true}
 	if e, ok := errors.AsType[*engine.PluginError](err); ok {
 		setup, _ := errors.AsType[*engine.PluginError](e.Err)
-		f.NotStarted, f.Doubt = e.NotSent, !e.NotSent
+		f.NotStarted, f.Doubt, f.Rejected = e.NotSent, !e.NotSent, e.Responded && !e.NotSent
 		f.Login = e.NotSent && setup != nil && setup.Responded
 	}
 	return f
@@ -92,11 +91,6 @@ func (p *pluginServer) login(ctx context.Context, user, password string) error {
 	probe := openPlugin(p.plugins, s, true)
 	defer probe.Close()
 	return probe.start(ctx)
-}
-
-// accepts reports whether user has that password. Some plugins verify nothing, so a wrong password must fail too.
-func (p *pluginServer) accepts(ctx context.Context, user, password string) bool {
-	return p.login(ctx, user, password) == nil && refused(p.login(ctx, user, rand.Text()))
 }
 
 // Run sets the password or the expiration that v has. Without a user, it logs in.

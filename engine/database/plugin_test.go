@@ -80,10 +80,10 @@ func TestFailingFirstRotationOfPlugin(t *testing.T) {
 				return nil
 			})
 		}
-		waitForUpdates(16)
+		waitForUpdates(18) // automatic attempt 16 checks the login
 		activetest.Settle()
 		before := p.opened.Load()
-		waitForUpdates(24)
+		waitForUpdates(26)
 		if logins := p.opened.Load() - before; logins > 8 { // each retry may reopen the idle pool
 			t.Errorf("8 retries opened %d instances", logins)
 		}

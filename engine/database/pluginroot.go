@@ -21,14 +21,14 @@ func (b pluginConnections) start(ctx context.Context, c *connection) error {
 }
 
 // trySetRoot is backend.trySetRoot for a connection that uses a plugin. A plugin's verification may check nothing or always fail,
-// and its database may apply a change late. So the pending password is kept until it is set.
+// and its database may apply a change late. So no password is forgotten until one is set.
 func (b pluginConnections) trySetRoot(ctx context.Context, c *connection) (set, sure bool, err error) {
 	srv, already, err := b.server(ctx, c)
 	if err != nil {
 		return false, false, err
 	}
 	p, change := srv.(*pluginServer), dbms.Values{Name: c.Username, Password: dbms.Secret(c.Root.Pending)}
-	if already && p.accepts(ctx, c.Username, c.Root.Pending) {
+	if already && kindOf(b.backend, c).accepts(ctx, c, c.Username, c.Root.Pending) {
 		return true, true, nil
 	}
 	// setWith uses a new instance, which must log in: see backend.trySetRoot.

@@ -206,7 +206,7 @@ func TestRotateRoot(t *testing.T) {
 		t.Error("the old password works")
 	}
 	c := m.connection("pg")
-	if c.Password == "ad'min@/:%" || c.Root != (root{}) || pg.Login("admin", c.Password) != nil {
+	if c.Password == "ad'min@/:%" || c.Root.Pending != "" || pg.Login("admin", c.Password) != nil {
 		t.Errorf("stored %+v", c)
 	}
 	if _, err := m.Do(engine.Read, "creds/reader", nil); err != nil {
@@ -218,7 +218,7 @@ func TestRotateRoot(t *testing.T) {
 	// Statements that change something else are found out, and nothing is lost.
 	m.must(engine.Update, "config/pg", object{"root_rotation_statements": []string{`ALTER ROLE app PASSWORD '{{password}}'`}})
 	m.fails(engine.Update, "rotate-root/pg", nil, engine.Upstream, "did not change the password")
-	if now := m.connection("pg"); now.Password != c.Password || now.Root != (root{}) {
+	if now := m.connection("pg"); now.Password != c.Password || now.Root.Pending != "" {
 		t.Errorf("stored %+v", now)
 	}
 }
@@ -273,7 +273,7 @@ func TestDeadDatabase(t *testing.T) {
 	if after == before || pg.Login("app", after) != nil {
 		t.Errorf("the password was not changed when the database came back")
 	}
-	if c := m.connection("pg"); c.Root != (root{}) || pg.Login("admin", c.Password) != nil {
+	if c := m.connection("pg"); c.Root.Pending != "" || pg.Login("admin", c.Password) != nil {
 		t.Errorf("the connection's password: %+v", c.Root)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -40,6 +41,7 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 	if durability.RootRisk != "" {
 		return nil, engine.Invalidf("unable to rotate root credentials: %s", durability.RootRisk)
 	}
+	attempt := rotation.Attempt{Manual: true}
 	err = req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		c, err := needConnection(ctx, req.Storage, name)
 		switch {
@@ -55,12 +57,13 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 				return err
 			}
 		}
+		attempt.Queued = c.Root.Next
 		return c.later(req, time.Now())
 	})
 	if err != nil {
 		return nil, err
 	}
-	if err := b.setRoot(ctx, req.Committer, name); err != nil {
+	if err := b.setRoot(ctx, req.Committer, name, attempt); err != nil {
 		return nil, err
 	}
 	return warn(durability.Warnings), nil
@@ -96,7 +99,7 @@ func (b *backend) resumeRoot(ctx context.Context, committer engine.Committer, na
 	if err != nil || !due {
 		return err
 	}
-	if err := b.setRoot(ctx, committer, name); err != nil {
+	if err := b.setRoot(ctx, committer, name, rotation.Attempt{}); err != nil {
 		b.logger.Warn("failed to rotate a connection's password", "connection", name, "error", err)
 	}
 	return nil
@@ -104,17 +107,22 @@ func (b *backend) resumeRoot(ctx context.Context, committer engine.Committer, na
 
 // setRoot sets the password that the connection intends, finds out which one works,
 // and stores that. The lock is held.
-func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name string) error {
+func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name string, attempt rotation.Attempt) error {
 	c, err := currentConnection(ctx, committer, name)
 	if err != nil || c == nil || c.Root.Pending == "" {
 		return err
 	}
 	acting, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
+	k := kindOf(b, c)
+	if err := c.adoptEarlier(acting, committer, k); err != nil {
+		return err
+	}
 	set, sure, err := b.trySetRoot(acting, c)
 	if !sure && err != nil {
-		b.servers.close(name)                                 // an open connection would hide that the old password no longer logs in
-		if lerr := postpone(ctx, committer, c); lerr != nil { // it stands in the queue as it is
+		b.servers.close(name) // an open connection would hide that the old password no longer logs in
+		replace := rejected(err) && c.Root.Tries > 0 && sparse(attempt, c.Root.Tries) && k.accepts(acting, c, c.Username, c.Password)
+		if lerr := postpone(ctx, committer, c, attempt, replace); lerr != nil { // its queue item stays due
 			b.logger.Warn("failed to schedule another attempt to rotate a connection's password", "connection", name, "error", lerr)
 		}
 		return upstream(fmt.Sprintf("the password of the connection %q may or may not have changed; the active node will automatically check which password works", name), err)
@@ -140,15 +148,49 @@ func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name 
 	return serr
 }
 
-// postpone has the rotation of c go on later.
-func postpone(ctx context.Context, committer engine.Committer, c *connection) error {
+// adoptEarlier stores a replaced password as that of c, if the database has applied it late.
+func (c *connection) adoptEarlier(ctx context.Context, committer engine.Committer, k kind) error {
+	if len(c.Root.Earlier) == 0 || k.open == nil || !refused(k.login(ctx, c, c.Username, c.Password)) {
+		return nil
+	}
+	for _, password := range slices.Backward(append(slices.Clip(c.Root.Earlier), c.Root.Pending)) {
+		if !k.accepts(ctx, c, c.Username, password) {
+			continue
+		}
+		if password == c.Root.Pending {
+			return nil
+		}
+		c.Password = password
+		return committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
+			now, err := loadConnection(ctx, req.Storage, c.name)
+			if err != nil || now == nil || now.Root.Pending != c.Root.Pending {
+				return err
+			}
+			now.Password = password
+			return now.save(req.Storage)
+		})
+	}
+	return nil
+}
+
+// postpone queues the retry of the rotation of c. With replace, the retry sets a new password.
+func postpone(ctx context.Context, committer engine.Committer, c *connection, attempt rotation.Attempt, replace bool) error {
 	return committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
 		now, err := loadConnection(ctx, req.Storage, c.name)
 		if err != nil || now == nil || now.Root.Pending != c.Root.Pending {
 			return err
 		}
-		now.Root.Tries++
-		return now.later(req, time.Now().Add(rotation.Backoff(now.Root.Tries)))
+		if replace {
+			password, err := now.password(ctx, req, "")
+			if err == nil {
+				now.Root.Pending, now.Root.Earlier = password, append(now.Root.Earlier, now.Root.Pending)
+			} else if engine.KindOf(err) != engine.Invalid { // a missing password policy must not stop the retries
+				return err
+			}
+		}
+		var next time.Time
+		now.Root.Tries, next = attempt.Retry(now.Root.Tries)
+		return now.later(req, next)
 	})
 }
 
@@ -182,24 +224,12 @@ func (b *backend) trySetRoot(ctx context.Context, c *connection) (set, sure bool
 	if err := own.Run(ctx, statements, dbms.Values{Name: c.Username, Password: dbms.Secret(c.Root.Pending)}); err != nil {
 		return false, !doubtful(err) && !refused(err), err // what the database refuses, it has rolled back
 	}
-	fresh, err := b.kinds[c.Plugin].open(c.settings(c.Root.Pending))
-	if err != nil {
-		return false, false, err
-	}
-	defer fresh.Close()
-	err = fresh.Run(ctx, nil, dbms.Values{})
+	k := b.kinds[c.Plugin]
+	err = k.login(ctx, c, c.Username, c.Root.Pending)
 	if err == nil {
 		return true, true, nil
 	}
-	if !refused(err) {
-		return false, false, err
-	}
-	old, oerr := b.kinds[c.Plugin].open(c.settings(c.Password))
-	if oerr != nil {
-		return false, false, oerr
-	}
-	defer old.Close()
-	if old.Run(ctx, nil, dbms.Values{}) != nil {
+	if !refused(err) || k.login(ctx, c, c.Username, c.Password) != nil {
 		return false, false, err
 	}
 	return false, true, &dbms.Failure{Text: "root_rotation_statements did not change the password of the connection's database user"}

@@ -3,7 +3,6 @@ package database
 import (
 	"context"
 	"fmt"
-	"math/bits"
 	"strings"
 	"time"
 
@@ -53,12 +52,18 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 		if !retry {
 			b.logger.Warn("a static role's password cannot be rotated until this error is fixed", "role", name, "error", err)
 		}
-		return failed(ctx, committer, name, "", false)
+		return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
+			s, err := loadStatic(ctx, req.Storage, name)
+			if err != nil || s == nil {
+				return err
+			}
+			return s.retry(req, rotation.Attempt{})
+		})
 	}
 	if err != nil || !due {
 		return err
 	}
-	if err := b.rotate(ctx, committer, name, true); err != nil {
+	if err := b.rotate(ctx, committer, name, rotation.Attempt{}); err != nil {
 		b.logger.Warn("failed to rotate a password; will retry", "role", name, "error", err)
 	}
 	return nil
@@ -67,13 +72,13 @@ func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64,
 // late says whether the time in which the password may be changed is over. What may
 // have been changed already must be seen to whenever that is.
 func (s *static) late(now time.Time) bool {
-	return s.Schedule.Window > 0 && s.Doubt == 0 && now.Unix() > s.Planned+s.Schedule.Window
+	return s.Schedule.Window > 0 && !s.inDoubt() && now.Unix() > s.Planned+s.Schedule.Window
 }
 
 // start begins a rotation, or continues the one in flight. A role that its connection
 // does not allow gets no new password, because nobody could read it.
 func (s *static) start(ctx context.Context, req *engine.Request) error {
-	if s.Pending == "" {
+	if !s.inDoubt() {
 		c, err := needConnection(ctx, req.Storage, s.Connection)
 		if err != nil {
 			return err
@@ -85,11 +90,11 @@ func (s *static) start(ctx context.Context, req *engine.Request) error {
 	return s.intend(ctx, req)
 }
 
-// intend makes the password that is to be set, unless one is being set, and stores it.
-// From now on whoever comes after a crash finds it in the queue at once; meanwhile its
-// lock keeps this node's own worker away.
+// intend stores the password to set. That is a new one, unless the database may have the pending one.
+// The queue item is due at once, for the successor of a crashed node. The role's lock keeps this node's worker away.
 func (s *static) intend(ctx context.Context, req *engine.Request) error {
-	if s.Pending == "" {
+	if s.Pending == "" || s.Doubt == 0 {
+		s.Applied = false
 		c, err := needConnection(ctx, req.Storage, s.Connection)
 		if err != nil {
 			return err
@@ -103,7 +108,7 @@ func (s *static) intend(ctx context.Context, req *engine.Request) error {
 }
 
 // rotate sets the pending password of a static role, and stores the result. It is idempotent. The caller holds the role's lock.
-func (b *backend) rotate(ctx context.Context, committer engine.Committer, name string, background bool) error {
+func (b *backend) rotate(ctx context.Context, committer engine.Committer, name string, attempt rotation.Attempt) error {
 	var s *static
 	var c *connection
 	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
@@ -127,17 +132,20 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 	if connected {
 		err = srv.Run(acting, statements, dbms.Values{Name: s.Username, Password: dbms.Secret(s.Pending)})
 	}
-	mayBeRefusal := connected && err != nil && (!doubtful(err) || c.External != nil)
-	// Failed logins can lock the application out, and every error of a plugin is in doubt. So retries check ever less often.
-	checkLogin := s.Doubt > 1 && (!background || c.External == nil || bits.OnesCount(uint(s.Doubt)) == 1)
-	if mayBeRefusal && checkLogin && kindOf(b, c).works(acting, srv, c, s.Username, s.Pending) {
-		err = nil // an earlier attempt has set it, and the database does not take the same one twice
-	}
 	if err != nil {
-		if ferr := failed(ctx, committer, name, s.Pending, connected && doubtful(err)); ferr != nil {
-			b.logger.Warn("failed to record a failed password rotation", "role", name, "error", ferr)
+		f := &staticFailure{Attempt: attempt, pending: s.Pending, doubt: connected && doubtful(err), rejected: connected && rejected(err)}
+		if k := kindOf(b, c); k.open != nil {
+			f.diagnose(ctx, k, c, s)
 		}
-		return upstream(fmt.Sprintf("the password of the static role %q could not be changed", name), err)
+		if !f.alreadySet(c, s) {
+			if ferr := f.record(ctx, committer, name); ferr != nil {
+				b.logger.Warn("failed to record a failed password rotation", "role", name, "error", ferr)
+			}
+			if f.working == s.Pending {
+				return upstream(fmt.Sprintf("the static role %q has its new password, but the rotation did not finish and will be retried", name), err)
+			}
+			return upstream(fmt.Sprintf("the password of the static role %q could not be changed", name), err)
+		}
 	}
 	return settled(committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
 		now, err := loadStatic(ctx, req.Storage, name)
@@ -151,6 +159,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 			return now.intend(ctx, req) // and has set later ones, which this one has replaced: on to yet another
 		}
 		now.Password, now.Pending, now.Doubt, now.Tries, now.Rotated = now.Pending, "", 0, 0, time.Now().UnixMilli()
+		now.Applied, now.Probed, now.Earlier = false, false, nil
 		now.Planned = now.Schedule.next(time.Now())
 		req.Emit(rotated(name))
 		return now.save(req, now.Planned)
@@ -167,26 +176,6 @@ func rotated(name string) engine.Event {
 	}
 }
 
-// works reports whether user can log in to the database of c with that password. It is false for a connection
-// without a URL: with Redis, a login does not show that the password is saved.
-func (k kind) works(ctx context.Context, srv server, c *connection, user, password string) bool {
-	if p, ok := srv.(*pluginServer); ok {
-		return p.accepts(ctx, user, password)
-	}
-	if !strings.Contains(c.URL, "{{username}}") || !strings.Contains(c.URL, "{{password}}") {
-		return false
-	}
-	settings := c.settings(password)
-	settings.Username = user
-	settings.Certificate, settings.Key = "", "" // these are the connection's own
-	srv, err := k.open(settings)
-	if err != nil {
-		return false
-	}
-	defer srv.Close()
-	return srv.Run(ctx, nil, dbms.Values{}) == nil
-}
-
 // settled is err of storing what was done: the intent is stored, and what it
 // intended done again by whoever is active, so it is no reason to ask another node.
 func settled(err error) error {
@@ -194,21 +183,6 @@ func settled(err error) error {
 		return nil
 	}
 	return engine.Errorf(engine.Unavailable, "the password was changed but is not stored yet; the active node will store it automatically")
-}
-
-// failed notes that the password pending could not be set ("": that there is none to
-// set), and when to try again. doubt: it may have been set.
-func failed(ctx context.Context, committer engine.Committer, name, pending string, doubt bool) error {
-	return committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
-		s, err := loadStatic(ctx, req.Storage, name)
-		if err != nil || s == nil || s.Pending != pending {
-			return err
-		}
-		if s.Tries++; pending != "" && !doubt {
-			s.Doubt--
-		}
-		return s.save(req, time.Now().Add(rotation.Backoff(s.Tries)).Unix())
-	})
 }
 
 // rotateRole changes the password of a static role now.
@@ -220,6 +194,7 @@ func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.
 	}
 	defer release()
 	var c *connection
+	attempt := rotation.Attempt{Manual: true}
 	err = req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		s, err := loadStatic(ctx, req.Storage, name)
 		if err != nil {
@@ -231,10 +206,11 @@ func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.
 		if c, err = loadConnection(ctx, req.Storage, s.Connection); err != nil {
 			return err
 		}
+		attempt.Queued = s.Next
 		return s.start(ctx, req)
 	})
 	if err == nil {
-		err = b.rotate(ctx, req.Committer, name, false)
+		err = b.rotate(ctx, req.Committer, name, attempt)
 	}
 	if err != nil {
 		return nil, err

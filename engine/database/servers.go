@@ -15,8 +15,9 @@ const unused = 5 * time.Minute
 // servers are the pools of connections, by the name of their connection. Safe for
 // concurrent use.
 type servers struct {
-	mu   sync.Mutex
-	open map[string]*held
+	mu      sync.Mutex
+	open    map[string]*held
+	dropped []*held // for unlock to close
 }
 
 // held is one pool, made of settings; another is made when they have changed.
@@ -31,7 +32,7 @@ func newServers() *servers { return &servers{open: map[string]*held{}} }
 // get is the pool of settings for the connection called name.
 func (s *servers) get(name string, k kind, settings dbms.Settings) (server, error) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
+	defer s.unlock()
 	if h := s.open[name]; h != nil && h.settings == settings && h.idle.Reset(unused) {
 		return h.server, nil
 	}
@@ -43,22 +44,32 @@ func (s *servers) get(name string, k kind, settings dbms.Settings) (server, erro
 	h := &held{server: srv, settings: settings}
 	h.idle = time.AfterFunc(unused, func() {
 		s.mu.Lock()
-		defer s.mu.Unlock()
+		defer s.unlock()
 		if s.open[name] == h {
 			s.drop(name)
 		} else {
-			h.Close()
+			s.dropped = append(s.dropped, h)
 		}
 	})
 	s.open[name] = h
 	return srv, nil
 }
 
-// drop closes the pool called name; mu is held.
+// unlock releases mu, and then closes the dropped pools. Closing may wait for a database, which must not delay the others.
+func (s *servers) unlock() {
+	dropped := s.dropped
+	s.dropped = nil
+	s.mu.Unlock()
+	for _, h := range dropped {
+		h.Close()
+	}
+}
+
+// drop removes the pool called name; mu is held.
 func (s *servers) drop(name string) {
 	if h := s.open[name]; h != nil {
 		h.idle.Stop()
-		h.Close()
+		s.dropped = append(s.dropped, h)
 		delete(s.open, name)
 	}
 }
@@ -66,14 +77,14 @@ func (s *servers) drop(name string) {
 // close closes the pools of the connection called name.
 func (s *servers) close(name string) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
+	defer s.unlock()
 	s.drop(name)
 	s.drop(pendingOf(name))
 }
 
 func (s *servers) closeAll() {
 	s.mu.Lock()
-	defer s.mu.Unlock()
+	defer s.unlock()
 	for name := range s.open {
 		s.drop(name)
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/rotation"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -33,10 +34,17 @@ type static struct {
 	Password string `json:"password,omitempty"`
 	Pending  string `json:"pending,omitempty"`
 	Doubt    int    `json:"doubt,omitempty"`
-	Rotated  int64  `json:"rotated,omitempty"` // when Password was set; Unix, in milliseconds
-	Planned  int64  `json:"planned"`           // when the next rotation is due; Unix
-	Next     int64  `json:"next"`              // that, or when it is tried again: its place in the queue; Unix
-	Tries    int    `json:"tries,omitempty"`   // that failed
+	// Applied: Pending logs in, so clients get it, although the rotation is unfinished.
+	Applied bool `json:"applied,omitempty"`
+	// Probed: no password logged in at the last check.
+	Probed bool `json:"probed,omitempty"`
+	// Earlier are pending passwords that were replaced while in doubt.
+	Earlier []string `json:"earlier,omitempty"`
+
+	Rotated int64 `json:"rotated,omitempty"` // when Password was set; Unix, in milliseconds
+	Planned int64 `json:"planned"`           // when the next rotation is due; Unix
+	Next    int64 `json:"next"`              // that, or when it is tried again: its place in the queue; Unix
+	Tries   int   `json:"tries,omitempty"`   // that failed
 }
 
 func (b *backend) staticRoutes() []engine.Route {
@@ -112,11 +120,15 @@ func staticCreds(ctx context.Context, req *engine.Request) (*engine.Response, er
 	if c != nil && !c.allows(s.name) {
 		return nil, c.notAllowed(s.name)
 	}
-	if s.Password == "" {
+	if s.current() == "" {
 		return nil, engine.Errorf(engine.Unavailable, "the password of the static role %q has not been set yet: try again", s.name)
 	}
 	ttl := max(s.Planned-time.Now().Unix(), 0)
-	return &engine.Response{Data: StaticCredentials{Credentials{s.Username, s.Password}, ttl, s.times()}}, nil
+	resp := &engine.Response{Data: StaticCredentials{Credentials{s.Username, s.current()}, ttl, s.times()}}
+	if s.inDoubt() && s.Tries > 0 {
+		resp.Warnings = []string{fmt.Sprintf("a rotation failed and may have applied in part, so this password may not work everywhere: write to rotate-role/%s to retry it and see the error", s.name)}
+	}
+	return resp, nil
 }
 
 // writeStatic stores the settings, and sets the role's first password. It fails until that is set, also when a client retries.
@@ -127,7 +139,7 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 		return nil, err
 	}
 	defer release()
-	first := false
+	first, attempt := false, rotation.Attempt{Manual: true}
 	var c *connection
 	err = req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		s, err := loadStatic(ctx, req.Storage, d.String("name"))
@@ -145,6 +157,7 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 			if c, err = loadConnection(ctx, req.Storage, s.Connection); err != nil {
 				return err
 			}
+			attempt.Queued = s.Next
 			return s.intend(ctx, req)
 		}
 		if s.Pending != "" { // the rotation that is under way goes on, and ends with the new schedule
@@ -156,7 +169,7 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 	if err != nil || !first {
 		return nil, err
 	}
-	if err := b.rotate(ctx, req.Committer, d.String("name"), false); err != nil {
+	if err := b.rotate(ctx, req.Committer, d.String("name"), attempt); err != nil {
 		return nil, abandon(ctx, b.logger, req.Committer, d.String("name"), err)
 	}
 	return b.warnOfDurability(ctx, c), nil
@@ -171,7 +184,7 @@ func abandon(ctx context.Context, logger hclog.Logger, committer engine.Committe
 		if err != nil || s == nil {
 			return err
 		}
-		if stays = s.Doubt > 0 || s.Password != ""; !stays {
+		if stays = s.inDoubt() || s.Password != ""; !stays {
 			s.erase(req)
 		}
 		return nil

@@ -139,6 +139,32 @@ func TestLostResponse(t *testing.T) {
 	f.valid("bob", bob)
 }
 
+func TestErrorAfterEveryChange(t *testing.T) {
+	f := newFixture(t)
+	f.write("static-role/ada", daily("ada"))
+	f.proxy.onChange(func(request *ber.Packet, forward func() []*ber.Packet) []*ber.Packet {
+		forward()
+		return respond(ldap.LDAPResultOther, "")(request, forward)
+	})
+	f.fails("rotate-role/ada", nil, engine.Upstream, "in the background")
+	f.workEarly("ada")
+	f.valid("ada", ada)
+}
+
+func TestManualFailureDoesNotPostponeRetry(t *testing.T) {
+	f := newFixture(t)
+	f.write("static-role/ada", daily("ada"))
+	fail := func() string {
+		f.interrupt("rotate-role/ada", loseRequest)
+		f.interrupt("rotate-root", loseRequest)
+		r, root := f.role("ada"), f.config().Root
+		return fmt.Sprint(r.Next, r.Tries, root.Next, root.Tries)
+	}
+	if first, second := fail(), fail(); first != second {
+		t.Errorf("next and tries changed from %s to %s", first, second)
+	}
+}
+
 func TestPasswordChangedInDirectory(t *testing.T) {
 	f := newFixture(t)
 	f.strict(ada)

@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// rootRefusals is how many attempts must have failed before a refused password that may have been set is discarded.
+// rootRefusals is how many automatic attempts must have failed before a refused password that may have been set is discarded.
 // A replica can still accept the old password while its provider has the new one.
 const rootRefusals = 5
 
@@ -68,6 +68,10 @@ func (b *backend) resumeRoot(ctx context.Context, committer engine.Committer) er
 func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by trigger) error {
 	limited, cancel := context.WithTimeout(ctx, attemptTimeout)
 	defer cancel()
+	before, err := currentConfig(ctx, committer)
+	if err != nil {
+		return err
+	}
 	discard := false
 	s, unlock, err := b.openLocked(limited, committer, by)
 	if err == nil {
@@ -87,8 +91,9 @@ func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by
 		if discard && c.Root.Pending == s.config.Root.Pending {
 			c.clearRoot(req)
 		} else if c.Root.Pending != "" {
-			c.Root.Tries++
-			c.queueRoot(req, time.Now().Add(rotation.Backoff(c.Root.Tries)))
+			var next time.Time
+			c.Root.Tries, next = rotation.Attempt{Manual: by == byRequest, Queued: before.Root.Next}.Retry(c.Root.Tries)
+			c.queueRoot(req, next)
 		}
 	})
 	if storeErr != nil && engine.KindOf(storeErr) != engine.Invalid { // Invalid: there is no config

@@ -7,6 +7,7 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/strongroom/strongroom/auth"
+	"github.com/strongroom/strongroom/auth/ldapconn"
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/rotation"
 )
@@ -75,7 +76,7 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, r *rol
 	if kind := engine.KindOf(err); kind != engine.Upstream && kind != engine.Invalid {
 		return err // storage failed, so the outcome of a commit may be unknown: leave the queue as it is
 	}
-	if storeErr := a.recordFailure(ctx, committer); storeErr != nil {
+	if storeErr := a.recordFailure(ctx, committer, by); storeErr != nil {
 		return &engine.Error{Kind: engine.Unavailable, Text: err.Error(), Err: storeErr}
 	}
 	return err
@@ -125,19 +126,21 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 	return err
 }
 
-// set sets the pending password. It binds as the entry only if the directory refuses a password that it may
-// already have, and not again while the refusal has another cause: failed binds lock accounts.
+// set sets the pending password. It binds as the entry only after an error for a password that the directory may
+// already have, and not again while the error has another cause: failed binds lock accounts.
 func (a *attempt) set(s *session) error {
 	err := s.setPassword(a.dn, "", a.pending)
 	if err == nil {
 		return nil
 	}
 	if !refused(err) {
-		a.probed = false
+		if a.appliedDespite(s, err) {
+			return nil
+		}
 		return engine.Errorf(engine.Upstream, "the password of %q may or may not have changed: %s. The rotation continues in the background", a.dn, describe(err, a.pending))
 	}
-	// Password history and minimum age are refused with these codes.
-	byPolicy := hasCode(err, ldap.LDAPResultConstraintViolation, ldap.LDAPResultUnwillingToPerform)
+	// Password quality, history and minimum age are refused with these codes.
+	byPolicy := hasCode(err, ldap.LDAPResultConstraintViolation, ldap.LDAPResultUnwillingToPerform, ldap.LDAPResultInvalidAttributeSyntax)
 	if a.resumed && (byPolicy || !a.probed) {
 		if valid, err := s.tryBind(a.dn, a.pending); valid || err != nil {
 			return err
@@ -147,6 +150,24 @@ func (a *attempt) set(s *session) error {
 	a.discard = !a.resumed || byPolicy
 	return engine.Errorf(engine.Upstream, "the directory refused to change the password of %q: %s. Check that binddn may change this password, and that password_policy generates passwords that the directory accepts",
 		a.dn, describe(err, a.pending))
+}
+
+// appliedDespite reports whether the entry has the pending password after a retry's ambiguous error. A directory or proxy
+// can fail after every write. The current password goes first, so that no bind fails while clients have a valid one.
+func (a *attempt) appliedDespite(s *session, cause error) bool {
+	if _, responded := ldapconn.ResultCode(cause); !responded || !a.resumed {
+		a.probed = false
+		return false
+	}
+	if a.probed {
+		return false
+	}
+	if valid, err := s.tryBind(a.dn, a.role.Password); valid || err != nil {
+		return false
+	}
+	valid, err := s.tryBind(a.dn, a.pending)
+	a.probed = !valid && err == nil
+	return valid
 }
 
 // confirm makes the pending password the current one.
@@ -173,7 +194,7 @@ func (a *attempt) confirm(ctx context.Context, committer engine.Committer) error
 }
 
 // recordFailure queues a retry. It removes a new role whose first password the directory has refused.
-func (a *attempt) recordFailure(ctx context.Context, committer engine.Committer) error {
+func (a *attempt) recordFailure(ctx context.Context, committer engine.Committer, by trigger) error {
 	return editRole(ctx, committer, a.role.name, func(req *engine.Request, r *role) error {
 		if a.pending != "" && a.pending == r.Pending {
 			if a.discard && a.role.Next == 0 {
@@ -184,7 +205,8 @@ func (a *attempt) recordFailure(ctx context.Context, committer engine.Committer)
 				r.Pending, r.Probed = "", false
 			}
 		}
-		r.Tries++
-		return r.save(req, time.Now().Add(rotation.Backoff(r.Tries)).Unix())
+		var next time.Time
+		r.Tries, next = rotation.Attempt{Manual: by == byRequest, Queued: a.role.Next}.Retry(r.Tries)
+		return r.save(req, next.Unix())
 	})
 }

@@ -64,6 +64,7 @@ func (c *session) failure(err error) error {
 	}
 	if e, ok := errors.AsType[*mysql.MySQLError](err); ok {
 		f.Text = fmt.Sprintf("the database rejected the request: %.500s (error %d)", e.Message, e.Number)
+		f.Rejected = !interrupted(e.Number)
 		// A syntax error quotes the rest of the statement. Other errors quote values, some in hexadecimal.
 		if password := string(c.values.Password); password != "" && (e.Number == errSyntax || strings.Contains(e.Message, `\`) || dbms.Reveals(e.Message, password)) {
 			f.Text = fmt.Sprintf("the database rejected a statement (error %d). The database's error message is hidden, because it may contain the password. Check the statement's syntax", e.Number)

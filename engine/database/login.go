@@ -1,0 +1,36 @@
+package database
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"strings"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
+)
+
+var errFixedLogin = errors.New("connection_url lacks {{username}} or {{password}}")
+
+// login logs in to the database of c as user, outside the pool. Any error that a plugin returns counts as a refusal.
+func (k kind) login(ctx context.Context, c *connection, user, password string) error {
+	settings := c.settings(password)
+	if user != c.Username {
+		if c.External == nil && c.URL != "" && (!strings.Contains(c.URL, "{{username}}") || !strings.Contains(c.URL, "{{password}}")) {
+			return errFixedLogin
+		}
+		if settings.Username = user; c.params() != (redisParams{}) { // in Redis, a certificate does not name the user
+			settings.Certificate, settings.Key = "", ""
+		}
+	}
+	srv, err := k.open(settings)
+	if err != nil {
+		return err
+	}
+	defer srv.Close()
+	return srv.Run(ctx, nil, dbms.Values{})
+}
+
+// accepts reports whether user has that password. Some plugins verify nothing, so a wrong password must fail too.
+func (k kind) accepts(ctx context.Context, c *connection, user, password string) bool {
+	return k.login(ctx, c, user, password) == nil && (c.External == nil || refused(k.login(ctx, c, user, rand.Text())))
+}

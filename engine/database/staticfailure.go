@@ -1,0 +1,141 @@
+package database
+
+import (
+	"context"
+	"errors"
+	"math/bits"
+	"math/rand/v2"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/engine/rotation"
+)
+
+// loginTimeout bounds the logins after a failed attempt, which may have used up its own time.
+const loginTimeout = 10 * time.Second
+
+// staticFailure is a failed attempt to set the pending password of a static role, and what logins have shown since.
+type staticFailure struct {
+	rotation.Attempt
+	pending  string
+	doubt    bool // this attempt may have set pending
+	rejected bool // the database responded with an error
+	// replace: the database rejects pending, which an earlier attempt may have set.
+	replace bool
+	working string // a password that has just logged in
+	refused bool   // the database refused the password that clients get
+}
+
+// rejected reports whether err is the database's own response to a statement.
+func rejected(err error) bool {
+	f, ok := errors.AsType[*dbms.Failure](err)
+	return ok && f.Rejected
+}
+
+// sparse selects manual attempts, and automatic attempts 1, 2, 4, 8 and so on. It limits what must not happen on
+// every retry: failed logins, which lock accounts, and storing yet another password.
+func sparse(a rotation.Attempt, tries int) bool {
+	return a.Manual || bits.OnesCount(uint(tries+1)) == 1
+}
+
+// diagnose finds out which password works after a failure, and whether to replace the pending one.
+func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *static) {
+	retry, due := s.Doubt > 1, sparse(f.Attempt, s.Tries)
+	if !f.doubt && !retry && len(s.Earlier) == 0 || s.Probed && !due {
+		f.replace = f.rejected && retry && !f.doubt
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
+	defer cancel()
+	// A plugin reports an outage like a rejection, and like a wrong password.
+	if c.External != nil && k.login(ctx, c, c.Username, c.Password) != nil {
+		f.replace = f.rejected && retry && f.Manual
+		return
+	}
+	f.replace = f.rejected && retry && (!f.doubt || due)
+	// The current password goes first, so that no login fails while clients have a valid one.
+	current := s.current()
+	if current != "" {
+		if err := k.login(ctx, c, s.Username, current); !refused(err) {
+			if err == nil {
+				f.working = current
+			}
+			return
+		}
+	}
+	f.refused = true
+	others := []string{s.Pending, s.Password}
+	if len(s.Earlier) > 0 {
+		others = append(others, s.Earlier[rand.N(len(s.Earlier))]) // trying all would lock the account
+	}
+	for _, password := range others {
+		if password != "" && password != current && k.accepts(ctx, c, s.Username, password) {
+			f.working = password
+			return
+		}
+	}
+}
+
+// alreadySet reports whether an earlier attempt completed the rotation, and the database only refuses to set a password twice.
+// A login does not show that the rest of several statements ran.
+func (f *staticFailure) alreadySet(c *connection, s *static) bool {
+	single := len(s.Rotation) <= 1 && !strings.Contains(strings.TrimRight(strings.Join(s.Rotation, ""), "; \t\r\n"), ";")
+	return f.working == s.Pending && f.rejected && s.Doubt > 1 && (c.External != nil || !f.doubt && single)
+}
+
+// record stores the failure, and queues the retry.
+func (f *staticFailure) record(ctx context.Context, committer engine.Committer, name string) error {
+	return committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
+		s, err := loadStatic(ctx, req.Storage, name)
+		if err != nil || s == nil || s.Pending != f.pending {
+			return err
+		}
+		before := s.current()
+		if f.apply(s); s.current() != before {
+			req.Emit(rotated(name))
+		}
+		return s.retry(req, f.Attempt)
+	})
+}
+
+// apply updates the passwords of s. With Doubt at 0, the next attempt generates a new one.
+func (f *staticFailure) apply(s *static) {
+	if !f.doubt {
+		s.Doubt--
+	}
+	if f.working != "" || f.refused {
+		s.Probed = f.working == ""
+	}
+	if f.working != "" {
+		if s.Applied = f.working == s.Pending; !s.Applied {
+			s.Password = f.working
+		}
+	}
+	switch {
+	case !f.replace:
+	case !s.Applied:
+		s.Earlier, s.Doubt = append(s.Earlier, s.Pending), 0
+	case !f.doubt || f.refused: // the database refuses to set it twice, so only a new password can finish the rotation
+		s.Password, s.Applied, s.Doubt = s.Pending, false, 0
+	}
+}
+
+// retry stores s after a failed attempt.
+func (s *static) retry(req *engine.Request, a rotation.Attempt) error {
+	var next time.Time
+	s.Tries, next = a.Retry(s.Tries)
+	return s.save(req, next.Unix())
+}
+
+// current returns the password that clients get.
+func (s *static) current() string {
+	if s.Applied && s.Pending != "" {
+		return s.Pending
+	}
+	return s.Password
+}
+
+// inDoubt reports whether the database may have another password than s.Password.
+func (s *static) inDoubt() bool { return s.Doubt > 0 || len(s.Earlier) > 0 }
