@@ -115,7 +115,7 @@ func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name 
 	acting, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
 	k := kindOf(b, c)
-	if err := c.adoptEarlier(acting, committer, k); err != nil {
+	if err := adoptEarlier(acting, committer, k, c); err != nil {
 		return err
 	}
 	set, sure, err := b.trySetRoot(acting, c)
@@ -149,7 +149,7 @@ func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name 
 }
 
 // adoptEarlier stores a replaced password as that of c, if the database has applied it late.
-func (c *connection) adoptEarlier(ctx context.Context, committer engine.Committer, k kind) error {
+func adoptEarlier(ctx context.Context, committer engine.Committer, k kind, c *connection) error {
 	if len(c.Root.Earlier) == 0 || k.open == nil || !refused(k.login(ctx, c, c.Username, c.Password)) {
 		return nil
 	}
