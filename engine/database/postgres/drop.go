@@ -54,7 +54,7 @@ WHERE r.rolname = $1 AND d.dbid IN (0, (SELECT oid FROM pg_database WHERE datnam
 	AND d.classid IN ('pg_class'::regclass, 'pg_proc'::regclass, 'pg_namespace'::regclass, 'pg_database'::regclass)`
 
 // readCommitted begins a transaction in which each read sees what was committed before it, whatever isolation the database has by default.
-const readCommitted = "BEGIN ISOLATION LEVEL READ COMMITTED"
+const readCommitted = "BEGIN ISOLATION LEVEL READ COMMITTED" + abortIfIdle
 
 // lockOut keeps the role called name from logging in, if the connection's user may do that, and reports whether the role exists.
 func lockOut(ctx context.Context, c *pgconn.PgConn, name string) (found bool, err error) {

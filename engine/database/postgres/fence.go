@@ -4,12 +4,13 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
-	"time"
 )
 
-// abandoned is after how long PostgreSQL ends a session that has begun to make a user
-// and goes silent: else one whose node is cut off would hold its fence for hours.
-const abandoned = 30 * time.Second
+// begin starts a transaction that PostgreSQL aborts if the client goes silent. Otherwise a connection that was cut off
+// would hold its locks for hours, and block every retry.
+const begin = "BEGIN" + abortIfIdle
+
+const abortIfIdle = "; SET LOCAL idle_in_transaction_session_timeout = '30s'"
 
 // fence waits until no transaction makes the user called name, and keeps others from
 // it until this one's end. Who makes a user takes it first; who finds none to drop
@@ -22,5 +23,5 @@ func fence(name string) string {
 
 // fenced begins a transaction that makes the user called name.
 func fenced(name string) string {
-	return fmt.Sprintf("BEGIN; SET LOCAL idle_in_transaction_session_timeout = %d; %s", abandoned.Milliseconds(), fence(name))
+	return begin + "; " + fence(name)
 }

@@ -53,7 +53,7 @@ func (s *Server) Close() { s.db.Close() }
 // Run connects, and runs statements in one transaction; none of them: it only
 // connects. A statement may be several, separated as PostgreSQL separates them.
 func (s *Server) Run(ctx context.Context, statements []string, v dbms.Values) error {
-	return s.run(ctx, "BEGIN", statements, v, nil)
+	return s.run(ctx, begin, statements, v, nil)
 }
 
 // Create is Run for the statements that make the user v.Name: a Drop of it waits for
