@@ -301,6 +301,8 @@ func (c *Client) transport(roots *x509.CertPool) http.RoundTripper {
 		IdleConnTimeout:     90 * time.Second,
 		MaxIdleConnsPerHost: 16,
 		ForceAttemptHTTP2:   true,
+		// All requests share one connection. Without pings, a dead one would fail them until TCP gives up.
+		HTTP2: &http.HTTP2Config{SendPingTimeout: Timeout, PingTimeout: Timeout},
 	}
 }
 
