@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/database/dbms"
 	"github.com/strongroom/strongroom/engine/database/mysql"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -84,6 +85,25 @@ func (l *lent) inferAccounts(ctx context.Context, v storage.View, c *connection)
 	return nil
 }
 
+// chooseAccount stores which MySQL account a new static role rotates, so that accounts added later change nothing.
+func (s *static) chooseAccount(ctx context.Context, committer engine.Committer, srv server) (err error) {
+	m, ok := srv.(*mysql.Server)
+	if !ok || s.Account != "" || s.Password != "" || len(s.Rotation) > 0 {
+		return nil
+	}
+	if s.Account, err = m.ChooseAccount(ctx, s.Username); err != nil {
+		return err
+	}
+	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
+		stored, err := loadStatic(ctx, req.Storage, s.name)
+		if err != nil || stored == nil {
+			return err
+		}
+		stored.Account = s.Account
+		return stored.save(req, stored.Next)
+	})
+}
+
 // warnOfOtherAccounts adds to resp, which may be nil, what a successful default rotation on MySQL left unchanged.
 // staticRole is "" after a rotation of the connection's own password.
 func warnOfOtherAccounts(ctx context.Context, b *backend, req *engine.Request, resp *engine.Response, c *connection, staticRole string) *engine.Response {
@@ -113,9 +133,9 @@ func rotationWarnings(ctx context.Context, b *backend, committer engine.Committe
 	if err != nil {
 		return nil, err
 	}
-	user, statements := c.Username, c.Rotation
+	user, statements := dbms.Values{Name: c.Username}, c.Rotation
 	if s != nil {
-		user, statements = s.Username, s.Rotation
+		user, statements = dbms.Values{Name: s.Username, Account: s.Account}, s.Rotation
 	}
 	if len(statements) > 0 {
 		return nil, nil

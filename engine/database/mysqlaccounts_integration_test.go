@@ -163,6 +163,27 @@ func testMySQLStaticRole(t *testing.T, db *mysqltest.Server) {
 	m.fails(engine.Update, "static-roles/none", role("none"), engine.Upstream, "no user with this name")
 	m.must(engine.Update, "static-roles/near", role("near"))
 	works("near")
+	db.Query(t, "CREATE USER near") // the role keeps its account
+	m.must(engine.Update, "rotate-role/near", nil)
+	works("near")
+
+	db.Query(t, "CREATE USER wide, wide@'10.%', narrow@'10.%', narrow@'192.%'")
+	other := db.Query(t, "SHOW CREATE USER wide@'10.%'")
+	if resp, err := m.Do(engine.Update, "static-roles/wide", role("wide")); err != nil || !strings.Contains(fmt.Sprint(resp), "not 'wide'@'10.%'") ||
+		!slices.Equal(other, db.Query(t, "SHOW CREATE USER wide@'10.%'")) {
+		t.Errorf("only the host %% must change, with a warning: %v, %v", resp, err)
+	}
+	works("wide")
+	m.fails(engine.Update, "static-roles/narrow", role("narrow"), engine.Upstream, "several accounts")
+
+	// An earlier release gave all accounts the password, so a client of any of them may read it.
+	if err := m.Committer().Commit(t.Context(), func(c ctx, req *engine.Request) error {
+		s := must(loadStatic(c, req.Storage, "two"))
+		s.Account = ""
+		return s.save(req, s.Next)
+	}); err != nil {
+		t.Fatal(err)
+	}
 	m.fails(engine.Update, "rotate-role/two", nil, engine.Upstream, "'two'@'%', 'two'@'old.example.test'")
 	works("two")
 	m.must(engine.Update, "static-roles/two", object{"rotation_statements": "ALTER USER '{{name}}'@'%' IDENTIFIED BY '{{password}}'"})

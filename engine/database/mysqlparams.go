@@ -29,7 +29,7 @@ func mysqlKind(template string) kind {
 }
 
 // importedRotation returns the rotation statements of an imported connection or static role of that plugin. Vault's
-// default for MySQL always changes the host %. Ours refuses a user that has several accounts.
+// default for MySQL always changes the host %. Ours may choose another.
 func importedRotation(plugin string, statements []string) []string {
 	if len(statements) > 0 || paramsOf(plugin) != (mysqlParams{}) {
 		return statements

@@ -128,9 +128,12 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 	acting, cancel := context.WithTimeout(ctx, operation)
 	defer cancel()
 	srv, _, err := b.server(acting, c)
+	if err == nil {
+		err = s.chooseAccount(acting, committer, srv)
+	}
 	connected := err == nil
 	if connected {
-		err = srv.Run(acting, statements, dbms.Values{Name: s.Username, Password: dbms.Secret(s.Pending)})
+		err = srv.Run(acting, statements, dbms.Values{Name: s.Username, Password: dbms.Secret(s.Pending), Account: s.Account})
 	}
 	if err != nil {
 		f := &staticFailure{Attempt: attempt, pending: s.Pending, doubt: connected && doubtful(err), rejected: connected && rejected(err)}

@@ -26,6 +26,7 @@ type static struct {
 	Connection string   `json:"connection"`
 	Username   string   `json:"username"`
 	Rotation   []string `json:"rotation,omitempty"`
+	Account    string   `json:"account,omitempty"` // of MySQL; see chooseAccount
 	Schedule   schedule `json:"schedule"`
 	credentialConfig
 	// Password is what was set last; Pending what is being set, which is here before

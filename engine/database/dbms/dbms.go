@@ -67,6 +67,7 @@ type Values struct {
 	Name       string // {{name}} and {{username}}
 	Password   Secret // {{password}}
 	Expiration time.Time
+	Account    string // the MySQL account that the default rotation changes; "": not chosen
 }
 
 // Failure is why a database did not do what it was asked.

@@ -3,6 +3,7 @@ package mysql
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
@@ -20,8 +21,20 @@ type rotationTarget struct {
 	visible   bool     // others is complete
 }
 
-// rotationTarget chooses the account that the connection is logged in to, or else the user's only account. If the
-// connection may not list accounts, it chooses the host %, as Vault does.
+// ChooseAccount returns the account that a new static role rotates: the one for the host %, as in Vault, or else the user's only one.
+func (s *Server) ChooseAccount(ctx context.Context, user string) (chosen string, err error) {
+	err = s.withSession(ctx, dbms.Values{Name: user}, func(c *session) error {
+		t, err := c.rotationTarget(ctx)
+		if chosen = t.account; slices.Contains(append(t.others, t.account), account("%")) && t.visible {
+			chosen, err = account("%"), nil
+		}
+		return err
+	})
+	return chosen, err
+}
+
+// rotationTarget returns the static role's chosen account, or the one that the connection is logged in to. Roles of
+// earlier releases have not chosen one, and clients of all their accounts may read the password. So they must have only one.
 func (c *session) rotationTarget(ctx context.Context) (rotationTarget, error) {
 	t := rotationTarget{account: account("%"), parameter: "rotation_statements"}
 	var current string
@@ -33,7 +46,9 @@ func (c *session) rotationTarget(ctx context.Context) (rotationTarget, error) {
 		return t, err
 	}
 	var unused []string
-	if host, own := strings.CutPrefix(current, c.values.Name+"@"); own && !strings.Contains(host, "@") {
+	if c.values.Account != "" {
+		t.account, unused = c.values.Account, accounts
+	} else if host, own := strings.CutPrefix(current, c.values.Name+"@"); own && !strings.Contains(host, "@") {
 		t.account, t.parameter = account(host), "root_rotation_statements"
 		unused = []string{account("localhost"), account("127.0.0.1"), account("::1")} // other nodes connect from other hosts
 	} else if len(accounts) > 0 {
@@ -66,8 +81,8 @@ func (c *session) rotateDefault(ctx context.Context) error {
 }
 
 // RotationWarnings says which accounts of the user the default rotation leaves unchanged, or may leave unchanged.
-func (s *Server) RotationWarnings(ctx context.Context, user string) (warnings []string, err error) {
-	err = s.withSession(ctx, dbms.Values{Name: user}, func(c *session) error {
+func (s *Server) RotationWarnings(ctx context.Context, v dbms.Values) (warnings []string, err error) {
+	err = s.withSession(ctx, v, func(c *session) error {
 		t, err := c.rotationTarget(ctx)
 		switch {
 		case err != nil:
