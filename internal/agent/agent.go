@@ -182,7 +182,7 @@ func (a *Agent) revokeLeases() {
 		err = a.store.Revoke(ctx)
 	}
 	if err != nil {
-		a.logger.Warn("failed to revoke leases: they stay valid until they expire", "error", err)
+		a.logger.Warn("failed to revoke leases: their secrets may still work", "error", err)
 	}
 }
 

@@ -256,16 +256,24 @@ func leaseTerms(secret *api.Secret) (ttl time.Duration, renewable bool) {
 	return throttle.Seconds(secret.LeaseDuration), secret.Renewable
 }
 
-// revokeLeases revokes the leases of all secrets that were read.
+// revokeLeases revokes the leases of all secrets that were read. It sends the requests concurrently, because one for a
+// hung database could use up the time of the others.
 func (r *runner) revokeLeases() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
+	var requests sync.WaitGroup
+	var printing sync.Mutex
 	for path, secret := range r.secrets {
 		if secret.LeaseID == "" {
 			continue
 		}
-		if err := r.client.Sys().RevokeWithContext(ctx, secret.LeaseID); err != nil {
-			r.complain(ansiYellow, fmt.Sprintf("Could not revoke the lease for %s, so it stays valid until it expires: %v", path, err))
-		}
+		requests.Go(func() {
+			if err := r.client.Sys().RevokeWithContext(ctx, secret.LeaseID); err != nil {
+				printing.Lock()
+				defer printing.Unlock()
+				r.complain(ansiYellow, fmt.Sprintf("Could not revoke the lease for %s, so its secret may still work: %v", path, err))
+			}
+		})
 	}
+	requests.Wait()
 }

@@ -290,10 +290,14 @@ func (k *Kind) Release(ctx context.Context, vds *v1beta1.VaultDynamicSecret) err
 	return nil
 }
 
-// revoke revokes a lease; one that is gone is revoked.
+// revoke has the server revoke a lease in the background, so that a hung database does not block the resource.
+// A lease that is gone is not an error.
 func (k *Kind) revoke(ctx context.Context, login vaultclient.Login, namespace, id string) error {
 	err := k.Pool.Do(ctx, login, func(ctx context.Context, client *vaultclient.Client) error {
-		_, err := client.In(namespace).Write(ctx, "sys/leases/revoke", map[string]any{"lease_id": id})
+		_, err := client.In(namespace).Write(ctx, "sys/leases/revoke", map[string]any{"lease_id": id, "sync": false})
+		if refused, ok := errors.AsType[*vaultclient.Refused](err); ok && refused.Status == http.StatusForbidden { // the policy may allow only lease_id
+			_, err = client.In(namespace).Write(ctx, "sys/leases/revoke", map[string]any{"lease_id": id})
+		}
 		return err
 	})
 	var refused *vaultclient.Refused

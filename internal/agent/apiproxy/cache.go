@@ -103,10 +103,13 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Cache", "MISS")
 	recorded := &recorder{ResponseWriter: w, status: http.StatusOK}
 	c.next.ServeHTTP(recorded, r)
+	// A lease has expired even if its revocation fails, and the server may revoke it at any time.
+	if recorded.status < 300 || recorded.status != http.StatusForbidden && strings.HasPrefix(r.URL.Path, "/v1/sys/") {
+		c.evictRevoked(r, body)
+	}
 	if recorded.status >= 300 || recorded.tooLarge {
 		return
 	}
-	c.evictRevoked(r, body)
 	if e := c.trackLease(r, recorded); e != nil {
 		e.key = key
 		c.add(e)
@@ -383,9 +386,12 @@ func (c *cache) evictRevoked(r *http.Request, body []byte) {
 	case path == "auth/token/revoke", path == "auth/token/revoke-orphan":
 		c.clear(clearRequest{Type: "token", Value: params.Token})
 	case strings.HasPrefix(path, "sys/leases/revoke-"), strings.HasPrefix(path, "sys/revoke-"):
-		_, prefix, _ := strings.Cut(pathAfter("revoke-"), "/")
-		c.clear(clearRequest{Type: "lease", Value: prefix})
+		if _, prefix, _ := strings.Cut(pathAfter("revoke-"), "/"); prefix != "" {
+			c.clear(clearRequest{Type: "lease", Value: prefix})
+		}
 	case strings.HasPrefix(path, "sys/leases/revoke"), strings.HasPrefix(path, "sys/revoke"):
-		c.clear(clearRequest{Type: "lease", Value: params.Lease + pathAfter("revoke")})
+		if id := params.Lease + pathAfter("revoke"); id != "" {
+			c.clear(clearRequest{Type: "lease", Value: id})
+		}
 	}
 }

@@ -292,7 +292,8 @@ func metadataPath(eventPath string) string {
 	return strings.Replace(eventPath, "/data/", "/metadata/", 1)
 }
 
-// Revoke revokes the leases of all templates.
+// Revoke revokes the leases of all templates. It sends the requests concurrently, because one for a hung database
+// could use up the time of the others.
 func (s *Store) Revoke(ctx context.Context) error {
 	s.mu.Lock()
 	var leases []string
@@ -308,10 +309,13 @@ func (s *Store) Revoke(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	var errs []error
-	for _, id := range slices.Compact(leases) {
-		errs = append(errs, client.Sys().RevokeWithContext(ctx, id))
+	leases = slices.Compact(leases)
+	errs := make([]error, len(leases))
+	var requests sync.WaitGroup
+	for i, id := range leases {
+		requests.Go(func() { errs[i] = client.Sys().RevokeWithContext(ctx, id) })
 	}
+	requests.Wait()
 	return errors.Join(errs...)
 }
 
