@@ -266,6 +266,12 @@ type Revoker interface {
 	Revoke(ctx context.Context, req *Request, revoke []byte) error
 }
 
+// GroupRevoker is implemented by a Revoker whose Revoke changes only storage, including keys that all leases share.
+// The server revokes several of its leases in one transaction, and runs one such transaction at a time.
+type GroupRevoker interface {
+	RevokesInGroups()
+}
+
 // MoveKeepsLeases is implemented by a Revoker whose leases stay valid when its mount moves. All others are revoked.
 type MoveKeepsLeases interface {
 	MoveKeepsLeases()

@@ -77,6 +77,9 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoked []byt
 	return b.revoking.revokeLease(ctx, req, revoked)
 }
 
+// RevokesInGroups implements engine.GroupRevoker. Every revocation advances the number of its CA's CRL.
+func (*backend) RevokesInGroups() {}
+
 // MoveKeepsLeases implements engine.MoveKeepsLeases. As in Vault, a move revokes no certificate.
 func (*backend) MoveKeepsLeases() {}
 

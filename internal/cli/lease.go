@@ -1,9 +1,13 @@
 package cli
 
 import (
+	"bytes"
 	"context"
+	"encoding/json"
 	"flag"
 	"fmt"
+	"io"
+	"net/http"
 	"strings"
 
 	"github.com/hashicorp/vault/api"
@@ -75,7 +79,10 @@ Revokes a lease and its secret. With -prefix, ID is a path, and all leases under
 				if opts.Force {
 					c.complain(ansiYellow, "WARNING! -force deletes a lease even if its credential cannot be revoked. Check for credentials that still exist, such as database users, and remove them yourself.")
 				}
-				if err := client.Sys().RevokeWithOptionsWithContext(ctx, &opts); err != nil {
+				if opts.Sync || opts.Force {
+					client.SetCheckRetry(retryWithoutResponse)
+				}
+				if err := printingWarnings(c, client).Sys().RevokeWithOptionsWithContext(ctx, &opts); err != nil {
 					return apiError(fmt.Sprintf("Error revoking lease %s", opts.LeaseID), err)
 				}
 				switch {
@@ -92,4 +99,27 @@ Revokes a lease and its secret. With -prefix, ID is a path, and all leases under
 			}).action()
 		},
 	}
+}
+
+// retryWithoutResponse repeats only requests that got no response. A second response would count only the leases that the first left over.
+func retryWithoutResponse(ctx context.Context, resp *http.Response, err error) (bool, error) {
+	if resp != nil {
+		return false, nil
+	}
+	return api.DefaultRetryPolicy(ctx, resp, err)
+}
+
+// printingWarnings returns a client that prints the warnings of its responses, in every output format. The library's
+// methods that revoke leases discard the warnings, which name the leases that were not revoked.
+func printingWarnings(c *call, client *api.Client) *api.Client {
+	return client.WithResponseCallbacks(func(resp *api.Response) {
+		body, _ := io.ReadAll(resp.Body) // a method that needs the body reports a truncated one
+		resp.Body.Close()
+		resp.Body = io.NopCloser(bytes.NewReader(body))
+		var parsed struct{ Warnings []string }
+		_ = json.Unmarshal(body, &parsed) // most responses are empty
+		for _, warning := range parsed.Warnings {
+			c.complain(ansiYellow, "WARNING! "+warning)
+		}
+	})
 }

@@ -263,6 +263,11 @@ func TestLease(t *testing.T) {
 		stdout:  "Success! Dropped all leases under: db/\n",
 		stderr:  "WARNING! -force deletes a lease even if its credential cannot be revoked. Check for credentials that still exist, such as database users, and remove them yourself.\n",
 	}, {
+		args:    []string{"secrets", "disable", "db"},
+		answers: map[string]answer{"DELETE sys/mounts/db": ok(`{"warnings":["1 of 2 leases are not revoked yet"]}`)},
+		stdout:  "Success! No secrets engine is enabled any more at: db/\n",
+		stderr:  "WARNING! 1 of 2 leases are not revoked yet\n",
+	}, {
 		args:   []string{"lease", "revoke", "-f", "db/"},
 		code:   1,
 		stderr: "-force works only on a prefix: add -prefix\n",

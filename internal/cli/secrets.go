@@ -60,7 +60,7 @@ func secretsDisableCommand() *command {
 		help: "Disables the secrets engine at a path, revokes its leases and deletes all its data.",
 		setup: noFlags(func(ctx context.Context, c *call, client *api.Client) error {
 			path := mountPath(c.args[0])
-			if err := client.Sys().UnmountWithContext(ctx, cleanPath(path)); err != nil {
+			if err := printingWarnings(c, client).Sys().UnmountWithContext(ctx, cleanPath(path)); err != nil {
 				return apiError(fmt.Sprintf("Error disabling secrets engine at %s", path), err)
 			}
 			c.printf("Success! No secrets engine is enabled any more at: %s", path)
@@ -146,7 +146,7 @@ its certificates stay valid, and their lease IDs do not change.
 // moveMount moves what is mounted at a path and waits until it has arrived.
 func moveMount(ctx context.Context, c *call, client *api.Client, what, from, to string) error {
 	alsoNeeds(c, "sys/remount/status/*", "read")
-	started, err := client.Sys().StartRemountWithContext(ctx, from, to)
+	started, err := printingWarnings(c, client).Sys().StartRemountWithContext(ctx, from, to)
 	if err != nil {
 		return apiError(fmt.Sprintf("Error moving %s %s to %s", what, from, to), err)
 	}

@@ -316,9 +316,6 @@ func trimmed(keys iter.Seq2[string, error], prefix string) iter.Seq2[string, err
 	}
 }
 
-// EndLater notes that all leases and tokens under prefix are to be ended.
-func (b *Book) EndLater(tx *storage.Tx, prefix string) { tx.Put(laterPrefix+b.ns+"/"+prefix, nil) }
-
 // EndedAll takes back EndLater.
 func (b *Book) EndedAll(tx *storage.Tx, prefix string) {
 	tx.Delete(laterPrefix + b.ns + "/" + prefix)

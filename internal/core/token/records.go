@@ -243,6 +243,15 @@ func (s *Records) stored(ctx context.Context, tx *storage.Tx, id string) (*Token
 	return t, err
 }
 
+// CreatedAt returns when the token of id was created, or the zero time if there is no such token.
+func CreatedAt(ctx context.Context, tx *storage.Tx, s *Records, id string) (time.Time, error) {
+	t, err := s.stored(ctx, tx, id)
+	if err != nil || t == nil {
+		return time.Time{}, err
+	}
+	return time.Unix(t.Created, -t.CreatedEarly), nil
+}
+
 // End revokes the token of id, which was made at path, if it was issued by the
 // mount with that UUID ("": whichever), and says whether it was.
 func (s *Records) End(ctx context.Context, tx *storage.Tx, path, id, mount string) (bool, error) {

@@ -48,7 +48,12 @@ type Call struct {
 	// Settled is set by a handler that began background work: the answer waits for it a little, once the request is committed. An
 	// answer that only says that the work has begun is left out if it is over by then.
 	Settled func(context.Context) (bool, error)
+	// AfterCommit is set by a handler whose response depends on work that may start only after the commit.
+	AfterCommit AfterCommit
 }
+
+// AfterCommit runs once, after the request is committed. Its warnings are added to the response, and its error replaces the response.
+type AfterCommit func(context.Context) (warnings []string, err error)
 
 // Auth is the "auth" object of a response. LeaseDuration 0 is a token that
 // never expires.

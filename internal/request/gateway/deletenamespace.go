@@ -50,7 +50,7 @@ func (d *NamespaceDeleter) Sweep(ctx context.Context) (int, error) {
 }
 
 func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, err error) {
-	if err := d.leases.endUnder(ctx, id, "", "", func(*storage.Tx) {}); err != nil {
+	if err := (selection{ns: id}).endAll(ctx, d.leases, nil); err != nil {
 		return false, err
 	}
 	if err := d.endTokens(ctx, id); err != nil {

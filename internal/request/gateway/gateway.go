@@ -107,6 +107,11 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 	if err == nil {
 		err = g.lender.act(ctx, resp)
 	}
+	if err == nil && resp.afterCommit != nil {
+		var warnings []string
+		warnings, err = resp.afterCommit(ctx)
+		resp.Warnings, resp.Empty = append(resp.Warnings, warnings...), resp.Empty && len(warnings) == 0
+	}
 	if err == nil && resp.settled != nil && g.lender.revoker.settle(ctx, resp.settled) {
 		resp.Data, resp.Empty = nil, len(resp.Warnings) == 0
 	}
@@ -237,7 +242,7 @@ func (g *Gateway) perform(ctx context.Context, v *visit) (*Response, error) {
 		v.Tx.MarkRoutine()
 	}
 	announce(g.bus, v.Tx, v.Here, v.Mount, v.engReq)
-	out := &Response{Empty: resp == nil, Auth: v.Auth, MountType: v.Mount.Entry.Type, LeaseID: v.LeaseID, Route: v.route, settled: v.Settled}
+	out := &Response{Empty: resp == nil, Auth: v.Auth, MountType: v.Mount.Entry.Type, LeaseID: v.LeaseID, Route: v.route, settled: v.Settled, afterCommit: v.AfterCommit}
 	if resp != nil {
 		out.Response = *resp
 	}

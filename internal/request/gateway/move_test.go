@@ -20,6 +20,7 @@ func TestMoveRevokes(t *testing.T) {
 		child, _ := s.Create(old, "create", `{}`)
 		s.Borrow(s.Root, `{}`)
 		activetest.Settle()
+		s.Session.Close() // its gateway still serves requests, but nothing sweeps
 		var statusPaths []string
 		for _, body := range []string{`{"from":"db","to":"moved"}`, `{"from":"auth/login","to":"auth/moved"}`} {
 			statusPaths = append(statusPaths, "sys/remount/status/"+activetest.Data(t, s.Must(s.Root, engine.Update, "sys/remount", body))["migration_id"].(string))
@@ -72,10 +73,12 @@ func TestMoveSparesTheNewPath(t *testing.T) {
 			s.Must(s.Root, engine.Update, "sys/mounts/a/db", `{"type":"lender"}`)
 			s.Must(s.Root, engine.Update, "a/db/creds/app", `{}`)
 			activetest.Settle()
+			s.Session.Close() // its gateway still serves requests, but nothing sweeps
 			for i, to := range c.paths[1:] {
 				s.Must(s.Root, engine.Update, "sys/remount", `{"from":"`+c.paths[i]+`","to":"`+to+`"}`)
 			}
 			user := activetest.Data(t, s.Must(s.Root, engine.Update, c.paths[len(c.paths)-1]+"/creds/app", `{}`))["user"].(string)
+			s.Reopen()
 			activetest.Settle()
 			activetest.Settle()
 			if alive := w.Alive(); len(alive) != c.alive || !slices.Contains(alive, user) {

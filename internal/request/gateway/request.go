@@ -63,5 +63,6 @@ type Response struct {
 
 	completion *completion // nil unless act completes the response
 
-	settled func(context.Context) (bool, error) // see call.Call
+	settled     func(context.Context) (bool, error) // see call.Call
+	afterCommit call.AfterCommit
 }

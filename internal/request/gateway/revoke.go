@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -34,6 +35,8 @@ type LeaseRevoker struct {
 	logger  hclog.Logger
 	quotas  *quota.Store // nil: none
 	woken   chan struct{}
+	stopped atomic.Bool // nothing sweeps any more
+	groups  groupCommit
 
 	mu      sync.Mutex
 	busy    map[string]bool          // mounts, by UUID, whose leases are being ended
@@ -104,7 +107,10 @@ func (r *LeaseRevoker) Sweep(ctx context.Context) (int, error) {
 }
 
 // Wait waits for what Sweep has started; its context has ended.
-func (r *LeaseRevoker) Wait() { r.work.Wait() }
+func (r *LeaseRevoker) Wait() {
+	r.stopped.Store(true)
+	r.work.Wait()
+}
 
 // workOff ends the due leases of one mount, until one cannot be ended.
 func (r *LeaseRevoker) workOff(ctx context.Context, ns, uuid string) {
@@ -186,6 +192,9 @@ func (r *LeaseRevoker) forget(ctx context.Context, ns string, it lease.Item) err
 func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
 	book := lease.Open(ns)
 	r.await(ctx, id)
+	if rec := r.groups.end(ctx, r, ns, id, due, how); rec != nil {
+		return rec, nil
+	}
 	var memo engine.Memo
 	for range attempts {
 		tx := storage.Begin(r.store)
@@ -197,6 +206,8 @@ func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how le
 		switch {
 		case ctx.Err() != nil:
 			return nil, ctx.Err()
+		case errors.Is(cause, storage.ErrConflict): // the engine read a key that changed meanwhile
+			continue
 		case cause != nil: // what the engine has written is dropped
 			tx = storage.Begin(r.store)
 			if rec, _, err = book.Get(ctx, tx, id); err != nil || rec == nil {

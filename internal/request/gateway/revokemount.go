@@ -3,13 +3,46 @@ package gateway
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/mount"
+	"github.com/strongroom/strongroom/internal/request/call"
 	"github.com/strongroom/strongroom/internal/storage"
 )
+
+// watchLimit is how long a request that disables or moves a mount waits for the mount's leases.
+const watchLimit = 5 * time.Second
+
+// Watch is for a request that has the leases of some mounts, given by UUID, revoked in the background. The returned
+// function waits a short time, and then warns of the leases under prefix that are left. The warning ends with advice.
+func (r *LeaseRevoker) Watch(ctx context.Context, ns string, mounts []string, prefix, advice string) (call.AfterCommit, error) {
+	p := &progress{revoker: r, ns: ns}
+	for _, uuid := range mounts {
+		for it, err := range lease.Open(ns).Queue(ctx, r.store, uuid) {
+			if err != nil {
+				return nil, err
+			}
+			if strings.HasPrefix(it.ID, prefix) {
+				p.add(it.ID)
+			}
+		}
+	}
+	return func(ctx context.Context) ([]string, error) {
+		ctx, cancel := beforeDeadline(ctx)
+		defer cancel()
+		ctx, stop := context.WithTimeout(ctx, watchLimit)
+		defer stop()
+		_ = p.await(ctx, watchLimit) // however the wait ends, the request has succeeded
+		if p.revoked() == p.total {
+			return nil, nil
+		}
+		return []string{fmt.Sprintf("%d of %d leases are not revoked yet, and their credentials may still work. %s %s",
+			p.total-p.revoked(), p.total, p.describeRemaining(), advice)}, nil
+	}, nil
+}
 
 // Settle implements mount.Settle: it revokes the tokens and leases of a disabled mount.
 // It reports whether none is left, and the mount's plugin has finished its work.
@@ -18,7 +51,7 @@ func (r *LeaseRevoker) Settle(ctx context.Context, ns string, e mount.Entry) (bo
 	told := r.settled[e.UUID]
 	r.mu.Unlock()
 	if e.Auth() && !told {
-		if err := r.endUnder(ctx, ns, e.Path, e.UUID, func(*storage.Tx) {}); err != nil {
+		if err := (selection{ns: ns, prefix: e.Path, mount: e.UUID}).endAll(ctx, r, nil); err != nil {
 			return false, err
 		}
 	} else if !told {
@@ -47,7 +80,10 @@ func (r *LeaseRevoker) Settle(ctx context.Context, ns string, e mount.Entry) (bo
 func (r *LeaseRevoker) SweepMoved(ctx context.Context) (n int, err error) {
 	for m, err := range lease.AllMoved(ctx, r.store) {
 		if err == nil {
-			err = r.endUnder(ctx, m.Namespace, m.Path, m.Mount, m.Remove)
+			err = selection{ns: m.Namespace, prefix: m.Path, mount: m.Mount}.endAll(ctx, r, func(tx *storage.Tx) error {
+				m.Remove(tx)
+				return nil
+			})
 		}
 		if err != nil {
 			return n, err

@@ -7,156 +7,56 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/internal/core/lease"
+	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// End revokes the lease or token with that id, or all below id, before it returns. It
-// returns one of the errors that occurred.
-func (r *LeaseRevoker) End(ctx context.Context, ns, id string, how lease.Revocation) error {
+// selection selects the leases and tokens under a prefix.
+type selection struct {
+	ns, prefix string
+	// mount, if set, selects only those of the mount with this UUID. It excludes those under the mount's current path,
+	// if that is at or below prefix.
+	mount string
+	// request is set if a client asked for the revocation. Leases whose revocation has failed are then retried at once.
+	request *lease.PrefixRequest
+}
+
+// EndLater revokes the token with that ID, or queues the lease with that ID, or does both for everything under id. It
+// does so in tx as far as one transaction allows, and leaves the rest to SweepLater.
+func (r *LeaseRevoker) EndLater(ctx context.Context, tx *storage.Tx, ns, id string) error {
 	book := lease.Open(ns)
-	rec, tok, err := book.Get(ctx, storage.Begin(r.store), id)
+	rec, tok, err := book.Get(ctx, tx, id)
 	if err != nil {
 		return err
 	}
 	if rec != nil || tok != "" {
-		return r.endOne(ctx, ns, id, how)
+		return selection{ns: ns}.end(ctx, r, tx, id)
 	}
-	var batch []string
-	var failed error
-	flush := func() {
-		if err := each(batch, func(id string) error { return r.endOne(ctx, ns, id, how) }); err != nil {
-			failed = err
-		}
-		batch = batch[:0]
-	}
-	for id, err := range book.Under(ctx, r.store, folder(id), "") {
-		if err != nil {
-			return err
-		}
-		if batch = append(batch, id); len(batch) == leaseBatch {
-			flush()
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-	}
-	flush()
-	return failed
-}
-
-func (r *LeaseRevoker) endOne(ctx context.Context, ns, id string, how lease.Revocation) error {
-	tok := ""
-	err := retry(ctx, func() error {
-		tx := storage.Begin(r.store)
-		var err error
-		if _, tok, err = lease.Open(ns).Get(ctx, tx, id); err != nil || tok == "" {
-			return err
-		}
-		if _, err := r.tokens.At(ns).End(ctx, tx, pathOf(id), tok, ""); err != nil {
-			return err
-		}
-		if how.Essential {
-			tx.MarkEssential()
-		}
-		return tx.Commit(ctx)
-	})
-	if err != nil || tok != "" {
-		return err
-	}
-	_, err = r.end(ctx, ns, id, 0, how)
-	return err
-}
-
-// pathOf is a lease id without its last segment.
-func pathOf(id string) string { return id[:max(0, strings.LastIndexByte(id, '/'))] }
-
-// EndLater ends the lease or token with that id, or all below id. It does so in tx as
-// far as one transaction holds them, and leaves the rest to SweepLater.
-func (r *LeaseRevoker) EndLater(ctx context.Context, tx *storage.Tx, ns, id string) error {
-	book := lease.Open(ns)
-	rec, tok, err := book.Get(ctx, tx, id)
-	switch {
-	case err != nil:
-		return err
-	case rec != nil:
-		return book.End(tx, rec)
-	case tok != "":
-		_, err := r.tokens.At(ns).End(ctx, tx, pathOf(id), tok, "")
-		return err
-	}
-	last, err := r.endBatch(ctx, tx, ns, folder(id), "", "")
+	last, err := selection{ns: ns, prefix: folder(id), request: &lease.PrefixRequest{}}.endBatch(ctx, r, tx, "")
 	if err == nil && last != "" {
 		book.EndLater(tx, folder(id))
 	}
 	return err
 }
 
-// endBatch revokes up to leaseBatch of the leases and tokens below prefix, starting after the ID after. It returns the
-// last ID of a full batch, or "" at the end. With a uuid, it revokes only those of that mount, and skips the ones under
-// the mount's current path if that is at or below prefix.
-func (r *LeaseRevoker) endBatch(ctx context.Context, tx *storage.Tx, ns, prefix, after, uuid string) (last string, err error) {
-	current, err := r.pathBelow(ctx, tx, ns, prefix, uuid)
-	if err != nil {
-		return "", err
-	}
-	book, n := lease.Open(ns), 0
-	for id, err := range book.Under(ctx, r.store, prefix, after) {
-		if err != nil {
-			return "", err
-		}
-		if n == leaseBatch {
-			return last, nil
-		}
-		rec, tok, err := book.Get(ctx, tx, id)
-		switch {
-		case err != nil, current != "" && strings.HasPrefix(id, current):
-		case tok != "":
-			_, err = r.tokens.At(ns).End(ctx, tx, pathOf(id), tok, uuid)
-		case rec != nil && !rec.Over(time.Now()) && (uuid == "" || rec.Mount == uuid):
-			err = book.End(tx, rec)
-		}
-		if err != nil {
-			return "", err
-		}
-		last = id
-		n++
-	}
-	return "", nil
-}
-
-// endUnder repeats endBatch until there are no more. The last transaction also writes
-// what then does.
-func (r *LeaseRevoker) endUnder(ctx context.Context, ns, prefix, uuid string, then func(tx *storage.Tx)) error {
-	after := ""
-	for {
-		tx := storage.Begin(r.store)
-		last, err := r.endBatch(ctx, tx, ns, prefix, after, uuid)
-		if err != nil {
-			return err
-		}
-		if last == "" {
-			then(tx)
-		}
-		switch err := tx.Commit(ctx); {
-		case errors.Is(err, storage.ErrConflict):
-			continue // somebody else has changed one of them
-		case err != nil:
-			return err
-		case last == "":
-			return nil
-		}
-		after = last
-	}
-}
-
-// SweepLater ends the leases and tokens that EndLater left over.
+// SweepLater revokes the tokens and queues the leases that EndLater left over.
 func (r *LeaseRevoker) SweepLater(ctx context.Context) (n int, err error) {
 	for later, err := range lease.Later(ctx, r.store) {
 		if err != nil {
 			return n, err
 		}
-		ns, prefix := later[0], later[1]
-		if err := r.endUnder(ctx, ns, prefix, "", func(tx *storage.Tx) { lease.Open(ns).EndedAll(tx, prefix) }); err != nil {
+		book, prefix := lease.Open(later[0]), later[1]
+		request, err := book.PrefixRequest(ctx, r.store, prefix)
+		if err == nil {
+			err = selection{ns: later[0], prefix: prefix, request: &request}.endAll(ctx, r, func(tx *storage.Tx) error {
+				current, err := book.PrefixRequest(ctx, tx, prefix)
+				if current.Version == request.Version { // a newer request needs a sweep of its own
+					book.EndedAll(tx, prefix)
+				}
+				return err
+			})
+		}
+		if err != nil {
 			return n, err
 		}
 		n++
@@ -164,7 +64,99 @@ func (r *LeaseRevoker) SweepLater(ctx context.Context) (n int, err error) {
 	return n, nil
 }
 
-// folder returns prefix with a slash at its end, so that it stands for whole segments of ids.
+// endAll repeats endBatch until nothing is left. If finish is set, it adds its writes to the last transaction.
+func (s selection) endAll(ctx context.Context, r *LeaseRevoker, finish func(*storage.Tx) error) error {
+	after := ""
+	for {
+		tx := storage.Begin(r.store)
+		last, err := s.endBatch(ctx, r, tx, after)
+		if err == nil && last == "" && finish != nil {
+			err = finish(tx)
+		}
+		if err == nil {
+			err = tx.Commit(ctx)
+		}
+		if errors.Is(err, storage.ErrConflict) {
+			continue
+		}
+		if err != nil || last == "" {
+			return err
+		}
+		after = last
+	}
+}
+
+// endBatch handles up to leaseBatch IDs, starting after the ID after. It returns the last ID of a full batch, or "" at the end.
+func (s selection) endBatch(ctx context.Context, r *LeaseRevoker, tx *storage.Tx, after string) (last string, err error) {
+	current, err := r.pathBelow(ctx, tx, s.ns, s.prefix, s.mount)
+	if err != nil {
+		return "", err
+	}
+	n := 0
+	for id, err := range lease.Open(s.ns).Under(ctx, r.store, s.prefix, after) {
+		if err != nil {
+			return "", err
+		}
+		if n == leaseBatch {
+			return last, nil
+		}
+		last, n = id, n+1
+		if current != "" && strings.HasPrefix(id, current) {
+			continue
+		}
+		selected, err := s.selects(ctx, r, id)
+		if err == nil && selected {
+			err = s.end(ctx, r, tx, id)
+		}
+		if err != nil {
+			return "", err
+		}
+	}
+	return "", nil
+}
+
+// selects reports whether id is still to be revoked or queued. It reads outside the batch's transaction, which would
+// otherwise conflict with the sweeper's work on every lease that is already queued.
+func (s selection) selects(ctx context.Context, r *LeaseRevoker, id string) (bool, error) {
+	book, now := lease.Open(s.ns), time.Now()
+	rec, tok, err := book.Get(ctx, r.store, id)
+	switch {
+	case err != nil || rec == nil && tok == "":
+		return false, err
+	case s.request == nil:
+		return rec == nil || !rec.Over(now) && (s.mount == "" || rec.Mount == s.mount), nil
+	case rec != nil && rec.Over(now) && rec.Error == "":
+		return false, nil
+	}
+	// The time alone does not prove that something was issued after the request, because the nodes' clocks differ.
+	if newer, err := book.WrittenSince(ctx, r.store, id, *s.request); err != nil || !newer {
+		return true, err
+	}
+	if rec != nil {
+		return !rec.Over(now) && !rec.IssuedAt().After(s.request.Time), nil
+	}
+	created, err := token.CreatedAt(ctx, storage.Begin(r.store), r.tokens.At(s.ns), tok)
+	return !created.After(s.request.Time), err
+}
+
+// end revokes the token id, or queues the lease id.
+func (s selection) end(ctx context.Context, r *LeaseRevoker, tx *storage.Tx, id string) error {
+	book := lease.Open(s.ns)
+	rec, tok, err := book.Get(ctx, tx, id)
+	switch {
+	case rec != nil:
+		rec.Error = "" // progress takes an error for the result of the next attempt
+		return book.End(tx, rec)
+	case tok != "":
+		_, err = r.tokens.At(s.ns).End(ctx, tx, pathOf(id), tok, s.mount)
+	}
+	return err
+}
+
+// pathOf returns a lease ID without its last segment.
+func pathOf(id string) string { return id[:max(0, strings.LastIndexByte(id, '/'))] }
+
+// folder returns prefix with a trailing slash, so that it matches only whole segments of IDs.
 func folder(prefix string) string {
 	if prefix == "" || strings.HasSuffix(prefix, "/") {
 		return prefix

@@ -22,10 +22,23 @@ import (
 type Leases interface {
 	// Renew gives l, of the namespace in, the life asked for in tx, as far as may be.
 	Renew(ctx context.Context, tx *storage.Tx, in *call.Place, l *lease.Lease, increment time.Duration, memo *engine.Memo) (warnings []string, err error)
-	// End revokes the lease or token called id, or all below id, before it returns.
-	End(ctx context.Context, ns, id string, how lease.Revocation) error
-	// EndLater has them end once tx is committed.
+	// End has the lease or token called id, or all under id, revoked once tx is committed. Its result waits for that.
+	End(ctx context.Context, tx *storage.Tx, ns, id string, how lease.Revocation) (call.AfterCommit, error)
+	// EndLater is End for a caller that does not wait.
 	EndLater(ctx context.Context, tx *storage.Tx, ns, id string) error
+	leaseWatcher
+}
+
+// leaseWatcher reports the leases that are left after their mounts were disabled or moved.
+type leaseWatcher interface {
+	Watch(ctx context.Context, ns string, mounts []string, prefix, advice string) (call.AfterCommit, error)
+}
+
+// leftoverAdvice says what to do about the leases that were issued at path. It does not advise forcing the whole path,
+// which may have a new mount by then.
+func leftoverAdvice(path string) string {
+	return "The server keeps retrying in the background. To see what is left, list sys/leases/lookup/" + path +
+		`. To abandon a lease, run "vault lease revoke -force -prefix LEASE_ID".`
 }
 
 // listedLeases is the default limit of a list of irrevocable leases.
@@ -38,7 +51,7 @@ type leaseRoutes struct{ leases Leases }
 func (r leaseRoutes) routes() []engine.Route {
 	id := engine.Field{Name: "lease_id", Help: "ID of the lease."}
 	inPath := engine.Field{Name: "url_lease_id", Help: "ID of the lease."}
-	sync := engine.Field{Name: "sync", Type: engine.Bool, Help: "Wait until the revocation has finished."}
+	sync := engine.Field{Name: "sync", Type: engine.Bool, Help: "Wait for the revocation, and report a failure. The default is true."}
 	prefix := engine.Field{Name: "prefix", Help: "Prefix of the lease IDs. Only whole path segments match."}
 	increment := engine.Field{Name: "increment", Type: engine.Duration, Help: "Requested lifetime, counted from now. 0 requests the original lifetime."}
 	kind := []engine.Field{{Name: "type", Help: "Type of the leases. \"irrevocable\" selects leases that could not be revoked."},
@@ -197,15 +210,36 @@ func (r leaseRoutes) revokeLease(ctx context.Context, c *call.Call, req *engine.
 	if err != nil || l == nil && tok == "" {
 		return nil, err
 	}
-	essential := l == nil || !returnsOwnLease(c.Token, l)
-	if req.Data.Bool("sync") {
-		return nil, r.leases.End(ctx, p.Here.ID, id, lease.Revocation{Essential: essential})
-	}
+	return nil, r.revoke(ctx, c, req, p.Here.ID, id, l == nil || !returnsOwnLease(c.Token, l))
+}
+
+// revoke revokes id, or all under id. As in Vault, it waits unless the request has sync=false.
+func (r leaseRoutes) revoke(ctx context.Context, c *call.Call, req *engine.Request, ns, id string, essential bool) error {
 	if essential {
 		c.Tx.MarkEssential()
 	}
-	c.Settled = ended(c, p.Here.ID, id)
-	return nil, r.leases.EndLater(ctx, c.Tx, p.Here.ID, id)
+	explicit := req.Data.Has("sync")
+	if explicit && !req.Data.Bool("sync") {
+		c.Settled = ended(c, ns, id)
+		return r.leases.EndLater(ctx, c.Tx, ns, id)
+	}
+	wait, err := r.leases.End(ctx, c.Tx, ns, id, lease.Revocation{Essential: essential})
+	if c.AfterCommit = wait; wait != nil && !explicit {
+		c.AfterCommit = failureAsInvalid(wait)
+	}
+	return err
+}
+
+// failureAsInvalid reports an engine's failure with 400, as Vault does. After a 502, Vault's clients repeat the request,
+// and the operator assumes that this server is unreachable. Requests with sync=true have always had 502, and keep it.
+func failureAsInvalid(wait call.AfterCommit) call.AfterCommit {
+	return func(ctx context.Context) ([]string, error) {
+		warnings, err := wait(ctx)
+		if engine.KindOf(err) == engine.Upstream {
+			err = engine.Invalidf("%v", err)
+		}
+		return warnings, err
+	}
 }
 
 // returnsOwnLease reports whether an ordinary client revokes a lease that was issued to it. Agents do that at every
@@ -236,17 +270,13 @@ func ended(c *call.Call, ns, id string) func(context.Context) (bool, error) {
 }
 
 func (r leaseRoutes) revokePrefix(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	prefix := req.Data.String("prefix")
-	if req.Data.Bool("sync") {
-		return nil, r.leases.End(ctx, c.Namespace, prefix, lease.Revocation{Essential: true})
-	}
-	c.Tx.MarkEssential()
-	c.Settled = ended(c, c.Namespace, prefix)
-	return nil, r.leases.EndLater(ctx, c.Tx, c.Namespace, prefix)
+	return nil, r.revoke(ctx, c, req, c.Namespace, req.Data.String("prefix"), true)
 }
 
-func (r leaseRoutes) revokeForce(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
-	return nil, r.leases.End(ctx, c.Namespace, req.Data.String("prefix"), lease.Revocation{Force: true, Essential: true})
+func (r leaseRoutes) revokeForce(ctx context.Context, c *call.Call, req *engine.Request) (_ *engine.Response, err error) {
+	c.Tx.MarkEssential()
+	c.AfterCommit, err = r.leases.End(ctx, c.Tx, c.Namespace, req.Data.String("prefix"), lease.Revocation{Force: true, Essential: true})
+	return nil, err
 }
 
 // irrevocable calls do with each lease that could not be revoked, and its namespace, until do returns false.

@@ -23,6 +23,7 @@ import (
 type mountRoutes struct {
 	mounts  *mount.Manager
 	plugins *pluginmount.Host
+	leases  leaseWatcher
 }
 
 func (r mountRoutes) routes() []engine.Route {
@@ -33,7 +34,7 @@ func (r mountRoutes) routes() []engine.Route {
 		return []engine.Route{
 			{Path: root, Help: "List the " + what + ".", Answers: lists, Read: call.Handle(listMounts(prefix))},
 			{Path: root + "/{path...}", Help: "Enable, read, tune or disable one of the " + what + ".", Fields: fields, Answers: one, Sudo: prefix != "", Exists: call.Handle(mountExists(prefix)),
-				Read: call.Handle(readMount(prefix)), Write: call.Handle(r.writeMount(prefix)), Delete: call.Handle(disable(prefix))},
+				Read: call.Handle(readMount(prefix)), Write: call.Handle(r.writeMount(prefix)), Delete: call.Handle(r.disable(prefix))},
 		}
 	}
 	return append(both("mounts", "", "secrets engines"), both("auth", "auth/", "auth methods")...)
@@ -432,7 +433,8 @@ func withoutEmptyTTLs(body []byte) ([]byte, error) {
 	return json.Marshal(obj)
 }
 
-func disable(prefix string) call.Handler {
+// disable succeeds even if leases cannot be revoked, and warns of them. The mount keeps its data until they are gone.
+func (r mountRoutes) disable(prefix string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		path, _, err := target(prefix, req)
 		if err != nil {
@@ -441,6 +443,18 @@ func disable(prefix string) call.Handler {
 		table, err := mount.Load(ctx, c.Tx, c.Namespace)
 		if err != nil {
 			return nil, err
+		}
+		e, ok := table.Find(path)
+		if !ok { // a repeated request gets the warning again
+			e, err = mount.FindDisabled(ctx, c.Tx.Store(), func(ns string, e mount.Entry) bool { return ns == c.Namespace && e.Path == path })
+			if err != nil {
+				return nil, err
+			}
+		}
+		if e != nil {
+			if c.AfterCommit, err = r.leases.Watch(ctx, c.Namespace, []string{e.UUID}, "", leftoverAdvice(path)); err != nil {
+				return nil, err
+			}
 		}
 		if err := table.Remove(c.Tx, c.Namespace, path); err != nil {
 			return nil, err

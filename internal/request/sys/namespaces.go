@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/acl"
+	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
@@ -18,7 +19,10 @@ import (
 
 // namespaceRoutes serve sys/namespaces
 // (https://developer.hashicorp.com/vault/api-docs/system/namespaces).
-func namespaceRoutes() []engine.Route {
+func namespaceRoutes(leases leaseWatcher) []engine.Route {
+	remove := func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+		return deleteNamespace(ctx, c, req, leases)
+	}
 	path := engine.Field{Name: "path", Help: "Name of a direct child of the request's namespace."}
 	subpath := engine.Field{Name: "subpath", Help: "Path of a namespace, relative to the request's namespace. The default is the request's namespace."}
 	unlock := engine.Field{Name: "unlock_key", Help: "The key that was returned when the namespace was locked. A root token can unlock the namespace without this key."}
@@ -27,7 +31,7 @@ func namespaceRoutes() []engine.Route {
 		{Path: "namespaces", Help: "List the direct children of the request's namespace.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[namespaceInfo]{}}, List: call.Handle(listNamespaces)},
 		{Path: "namespaces/{path...}", Help: "Create, read, change or delete a namespace.", Fields: []engine.Field{path, metadata}, AnyNode: true, Exists: call.Handle(namespaceExists),
 			Answers: engine.Answers{engine.Read: namespaceInfo{}, engine.Update: namespaceInfo{}, engine.Patch: namespaceInfo{}, engine.Delete: engine.Maybe{Data: namespaceEnding{}}},
-			Read:    call.Handle(readNamespace), Write: call.Handle(createNamespace), Patch: call.Handle(patchNamespace), Delete: call.Handle(deleteNamespace)},
+			Read:    call.Handle(readNamespace), Write: call.Handle(createNamespace), Patch: call.Handle(patchNamespace), Delete: call.Handle(remove)},
 	}
 	for _, sub := range []string{"", "/{subpath...}"} {
 		routes = append(routes,
@@ -207,7 +211,7 @@ func patchNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*en
 
 // deleteNamespace marks a namespace for deletion by gateway.NamespaceDeleter.
 // A missing namespace is not an error, so that callers can retry. It gets a warning, because the caller may be in the wrong namespace.
-func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, leases leaseWatcher) (*engine.Response, error) {
 	tree, err := namespace.Load(ctx, c.Tx)
 	if err != nil {
 		return nil, err
@@ -224,6 +228,20 @@ func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*e
 		return nil, err
 	}
 	store := c.Tx.Store()
+	queues, err := lease.Queues(ctx, store)
+	if err != nil {
+		return nil, err
+	}
+	var mounts []string
+	for _, q := range queues {
+		if q[1] == n.ID {
+			mounts = append(mounts, q[0])
+		}
+	}
+	const advice = "The server retries for a few minutes. It then abandons the leases that still fail, and lists them in its log. Delete their credentials yourself."
+	if c.AfterCommit, err = leases.Watch(ctx, n.ID, mounts, "", advice); err != nil {
+		return nil, err
+	}
 	c.Settled = func(ctx context.Context) (bool, error) {
 		for id, err := range namespace.Doomed(ctx, store) {
 			if err != nil || id == n.ID {

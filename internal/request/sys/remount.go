@@ -17,9 +17,12 @@ import (
 // (https://developer.hashicorp.com/vault/api-docs/system/remount). A mount's data
 // is stored by its UUID, so a move is one write of the mount table. Its leases and tokens name the old
 // path, and are revoked in the background.
-func remountRoutes() []engine.Route {
+func remountRoutes(leases leaseWatcher) []engine.Route {
+	write := func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+		return remount(ctx, c, req, leases)
+	}
 	return []engine.Route{
-		{Path: "remount", Help: "Move a mount to another path.", Answers: engine.Answers{engine.Update: engine.TopLevel{Data: moveBegun{}}}, Sudo: true, Write: call.Handle(remount), Fields: []engine.Field{
+		{Path: "remount", Help: "Move a mount to another path.", Answers: engine.Answers{engine.Update: engine.TopLevel{Data: moveBegun{}}}, Sudo: true, Write: call.Handle(write), Fields: []engine.Field{
 			{Name: "from", Required: true, Help: "Current path of the mount. For an auth method, it begins with auth/."}, {Name: "to", Required: true, Help: "New path of the mount."}}},
 		{Path: "remount/status/{migration_id}", Help: "Read the status of a remount. The status is 'in-progress' until the mount's leases and service tokens are no longer valid. The status then changes to 'success'.", Answers: engine.Answers{engine.Read: engine.TopLevel{Data: moveState{}}}, Fields: []engine.Field{{Name: "migration_id", Help: "ID that sys/remount returned."}}, Read: call.Handle(remountStatus)},
 	}
@@ -66,7 +69,7 @@ const keptMoves = 64
 
 func movesKey(ns string) string { return "ns/" + ns + "/moves" }
 
-func remount(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
+func remount(ctx context.Context, c *call.Call, req *engine.Request, leases leaseWatcher) (*engine.Response, error) {
 	from, err := mount.CleanPath(req.Data.String("from"))
 	if err != nil {
 		return nil, err
@@ -95,6 +98,9 @@ func remount(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Re
 	if mounted := c.Routing.All()[from]; mounted != nil && revokesOnMove(mounted) {
 		m.Mount = mounted.Entry.UUID
 		m.revocation(c.Namespace).Add(c.Tx)
+		if c.AfterCommit, err = leases.Watch(ctx, c.Namespace, []string{m.Mount}, from, leftoverAdvice(from)); err != nil {
+			return nil, err
+		}
 	}
 	kept = append(kept[max(0, len(kept)-keptMoves+1):], m)
 	if err := storage.PutJSON(c.Tx, movesKey(c.Namespace), kept); err != nil {

@@ -94,8 +94,8 @@ func (r routes) Recoveries() map[string]engine.Recovery { return r.recoveries }
 // system gives each group of routes what it needs.
 func (c *Config) system() []engine.Route {
 	return slices.Concat(
-		mountRoutes{c.Mounts, c.Plugins}.routes(),
-		namespaceRoutes(),
+		mountRoutes{c.Mounts, c.Plugins, c.Leases}.routes(),
+		namespaceRoutes(c.Leases),
 		policyRoutes(),
 		accessapi.Routes(unbase64),
 		capabilityRoutes(),
@@ -108,7 +108,7 @@ func (c *Config) system() []engine.Route {
 		lockoutRoutes{c.Lockouts}.routes(),
 		leaseRoutes{c.Leases}.routes(),
 		specRoutes{c.Version}.routes(),
-		remountRoutes(),
+		remountRoutes(c.Leases),
 		pluginRoutes{c.Mounts, c.Plugins}.routes(),
 		passwordRoutes(),
 		eventRoutes(),

@@ -1,0 +1,48 @@
+package lease
+
+import (
+	"context"
+	"strconv"
+	"time"
+
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+// ExpireAndRetry expires l now, for a caller that revokes it itself. The sweeper takes over after delay at the latest.
+func (b *Book) ExpireAndRetry(tx *storage.Tx, l *Lease, delay time.Duration) error {
+	now := time.Now()
+	l.expire(now)
+	return b.put(tx, l, min(l.Due, now.Add(delay).Unix()))
+}
+
+// PrefixRequest is a request to revoke a prefix whose leases and tokens are not all queued yet.
+type PrefixRequest struct {
+	Version uint64    // of its record; 0 if there is none
+	Time    time.Time // zero in a record of an earlier release
+}
+
+// EndLater records a PrefixRequest. It replaces an earlier one for the same prefix.
+func (b *Book) EndLater(tx *storage.Tx, prefix string) {
+	tx.Put(b.laterKey(prefix), strconv.AppendInt(nil, time.Now().UnixNano(), 10))
+}
+
+func (b *Book) laterKey(prefix string) string { return laterPrefix + b.ns + "/" + prefix }
+
+// PrefixRequest returns what EndLater has recorded for prefix.
+func (b *Book) PrefixRequest(ctx context.Context, r storage.Reader, prefix string) (PrefixRequest, error) {
+	e, err := r.Get(ctx, b.laterKey(prefix))
+	p := PrefixRequest{Version: e.Version}
+	if nanos, err := strconv.ParseInt(string(e.Value), 10, 64); err == nil {
+		p.Time = time.Unix(0, nanos)
+	}
+	return p, err
+}
+
+// WrittenSince reports whether the lease or token id was written with or after the record of p.
+func (b *Book) WrittenSince(ctx context.Context, store storage.Store, id string, p PrefixRequest) (bool, error) {
+	if p.Time.IsZero() {
+		return false, nil
+	}
+	version, err := store.Version(ctx, b.idKey(id))
+	return version >= p.Version, err
+}

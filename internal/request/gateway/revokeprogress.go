@@ -1,0 +1,174 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/internal/core/lease"
+	"github.com/strongroom/strongroom/internal/storage"
+)
+
+const (
+	namedLeases   = 10 // the most that a message names
+	keepsRetrying = `The server keeps retrying in the background. To abandon a lease, run "vault lease revoke -force -prefix LEASE_ID"`
+)
+
+var (
+	errStalled = errors.New("no further lease was revoked in time")
+	errStopped = errors.New("this node was sealed or is no longer the active node")
+)
+
+// progress follows the revocation of a fixed set of leases and tokens, by polling their records.
+type progress struct {
+	revoker *LeaseRevoker
+	ns      string
+	prefix  string // of the request to revoke a prefix, if there is one
+
+	total   int
+	pending []string // not tried yet, or in flight
+	failed  []failure
+	dropped []failure // removed by force
+}
+
+type failure struct{ id, cause string }
+
+func (p *progress) add(id string) { p.pending, p.total = append(p.pending, id), p.total+1 }
+
+func (p *progress) revoked() int { return p.total - len(p.pending) - len(p.failed) - len(p.dropped) }
+
+// update reads the leases that were not revoked yet. After an error, p is unchanged.
+func (p *progress) update(ctx context.Context) error {
+	book, store := lease.Open(p.ns), p.revoker.store
+	var request lease.PrefixRequest
+	if p.prefix != "" {
+		var err error
+		if request, err = book.PrefixRequest(ctx, store, p.prefix); err != nil {
+			return err
+		}
+	}
+	var pending []string
+	var failed []failure
+	for _, id := range p.remaining() {
+		rec, tok, err := book.Get(ctx, store, id)
+		switch {
+		case err != nil:
+			return err
+		case rec != nil && rec.Error != "" && request.Version == 0: // until all are queued, an error may predate the request
+			failed = append(failed, failure{id, rec.Error})
+		case rec != nil || tok != "":
+			pending = append(pending, id)
+		}
+	}
+	p.pending, p.failed = pending, failed
+	return nil
+}
+
+// remaining returns the IDs of the failed and the pending leases.
+func (p *progress) remaining() []string {
+	ids := make([]string, 0, len(p.failed)+len(p.pending))
+	for _, f := range p.failed {
+		ids = append(ids, f.id)
+	}
+	return append(ids, p.pending...)
+}
+
+// await waits until no lease is pending. It returns errStalled if none was revoked for the duration stall.
+func (p *progress) await(ctx context.Context, stall time.Duration) error {
+	advanced := time.Now()
+	for pause := time.Millisecond; ; pause = min(2*pause, 5*settlePause) {
+		start, before := time.Now(), p.revoked()
+		if err := p.update(context.WithoutCancel(ctx)); err != nil {
+			return err
+		}
+		if p.revoked() > before {
+			advanced = time.Now()
+		}
+		switch {
+		case len(p.pending) == 0:
+			return nil
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case p.revoker.stopped.Load():
+			return errStopped
+		case time.Since(advanced) >= stall:
+			return errStalled
+		}
+		select {
+		case p.revoker.woken <- struct{}{}:
+		default:
+		}
+		select {
+		case <-time.After(pause + 4*time.Since(start)): // polling many leases must not slow their revocation
+		case <-ctx.Done():
+		}
+	}
+}
+
+// result returns the error of a request whose wait ended with cause, or nil if all is revoked. The error does not wrap
+// cause: after storage.ErrNotLeader, a standby would assume that the request had no effect.
+func (p *progress) result(cause error) error {
+	if p.revoked() == p.total {
+		return nil
+	}
+	kind := engine.Upstream
+	text := fmt.Sprintf("revoked %d of %d leases; %d failed, and %d are not tried yet or in flight.", p.revoked(), p.total, len(p.failed), len(p.pending))
+	if len(p.dropped) > 0 {
+		text += fmt.Sprintf(" Removed %d without revoking them; the server's log lists those.", len(p.dropped))
+	}
+	if cause != nil {
+		text += " The request stopped waiting because " + interruption(cause) + "."
+		if !errors.Is(cause, errStalled) {
+			kind = engine.Unavailable
+		}
+	}
+	return engine.Errorf(kind, "%s %s %s", text, p.describeRemaining(), keepsRetrying)
+}
+
+// describeRemaining names some of the leases that are not revoked.
+func (p *progress) describeRemaining() string {
+	var parts []string
+	if len(p.failed) > 0 {
+		parts = append(parts, describeFailures(p.failed))
+	}
+	if len(p.pending) > 0 {
+		parts = append(parts, "Unfinished: "+firstOf(p.pending)+".")
+	}
+	return strings.Join(parts, " ")
+}
+
+// describeFailures names some of the leases, and the cause of the first failure.
+func describeFailures(failures []failure) string {
+	ids := make([]string, len(failures))
+	for i, f := range failures {
+		ids[i] = f.id
+	}
+	return fmt.Sprintf("Failed: %s. First error: %s.", firstOf(ids), strings.TrimSuffix(failures[0].cause, "."))
+}
+
+func firstOf(ids []string) string {
+	if len(ids) <= namedLeases {
+		return strings.Join(ids, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(ids[:namedLeases], ", "), len(ids)-namedLeases)
+}
+
+// interruption says why a request stopped waiting.
+func interruption(cause error) string {
+	switch {
+	case errors.Is(cause, context.DeadlineExceeded):
+		return "it reached its time limit"
+	case errors.Is(cause, context.Canceled):
+		return "it was cancelled"
+	case errors.Is(cause, errStalled), errors.Is(cause, errStopped):
+		return cause.Error()
+	case errors.Is(cause, storage.ErrNotLeader):
+		return errStopped.Error()
+	case errors.Is(cause, errContended): // its text says that nothing was written
+		return "storage is busy"
+	}
+	return fmt.Sprintf("of a storage error (%v)", cause)
+}
