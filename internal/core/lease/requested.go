@@ -15,6 +15,15 @@ func (b *Book) ExpireAndRetry(tx *storage.Tx, l *Lease, delay time.Duration) err
 	return b.put(tx, l, min(l.Due, now.Add(delay).Unix()))
 }
 
+// Requeue is End, and also clears the last error. An error in the record then means that the next attempt has failed too.
+func (b *Book) Requeue(tx *storage.Tx, l *Lease) error {
+	l.Error = ""
+	if err := b.put(tx, l, l.Due); err != nil {
+		return err
+	}
+	return b.End(tx, l)
+}
+
 // PrefixRequest is a request to revoke a prefix whose leases and tokens are not all queued yet.
 type PrefixRequest struct {
 	Version uint64    // of its record; 0 if there is none

@@ -145,8 +145,7 @@ func (s selection) end(ctx context.Context, r *LeaseRevoker, tx *storage.Tx, id 
 	rec, tok, err := book.Get(ctx, tx, id)
 	switch {
 	case rec != nil:
-		rec.Error = "" // progress takes an error for the result of the next attempt
-		return book.End(tx, rec)
+		return book.Requeue(tx, rec)
 	case tok != "":
 		_, err = r.tokens.At(s.ns).End(ctx, tx, pathOf(id), tok, s.mount)
 	}

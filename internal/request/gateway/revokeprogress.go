@@ -10,6 +10,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/storage"
+	"github.com/strongroom/strongroom/internal/storage/barrier"
 )
 
 const (
@@ -165,7 +166,7 @@ func interruption(cause error) string {
 		return "it was cancelled"
 	case errors.Is(cause, errStalled), errors.Is(cause, errStopped):
 		return cause.Error()
-	case errors.Is(cause, storage.ErrNotLeader):
+	case errors.Is(cause, storage.ErrNotLeader), errors.Is(cause, barrier.ErrSealed):
 		return errStopped.Error()
 	case errors.Is(cause, errContended): // its text says that nothing was written
 		return "storage is busy"
