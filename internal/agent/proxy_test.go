@@ -103,6 +103,11 @@ listener "unix" {
 			t.Errorf("the metrics lack %q:\n%s", want, text)
 		}
 	}
+	cached := issue()
+	client.SetMaxRetries(0)
+	if _, err := client.Logical().Write("sys/leases/revoke", map[string]any{"lease_id": cached, "sync": "invalid"}); err == nil || issue() == cached {
+		t.Errorf("a lease is still cached after its revocation failed: %v", err)
+	}
 	client.SetToken("wrong")
 	if _, err := client.Logical().Read("secret/data/app"); err == nil || !strings.Contains(err.Error(), "permission denied") {
 		t.Errorf("a client's own token was replaced: %v", err)

@@ -8,20 +8,26 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
+// Requests records clients' requests to revoke the leases of one namespace.
+type Requests struct{ book *Book }
+
+// OpenRequests returns the Requests of namespace ns.
+func OpenRequests(ns string) Requests { return Requests{Open(ns)} }
+
 // ExpireAndRetry expires l now, for a caller that revokes it itself. The sweeper takes over after delay at the latest.
-func (b *Book) ExpireAndRetry(tx *storage.Tx, l *Lease, delay time.Duration) error {
+func (r Requests) ExpireAndRetry(tx *storage.Tx, l *Lease, delay time.Duration) error {
 	now := time.Now()
 	l.expire(now)
-	return b.put(tx, l, min(l.Due, now.Add(delay).Unix()))
+	return r.book.put(tx, l, min(l.Due, now.Add(delay).Unix()))
 }
 
-// Requeue is End, and also clears the last error. An error in the record then means that the next attempt has failed too.
-func (b *Book) Requeue(tx *storage.Tx, l *Lease) error {
+// Requeue is Book.End, and also clears the last error. An error in the record then means that the next attempt has failed too.
+func (r Requests) Requeue(tx *storage.Tx, l *Lease) error {
 	l.Error = ""
-	if err := b.put(tx, l, l.Due); err != nil {
+	if err := r.book.put(tx, l, l.Due); err != nil {
 		return err
 	}
-	return b.End(tx, l)
+	return r.book.End(tx, l)
 }
 
 // PrefixRequest is a request to revoke a prefix whose leases and tokens are not all queued yet.
@@ -31,15 +37,15 @@ type PrefixRequest struct {
 }
 
 // EndLater records a PrefixRequest. It replaces an earlier one for the same prefix.
-func (b *Book) EndLater(tx *storage.Tx, prefix string) {
-	tx.Put(b.laterKey(prefix), strconv.AppendInt(nil, time.Now().UnixNano(), 10))
+func (r Requests) EndLater(tx *storage.Tx, prefix string) {
+	tx.Put(r.laterKey(prefix), strconv.AppendInt(nil, time.Now().UnixNano(), 10))
 }
 
-func (b *Book) laterKey(prefix string) string { return laterPrefix + b.ns + "/" + prefix }
+func (r Requests) laterKey(prefix string) string { return laterPrefix + r.book.ns + "/" + prefix }
 
 // PrefixRequest returns what EndLater has recorded for prefix.
-func (b *Book) PrefixRequest(ctx context.Context, r storage.Reader, prefix string) (PrefixRequest, error) {
-	e, err := r.Get(ctx, b.laterKey(prefix))
+func (r Requests) PrefixRequest(ctx context.Context, store storage.Reader, prefix string) (PrefixRequest, error) {
+	e, err := store.Get(ctx, r.laterKey(prefix))
 	p := PrefixRequest{Version: e.Version}
 	if nanos, err := strconv.ParseInt(string(e.Value), 10, 64); err == nil {
 		p.Time = time.Unix(0, nanos)
@@ -48,10 +54,10 @@ func (b *Book) PrefixRequest(ctx context.Context, r storage.Reader, prefix strin
 }
 
 // WrittenSince reports whether the lease or token id was written with or after the record of p.
-func (b *Book) WrittenSince(ctx context.Context, store storage.Store, id string, p PrefixRequest) (bool, error) {
+func (r Requests) WrittenSince(ctx context.Context, store storage.Store, id string, p PrefixRequest) (bool, error) {
 	if p.Time.IsZero() {
 		return false, nil
 	}
-	version, err := store.Version(ctx, b.idKey(id))
+	version, err := store.Version(ctx, r.book.idKey(id))
 	return version >= p.Version, err
 }

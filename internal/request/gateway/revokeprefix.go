@@ -24,8 +24,7 @@ type selection struct {
 // EndLater revokes the token with that ID, or queues the lease with that ID, or does both for everything under id. It
 // does so in tx as far as one transaction allows, and leaves the rest to SweepLater.
 func (r *LeaseRevoker) EndLater(ctx context.Context, tx *storage.Tx, ns, id string) error {
-	book := lease.Open(ns)
-	rec, tok, err := book.Get(ctx, tx, id)
+	rec, tok, err := lease.Open(ns).Get(ctx, tx, id)
 	if err != nil {
 		return err
 	}
@@ -34,7 +33,7 @@ func (r *LeaseRevoker) EndLater(ctx context.Context, tx *storage.Tx, ns, id stri
 	}
 	last, err := selection{ns: ns, prefix: folder(id), request: &lease.PrefixRequest{}}.endBatch(ctx, r, tx, "")
 	if err == nil && last != "" {
-		book.EndLater(tx, folder(id))
+		lease.OpenRequests(ns).EndLater(tx, folder(id))
 	}
 	return err
 }
@@ -45,13 +44,14 @@ func (r *LeaseRevoker) SweepLater(ctx context.Context) (n int, err error) {
 		if err != nil {
 			return n, err
 		}
-		book, prefix := lease.Open(later[0]), later[1]
-		request, err := book.PrefixRequest(ctx, r.store, prefix)
+		ns, prefix := later[0], later[1]
+		requests := lease.OpenRequests(ns)
+		request, err := requests.PrefixRequest(ctx, r.store, prefix)
 		if err == nil {
-			err = selection{ns: later[0], prefix: prefix, request: &request}.endAll(ctx, r, func(tx *storage.Tx) error {
-				current, err := book.PrefixRequest(ctx, tx, prefix)
+			err = selection{ns: ns, prefix: prefix, request: &request}.endAll(ctx, r, func(tx *storage.Tx) error {
+				current, err := requests.PrefixRequest(ctx, tx, prefix)
 				if current.Version == request.Version { // a newer request needs a sweep of its own
-					book.EndedAll(tx, prefix)
+					lease.Open(ns).EndedAll(tx, prefix)
 				}
 				return err
 			})
@@ -129,7 +129,7 @@ func (s selection) selects(ctx context.Context, r *LeaseRevoker, id string) (boo
 		return false, nil
 	}
 	// The time alone does not prove that something was issued after the request, because the nodes' clocks differ.
-	if newer, err := book.WrittenSince(ctx, r.store, id, *s.request); err != nil || !newer {
+	if newer, err := lease.OpenRequests(s.ns).WrittenSince(ctx, r.store, id, *s.request); err != nil || !newer {
 		return true, err
 	}
 	if rec != nil {
@@ -141,11 +141,10 @@ func (s selection) selects(ctx context.Context, r *LeaseRevoker, id string) (boo
 
 // end revokes the token id, or queues the lease id.
 func (s selection) end(ctx context.Context, r *LeaseRevoker, tx *storage.Tx, id string) error {
-	book := lease.Open(s.ns)
-	rec, tok, err := book.Get(ctx, tx, id)
+	rec, tok, err := lease.Open(s.ns).Get(ctx, tx, id)
 	switch {
 	case rec != nil:
-		return book.Requeue(tx, rec)
+		return lease.OpenRequests(s.ns).Requeue(tx, rec)
 	case tok != "":
 		_, err = r.tokens.At(s.ns).End(ctx, tx, pathOf(id), tok, s.mount)
 	}

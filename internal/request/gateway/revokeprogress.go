@@ -47,7 +47,7 @@ func (p *progress) update(ctx context.Context) error {
 	var request lease.PrefixRequest
 	if p.prefix != "" {
 		var err error
-		if request, err = book.PrefixRequest(ctx, store, p.prefix); err != nil {
+		if request, err = lease.OpenRequests(p.ns).PrefixRequest(ctx, store, p.prefix); err != nil {
 			return err
 		}
 	}

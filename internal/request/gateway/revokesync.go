@@ -38,7 +38,7 @@ func (r *LeaseRevoker) End(ctx context.Context, tx *storage.Tx, ns, id string, h
 	if rec != nil {
 		// The request revokes a single lease itself, so that it does not wait behind the mount's backlog.
 		p.add(id)
-		return func(ctx context.Context) ([]string, error) { return p.revokeOne(ctx, how) }, book.ExpireAndRetry(tx, rec, takeoverDelay)
+		return func(ctx context.Context) ([]string, error) { return p.revokeOne(ctx, how) }, lease.OpenRequests(ns).ExpireAndRetry(tx, rec, takeoverDelay)
 	}
 	p.prefix = folder(id)
 	for id, err := range book.Under(ctx, r.store, p.prefix, "") {
