@@ -98,10 +98,7 @@ func (p *progress) await(ctx context.Context, stall time.Duration) error {
 		case time.Since(advanced) >= stall:
 			return errStalled
 		}
-		select {
-		case p.revoker.woken <- struct{}{}:
-		default:
-		}
+		p.revoker.wake()
 		select {
 		case <-time.After(pause + 4*time.Since(start)): // polling many leases must not slow their revocation
 		case <-ctx.Done():

@@ -234,8 +234,8 @@ func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, lea
 	}
 	var mounts []string
 	for _, q := range queues {
-		if q[1] == n.ID {
-			mounts = append(mounts, q[0])
+		if q.Namespace == n.ID {
+			mounts = append(mounts, q.Mount)
 		}
 	}
 	const advice = "The server retries for a few minutes. It then abandons the leases that still fail, and lists them in its log. Delete their credentials yourself."
