@@ -43,6 +43,7 @@ func newTestEnv(t *testing.T) *testEnv {
 	w.write(t, "pki/roles/web", map[string]any{"allow_any_name": true, "generate_lease": true, "max_ttl": "1h"})
 	w.write(t, "sys/auth/approle", map[string]any{"type": "approle"})
 	w.write(t, "sys/policies/acl/app", map[string]any{"policy": `path "secret/data/app" { capabilities = ["read"] }
+path "sys/revoke" { capabilities = ["update"] }
 path "secret/data/late" { capabilities = ["read"] }
 path "pki/issue/web" { capabilities = ["update"] }`})
 	w.write(t, "auth/approle/role/app", map[string]any{"token_policies": "app", "token_ttl": "1h"})

@@ -105,7 +105,7 @@ listener "unix" {
 	}
 	cached := issue()
 	client.SetMaxRetries(0)
-	if _, err := client.Logical().Write("sys/leases/revoke", map[string]any{"lease_id": cached, "sync": "invalid"}); err == nil || issue() == cached {
+	if _, err := client.Logical().Write("sys/revoke", map[string]any{"lease_id": cached, "sync": "invalid"}); err == nil || issue() == cached {
 		t.Errorf("a lease is still cached after its revocation failed: %v", err)
 	}
 	client.SetToken("wrong")
