@@ -15,8 +15,12 @@ type Requests struct{ book *Book }
 func OpenRequests(ns string) Requests { return Requests{Open(ns)} }
 
 // ExpireAndRetry expires l now, for a caller that revokes it itself. The sweeper takes over after delay at the latest.
+// A lease that has already expired keeps its schedule.
 func (r Requests) ExpireAndRetry(tx *storage.Tx, l *Lease, delay time.Duration) error {
 	now := time.Now()
+	if l.Over(now) {
+		return nil
+	}
 	l.expire(now)
 	return r.book.put(tx, l, min(l.Due, now.Add(delay).Unix()))
 }
