@@ -63,19 +63,23 @@ func TestRevocationReportsFailure(t *testing.T) {
 
 // A repeated request tries again at once, and does not report the errors of the first.
 func TestRepeatedPrefixRevocation(t *testing.T) {
-	activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
-		for range 450 {
-			s.Borrow(s.Root, `{}`)
-		}
-		w.Fail(true, false)
-		_, err := s.Do(s.Root, engine.Update, "sys/leases/revoke-prefix/db", "")
-		mentions(t, err, "revoked 0 of 450", "450 failed", "and 440 more")
-		w.Fail(false, false)
-		s.Must(s.Root, engine.Update, "sys/leases/revoke-prefix/db", "")
-		if n := len(w.Alive()); n != 0 {
-			t.Errorf("%d users are left", n)
-		}
-	})
+	for _, hangs := range []bool{false, true} {
+		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
+			for range 450 {
+				s.Borrow(s.Root, `{}`)
+			}
+			w.Fail(true, false)
+			_, err := s.Do(s.Root, engine.Update, "sys/leases/revoke-prefix/db", "")
+			mentions(t, err, "revoked 0 of 450", "450 failed", "and 440 more")
+			w.Fail(false, hangs)
+			_, err = s.Do(s.Root, engine.Update, "sys/leases/revoke-prefix/db", "")
+			if hangs {
+				mentions(t, err, "; 0 failed", "450 are not tried")
+			} else if n := len(w.Alive()); err != nil || n != 0 {
+				t.Errorf("%d users are left: %v", n, err)
+			}
+		})
+	}
 }
 
 // However the request ends, it says how far it got, the healthy system's leases are revoked, and the rest follows.
