@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -34,6 +35,8 @@ type LeaseRevoker struct {
 	quotas    *quota.Store // nil: none
 	failures  *metrics.Counter
 	scheduler *scheduler
+	stopped   atomic.Bool // nothing sweeps any more
+	groups    groupCommit
 
 	mu      sync.Mutex
 	woken   []chan struct{}
@@ -104,7 +107,10 @@ func (r *LeaseRevoker) Sweep(ctx context.Context) (int, error) {
 }
 
 // Wait waits for the work that Sweep started. Cancel Sweep's context first.
-func (r *LeaseRevoker) Wait() { r.scheduler.running.Wait() }
+func (r *LeaseRevoker) Wait() {
+	r.stopped.Store(true)
+	r.scheduler.running.Wait()
+}
 
 // systemOf names the external system that revoking rec calls. Leases of different mounts never share a name.
 func (r *LeaseRevoker) systemOf(ctx context.Context, ns string, rec *lease.Lease) string {
@@ -183,6 +189,9 @@ func (r *LeaseRevoker) forget(ctx context.Context, ns string, it lease.Item) err
 func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
 	book := lease.Open(ns)
 	r.await(ctx, id)
+	if rec := r.groups.end(ctx, r, ns, id, due, how); rec != nil {
+		return rec, nil
+	}
 	var memo engine.Memo
 	for range attempts {
 		tx := storage.Begin(r.store)
