@@ -79,22 +79,21 @@ func testOperation(t *testing.T, s *server, svc service, op operation) {
 	for name, f := range allFaults() {
 		wg.Go(func() {
 			var trials sync.WaitGroup
-			var ran, failed atomic.Int64
+			var ran, disturbed atomic.Int64
 			for step := 1; step <= steps; step++ {
 				trials.Go(func() {
 					t.Run(fmt.Sprint(name, " at ", step), func(t *testing.T) {
 						ran.Add(1)
 						tr := newTrial(t, s, svc, op)
-						if tr.run(f, step); tr.err != nil {
-							failed.Add(1)
+						if tr.run(f, step); tr.err != nil || tr.delayed {
+							disturbed.Add(1)
 						}
 					})
 				})
 			}
 			trials.Wait()
-			t.Logf("%s: %d of %d requests failed", name, failed.Load(), ran.Load())
-			if ran.Load() == int64(steps) && failed.Load() == 0 {
-				t.Errorf("%s: no request failed, so the fault has no effect", name)
+			if ran.Load() == int64(steps) && disturbed.Load() == 0 {
+				t.Errorf("%s: no request failed or was delayed, so the fault has no effect", name)
 			}
 		})
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-logr/logr"
 	"github.com/hashicorp/vault/api"
 	authenticationv1 "k8s.io/api/authentication/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -16,6 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/log"
 
 	"github.com/strongroom/strongroom/test/helpers/kubetest"
 	"github.com/strongroom/strongroom/test/helpers/poll"
@@ -30,6 +32,7 @@ type kubernetes struct {
 
 func startKubernetes(t *testing.T, _ *server) service {
 	cp := kubetest.New(t)
+	log.SetLogger(logr.Discard())
 	config, err := clientcmd.BuildConfigFromFlags("", cp.Kubeconfig)
 	must(t, err)
 	config.QPS = -1

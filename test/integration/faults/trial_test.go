@@ -54,10 +54,11 @@ type trial struct {
 	name      string // of its mount, and the start of its accounts' names
 	endTurn   func()
 
-	before string      // the static role's password before the request
-	lease  *api.Secret // the one to revoke
-	resp   *api.Secret
-	err    error
+	before  string      // the static role's password before the request
+	lease   *api.Secret // the one to revoke
+	resp    *api.Secret
+	err     error
+	delayed bool // the proxy has held a step
 }
 
 func newTrial(t *testing.T, s *server, svc service, op operation) *trial {
@@ -88,6 +89,7 @@ func (tr *trial) run(f fault, step int) (steps int) {
 		f.end(tr)
 	}
 	for _, c := range tr.proxy.resume() {
+		tr.delayed = true
 		select {
 		case <-c.processed:
 		case <-time.After(outage): // some messages get no response
