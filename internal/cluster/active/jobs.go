@@ -24,7 +24,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 		leases.Wait()
 	})
 	s.done.Go(func() { // in its own loop, because it calls external systems, which may hang
-		namespaces := gateway.NewNamespaceDeleter(c.Store, root.Tokens, leases, c.Logger)
+		namespaces := gateway.NewNamespaceDeleter(c.Store, root.Tokens, leases)
 		lease.Run(ctx, c.Logger.Named("lease"), leases.Woken(), map[string]lease.Job{"delete namespaces": namespaces.Sweep})
 	})
 	s.done.Go(func() {

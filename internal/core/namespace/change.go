@@ -6,8 +6,10 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
+	"fmt"
 	"iter"
 	"maps"
+	"path"
 	"strings"
 	"unicode"
 
@@ -68,7 +70,7 @@ func (t *Tree) Create(ctx context.Context, tx *storage.Tx, parent *Namespace, na
 	}
 	if n := t.Child(parent, name); n != nil {
 		if n.Deleting {
-			return nil, false, engine.Invalidf("the namespace %q is being deleted: wait until the deletion has finished", n.Path)
+			return nil, false, engine.Invalidf("the namespace %q is being deleted: wait until its leases are revoked. %s", n.Path, n.ForceAdvice())
 		}
 		return n, false, t.SetMetadata(ctx, tx, n, metadata)
 	}
@@ -125,6 +127,11 @@ func (t *Tree) Doom(tx *storage.Tx, n *Namespace) error {
 	next.Deleting = true
 	tx.Put(doomedPrefix+n.ID, nil)
 	return t.change(tx, next)
+}
+
+// ForceAdvice says how to finish deleting n if its leases cannot be revoked.
+func (n *Namespace) ForceAdvice() string {
+	return fmt.Sprintf(`To abandon the leases, run "vault delete sys/namespaces/%s force=true" in the parent namespace`, path.Base(n.Path))
 }
 
 // Doomed yields the ids of the namespaces that are being deleted.

@@ -47,7 +47,7 @@ func (h *Host) stillNeeded(ctx context.Context, id catalog.ID, ns, path string) 
 	}
 	n := tree.ByID(ns)
 	if n == nil || n.Deleting {
-		return engine.Invalidf("a namespace is being deleted, and the %s may still be needed to revoke that namespace's leases: try again in a few minutes", id)
+		return engine.Invalidf("a namespace is being deleted, and the %s may still be needed to revoke that namespace's leases: try again when the deletion has finished", id)
 	}
 	return engine.Invalidf("the disabled mount %s may still need the %s to revoke its leases: try again later. "+
 		"The server's log lists the leases that cannot be revoked. To abandon a lease, run \"vault lease revoke -force -prefix LEASE_ID\" in the lease's namespace", n.Path+path, id)

@@ -4,9 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/hashicorp/go-hclog"
-
-	"github.com/strongroom/strongroom/internal/core/lease"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
@@ -18,13 +15,12 @@ type NamespaceDeleter struct {
 	store  storage.Store
 	tokens *token.Store // of the root
 	leases *LeaseRevoker
-	logger hclog.Logger
 }
 
 // NewNamespaceDeleter makes a NamespaceDeleter over an open barrier. tokens are those of
 // the root namespace.
-func NewNamespaceDeleter(store storage.Store, tokens *token.Store, leases *LeaseRevoker, logger hclog.Logger) *NamespaceDeleter {
-	return &NamespaceDeleter{store: store, tokens: tokens, leases: leases, logger: logger}
+func NewNamespaceDeleter(store storage.Store, tokens *token.Store, leases *LeaseRevoker) *NamespaceDeleter {
+	return &NamespaceDeleter{store: store, tokens: tokens, leases: leases}
 }
 
 // Sweep continues the deletion of the namespaces that are marked for it, and returns how
@@ -58,17 +54,6 @@ func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, er
 	}
 	if err := mount.RemoveAll(ctx, d.store, id); err != nil {
 		return false, err
-	}
-	book := lease.Open(id)
-	for stuck, err := range book.Irrevocables(ctx, storage.Begin(d.store)) {
-		if err != nil {
-			return false, err
-		}
-		// Nobody can ask for revoke-force there any more.
-		d.logger.Warn("while deleting a namespace, dropped a lease that could not be revoked; the lease's credentials may still work", "lease_id", stuck, "namespace_id", id)
-		if _, err := d.leases.end(ctx, id, stuck, 0, lease.Revocation{Force: true}); err != nil {
-			return false, err
-		}
 	}
 	if left, err := mount.Doomed(ctx, d.store, id); err != nil || left {
 		return false, err

@@ -185,7 +185,7 @@ func (r *LeaseRevoker) forget(ctx context.Context, ns string, it lease.Item) err
 
 // end revokes the lease id and returns its record. due is the time of the lease's queue item, or 0 for a client's request.
 // The record is nil if there is no such lease, or if it is queued for another time. If the engine fails, end records
-// the error and returns it; with how.Force it deletes the lease anyway.
+// the error and returns it.
 func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
 	book := lease.Open(ns)
 	r.await(ctx, id)
@@ -213,9 +213,9 @@ func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how le
 			}
 		}
 		switch {
-		case cause != nil && !how.Force && due == 0:
+		case cause != nil && due == 0:
 			err = book.RequestFailed(tx, rec, cause)
-		case cause != nil && !how.Force:
+		case cause != nil:
 			err = book.Failed(tx, rec, cause)
 		default:
 			book.Remove(tx, rec)
@@ -230,7 +230,7 @@ func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how le
 		if errors.Is(err, storage.ErrConflict) {
 			continue // the engine's Revoke can be repeated
 		}
-		if err == nil && cause != nil && !how.Force {
+		if err == nil && cause != nil {
 			err = fmt.Errorf("failed to revoke %q: %w", id, cause)
 			if engine.KindOf(cause) == engine.Internal { // only the engine's failure is upstream, not that of our storage
 				err = &engine.Error{Kind: engine.Upstream, Text: err.Error()}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/rotation"
 	"github.com/strongroom/strongroom/internal/cluster/active/activetest"
 	"github.com/strongroom/strongroom/internal/core/mount"
 	"github.com/strongroom/strongroom/internal/observe/metrics"
@@ -178,7 +179,6 @@ func TestBackdatedItem(t *testing.T) {
 	})
 }
 
-// Deleting a namespace calls the systems of its irrevocable leases once more.
 func TestHungNamespaceDeletion(t *testing.T) {
 	withFleet(t, func(t *testing.T, s *activetest.Server, f *fleet) {
 		s.Must(s.Root, engine.Update, "sys/namespaces/team", "")
@@ -192,6 +192,30 @@ func TestHungNamespaceDeletion(t *testing.T) {
 		if wait(7 * time.Second); f.count("healthy") != 1 {
 			t.Error("a lease in another namespace was delayed")
 		}
+	})
+}
+
+func TestNamespaceDeletionOutlastsAnOutage(t *testing.T) {
+	withFleet(t, func(t *testing.T, s *activetest.Server, f *fleet) {
+		for _, name := range []string{"returns", "gone"} {
+			s.Must(s.Root, engine.Update, "sys/namespaces/"+name, "")
+			s.Must(s.Root, engine.Update, name+"/sys/mounts/fleet", `{"type":"fleet"}`)
+			add(s, name+"/fleet/leases/"+name, 3, 3600)
+			f.fail(name, errRefused)
+			s.Must(s.Root, engine.Delete, "sys/namespaces/"+name, "")
+		}
+		wait(time.Hour)
+		s.Fails(engine.Invalid, "vault delete sys/namespaces/gone force=true", s.Root, engine.Update, "sys/namespaces/gone", "")
+		f.fail("returns", nil)
+		resp, err := s.Do(s.Root, engine.Delete, "sys/namespaces/gone", `{"force":true}`)
+		if err != nil || !strings.Contains(fmt.Sprint(resp.Warnings), "Removed 3 of 3 leases") {
+			t.Errorf("%+v, %v", resp, err)
+		}
+		if wait(rotation.MaxBackoff + 5*time.Second); f.count("returns") != 3 {
+			t.Errorf("%d of 3 leases are revoked", f.count("returns"))
+		}
+		s.Must(s.Root, engine.Update, "sys/namespaces/returns", "")
+		s.Must(s.Root, engine.Update, "sys/namespaces/gone", "")
 	})
 }
 

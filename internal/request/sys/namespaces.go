@@ -15,21 +15,23 @@ import (
 	"github.com/strongroom/strongroom/internal/core/namespace"
 	"github.com/strongroom/strongroom/internal/core/token"
 	"github.com/strongroom/strongroom/internal/request/call"
+	"github.com/strongroom/strongroom/internal/storage"
 )
 
 // namespaceRoutes serve sys/namespaces
 // (https://developer.hashicorp.com/vault/api-docs/system/namespaces).
-func namespaceRoutes(leases leaseWatcher) []engine.Route {
+func namespaceRoutes(leases Leases) []engine.Route {
 	remove := func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		return deleteNamespace(ctx, c, req, leases)
 	}
 	path := engine.Field{Name: "path", Help: "Name of a direct child of the request's namespace."}
+	force := engine.Field{Name: "force", Type: engine.Bool, Help: "When deleting, abandon the leases that cannot be revoked. Their credentials may keep working."}
 	subpath := engine.Field{Name: "subpath", Help: "Path of a namespace, relative to the request's namespace. The default is the request's namespace."}
 	unlock := engine.Field{Name: "unlock_key", Help: "The key that was returned when the namespace was locked. A root token can unlock the namespace without this key."}
 	metadata := engine.Field{Name: "custom_metadata", Type: engine.Object, Help: "Custom metadata for the namespace. In a PATCH, null removes a key."}
 	routes := []engine.Route{
 		{Path: "namespaces", Help: "List the direct children of the request's namespace.", AnyNode: true, Answers: engine.Answers{engine.List: engine.Named[namespaceInfo]{}}, List: call.Handle(listNamespaces)},
-		{Path: "namespaces/{path...}", Help: "Create, read, change or delete a namespace.", Fields: []engine.Field{path, metadata}, AnyNode: true, Exists: call.Handle(namespaceExists),
+		{Path: "namespaces/{path...}", Help: "Create, read, change or delete a namespace.", Fields: []engine.Field{path, metadata, force}, AnyNode: true, Exists: call.Handle(namespaceExists),
 			Answers: engine.Answers{engine.Read: namespaceInfo{}, engine.Update: namespaceInfo{}, engine.Patch: namespaceInfo{}, engine.Delete: engine.Maybe{Data: namespaceEnding{}}},
 			Read:    call.Handle(readNamespace), Write: call.Handle(createNamespace), Patch: call.Handle(patchNamespace), Delete: call.Handle(remove)},
 	}
@@ -211,7 +213,7 @@ func patchNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*en
 
 // deleteNamespace marks a namespace for deletion by gateway.NamespaceDeleter.
 // A missing namespace is not an error, so that callers can retry. It gets a warning, because the caller may be in the wrong namespace.
-func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, leases leaseWatcher) (*engine.Response, error) {
+func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, leases Leases) (*engine.Response, error) {
 	tree, err := namespace.Load(ctx, c.Tx)
 	if err != nil {
 		return nil, err
@@ -228,18 +230,12 @@ func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, lea
 		return nil, err
 	}
 	store := c.Tx.Store()
-	queues, err := lease.Queues(ctx, store)
+	if req.Data.Bool("force") {
+		c.AfterCommit, err = leases.End(ctx, c.Tx, n.ID, "", lease.Revocation{Force: true, Essential: true})
+	} else {
+		c.AfterCommit, err = watchNamespace(ctx, store, n, leases)
+	}
 	if err != nil {
-		return nil, err
-	}
-	var mounts []string
-	for _, q := range queues {
-		if q.Namespace == n.ID {
-			mounts = append(mounts, q.Mount)
-		}
-	}
-	const advice = "The server retries for a few minutes. It then abandons the leases that still fail, and lists them in its log. Delete their credentials yourself."
-	if c.AfterCommit, err = leases.Watch(ctx, n.ID, mounts, "", advice); err != nil {
 		return nil, err
 	}
 	c.Settled = func(ctx context.Context) (bool, error) {
@@ -251,6 +247,21 @@ func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, lea
 		return true, nil
 	}
 	return &engine.Response{Data: map[string]any{"status": "in-progress"}}, nil
+}
+
+// watchNamespace returns a function that warns of the leases that keep n from being deleted.
+func watchNamespace(ctx context.Context, store storage.Store, n *namespace.Namespace, leases leaseWatcher) (call.AfterCommit, error) {
+	queues, err := lease.Queues(ctx, store)
+	if err != nil {
+		return nil, err
+	}
+	var mounts []string
+	for _, q := range queues {
+		if q.Namespace == n.ID {
+			mounts = append(mounts, q.Mount)
+		}
+	}
+	return leases.Watch(ctx, n.ID, mounts, "", "The server keeps retrying, and then finishes the deletion. "+n.ForceAdvice()+".")
 }
 
 // sub returns the request's namespace, or the one below it that subpath names.
