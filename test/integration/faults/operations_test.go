@@ -98,18 +98,20 @@ func checkIssued(tr *trial) {
 	checkNoUsers(tr)
 }
 
-// checkNoUsers expects that the server keeps a lease for as long as its user exists.
+// checkNoUsers expects that the user is gone within the retry delay, and before its lease.
 func checkNoUsers(tr *trial) {
-	tr.eventually(func() error {
+	noLease := func() error {
 		leases, err := tr.server.Logical().List("sys/leases/lookup/" + tr.name)
 		if leases != nil {
 			return errors.New("the lease exists")
 		}
 		return err
-	})
-	if left := tr.users(); len(left) > 0 {
-		tr.fail("these have no lease: %v", left)
 	}
+	err := wait(noLease)
+	if left := tr.users(); len(left) > 0 {
+		tr.fail("these are left: %v (lease: %v)", left, err)
+	}
+	tr.eventually(noLease) // it stays for as long as a creation could still arrive
 }
 
 func createRole(tr *trial) (*api.Secret, error) { return tr.try(tr.role, tr.roleParams) }
@@ -125,6 +127,9 @@ func storedPassword(tr *trial) (string, error) {
 	resp, err := tr.server.Logical().Read(tr.creds)
 	if err != nil || resp == nil {
 		return "", fmt.Errorf("no stored password: %w", err)
+	}
+	if len(resp.Warnings) > 0 {
+		return "", fmt.Errorf("the rotation is unfinished: %v", resp.Warnings)
 	}
 	password, _ := resp.Data["password"].(string)
 	return password, nil

@@ -99,16 +99,22 @@ func (tr *trial) run(f fault, step int) (steps int) {
 	return steps
 }
 
-// eventually is poll.Within for hundreds of trials at once.
-func (tr *trial) eventually(check func() error) {
-	tr.Helper()
+// wait is poll.Wait for hundreds of trials at once.
+func wait(check func() error) error {
 	deadline := time.Now().Add(patience)
 	ticker := time.NewTicker(2 * time.Second)
 	defer ticker.Stop()
-	for err := check(); err != nil; err = check() {
-		if (<-ticker.C).After(deadline) {
-			tr.fail("still after %v: %v", patience, err)
+	for {
+		if err := check(); err == nil || (<-ticker.C).After(deadline) {
+			return err
 		}
+	}
+}
+
+func (tr *trial) eventually(check func() error) {
+	tr.Helper()
+	if err := wait(check); err != nil {
+		tr.fail("still after %v: %v", patience, err)
 	}
 }
 
