@@ -22,7 +22,7 @@ import (
 )
 
 func databaseOperations() []string {
-	return []string{"issue", "revoke", "create role", "rotate role", "rotate root"}
+	return []string{"issue", "revoke", "expire", "create role", "rotate role", "rotate root"}
 }
 
 func (tr *trial) admin() string      { return tr.name + "_admin" }
@@ -48,7 +48,7 @@ func mountDatabase(tr *trial, connection object, creation string, login func(use
 
 func startPostgres(t *testing.T, _ *server) service {
 	db := pgtest.New(t, "-c", "max_connections=1000")
-	return service{db.Addr(), databaseOperations(), func(tr *trial) accounts {
+	return service{db.Addr(), append(databaseOperations(), "renew"), func(tr *trial) accounts {
 		db.Query(tr, fmt.Sprintf("CREATE ROLE %s LOGIN CREATEROLE PASSWORD '%[3]s'; CREATE ROLE %[2]s LOGIN PASSWORD '%[3]s' ADMIN %[1]s", tr.admin(), tr.app(), firstPassword))
 		a := mountDatabase(tr, object{"plugin_name": "postgresql-database-plugin", "connection_url": "postgresql://{{username}}:{{password}}@" + tr.proxy.addr() + "/postgres?sslmode=disable"},
 			`CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'; ALTER ROLE "{{name}}" VALID UNTIL '{{expiration}}'`, db.Login)
@@ -64,7 +64,21 @@ func startPostgres(t *testing.T, _ *server) service {
 }
 
 func startMariaDB(t *testing.T, _ *server) service {
+	return mariaDBService(mysqltest.New(t, "--max-connections=1000"))
+}
+
+// startMariaDBWithStatements rotates two accounts. MariaDB commits each statement, so a rotation can stop between them.
+func startMariaDBWithStatements(t *testing.T, _ *server) service {
 	db := mysqltest.New(t, "--max-connections=1000")
+	return service{db.Addr(), []string{"create role", "rotate role"}, func(tr *trial) accounts {
+		a := mariaDBService(db).mount(tr)
+		db.Query(tr, fmt.Sprintf("CREATE USER %s@'127.0.0.1' IDENTIFIED BY '%s'", tr.app(), firstPassword))
+		a.roleParams["rotation_statements"] = `ALTER USER '{{name}}'@'127.0.0.1' IDENTIFIED BY '{{password}}'; ALTER USER '{{name}}'@'%' IDENTIFIED BY '{{password}}'`
+		return a
+	}}
+}
+
+func mariaDBService(db *mysqltest.Server) service {
 	return service{db.Addr(), databaseOperations(), func(tr *trial) accounts {
 		db.Query(tr, fmt.Sprintf(`CREATE USER %s IDENTIFIED BY '%[3]s', %[2]s IDENTIFIED BY '%[3]s';
 			GRANT SELECT ON app.* TO %[1]s WITH GRANT OPTION`, tr.admin(), tr.app(), firstPassword))

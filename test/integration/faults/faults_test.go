@@ -29,7 +29,12 @@ func allFaults() map[string]fault {
 	return map[string]fault{
 		"refuses": {
 			inject: func(tr *trial, _ *connection) { tr.allow(false) },
-			end:    func(tr *trial) { tr.allow(true) },
+			end: func(tr *trial) {
+				if tr.operation.rotatesRole {
+					tr.eventually(tr.clientCanLogIn)
+				}
+				tr.allow(true)
+			},
 		},
 		"hangs": {inject: func(tr *trial, _ *connection) { tr.proxy.set(&tr.proxy.hung) }},
 		// The service applies the step, and nothing after it. The server does not learn the result.
@@ -41,7 +46,11 @@ func allFaults() map[string]fault {
 		// One connection hangs and the others work. Its step arrives after the server has finished without it.
 		"applies late": {
 			inject: func(_ *trial, c *connection) { c.hung.Store(true) },
-			end:    func(tr *trial) { tr.operation.check(tr) },
+			end: func(tr *trial) {
+				if tr.operation.check(tr); tr.before != "" && tr.operation.rotatesRole {
+					tr.write(tr.rotateRole, nil) // so that the late password is an old one
+				}
+			},
 		},
 	}
 }
@@ -50,8 +59,8 @@ func TestFaults(t *testing.T) {
 	s := startServer(t)
 	var wg sync.WaitGroup
 	for name, start := range map[string]func(*testing.T, *server) service{
-		"postgresql": startPostgres, "mariadb": startMariaDB, "redis": startRedis,
-		"ldap": startLDAP, "kubernetes": startKubernetes, "plugin": startPlugin,
+		"postgresql": startPostgres, "mariadb": startMariaDB, "mariadb with statements": startMariaDBWithStatements, "redis": startRedis,
+		"ldap": startLDAP("0"), "ldap with history": startLDAP("5"), "kubernetes": startKubernetes, "plugin": startPlugin,
 	} {
 		wg.Go(func() { t.Run(name, func(t *testing.T) { testService(t, s, start(t, s)) }) })
 	}

@@ -39,7 +39,7 @@ func startKubernetes(t *testing.T, _ *server) service {
 	k := kubernetes{config: config, ca: string(cp.CA)}
 	k.Client, err = client.New(config, client.Options{})
 	must(t, err)
-	return service{strings.TrimPrefix(cp.URL, "https://"), []string{"issue", "revoke"}, k.mount}
+	return service{strings.TrimPrefix(cp.URL, "https://"), []string{"issue", "revoke", "expire"}, k.mount}
 }
 
 // mount gives the trial a namespace, and a service account that administers it.

@@ -9,11 +9,15 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/ldaptest"
 )
 
-func startLDAP(t *testing.T, _ *server) service {
+// With a history, the directory refuses a password that an earlier attempt has set.
+func startLDAP(history string) func(*testing.T, *server) service {
+	return func(t *testing.T, _ *server) service { return ldapService(t, history) }
+}
+
+func ldapService(t *testing.T, history string) service {
 	d := ldaptest.New(t)
-	// With a history, the directory refuses a password that an earlier attempt has set.
-	d.SetPolicy(t, "usual", ldaptest.Attributes{"pwdInHistory": {"5"}})
-	d.SetPolicy(t, "impossible", ldaptest.Attributes{"pwdInHistory": {"5"}, "pwdCheckQuality": {"2"}, "pwdMinLength": {"1000"}})
+	d.SetPolicy(t, "usual", ldaptest.Attributes{"pwdInHistory": {history}})
+	d.SetPolicy(t, "impossible", ldaptest.Attributes{"pwdInHistory": {history}, "pwdCheckQuality": {"2"}, "pwdMinLength": {"1000"}})
 	return service{strings.TrimPrefix(d.URL, "ldap://"), []string{"create role", "rotate role", "rotate root"}, func(tr *trial) accounts {
 		admin := "cn=manager-" + tr.name + ",dc=example,dc=com"
 		d.Add(tr, admin, ldaptest.Attributes{"objectClass": {"person"}, "cn": {"manager-" + tr.name}, "sn": {"manager"}, "userPassword": {firstPassword}})

@@ -6,12 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/hashicorp/vault/api"
 )
 
 // firstPassword is what the administrator and the application of each trial start with.
 const firstPassword = "first-password"
+
+// shortTTL leaves a busy machine time to arm the proxy before the lease expires.
+const shortTTL = 20 * time.Second
 
 // service is a running PostgreSQL, directory or the like.
 type service struct {
@@ -39,6 +43,8 @@ type operation struct {
 	prepare func(*trial)
 	request func(*trial) (*api.Secret, error)
 	check   func(*trial) // waits for the server's retries. It can be repeated
+
+	rotatesRole bool
 }
 
 func allOperations() map[string]operation {
@@ -48,22 +54,30 @@ func allOperations() map[string]operation {
 			check:   checkIssued,
 		},
 		"revoke": {
-			prepare: func(tr *trial) {
-				var err error
-				tr.lease, err = tr.issue()
-				must(tr.T, err)
-				if len(tr.users()) == 0 {
-					tr.fail("the test does not see the issued user")
-				}
-			},
+			prepare: prepareLease,
 			request: revoke,
 			check:   checkNoUsers,
 		},
-		"create role": {request: createRole, check: checkRole},
+		"renew": {
+			prepare: prepareLease,
+			request: func(tr *trial) (*api.Secret, error) {
+				return tr.try("sys/leases/renew", object{"lease_id": tr.lease.LeaseID})
+			},
+			check: func(tr *trial) { revokeInBackground(tr, tr.lease) },
+		},
+		"expire": {
+			prepare: func(tr *trial) {
+				tr.write("sys/mounts/"+tr.name+"/tune", object{"default_lease_ttl": shortTTL.String()})
+				prepareLease(tr)
+			},
+			request: awaitExpiry,
+			check:   checkNoUsers,
+		},
+		"create role": {request: createRole, check: checkRole, rotatesRole: true},
 		"rotate role": {
 			prepare: prepareRole,
 			request: func(tr *trial) (*api.Secret, error) { return tr.try(tr.rotateRole, nil) },
-			check:   checkRole,
+			check:   checkRole, rotatesRole: true,
 		},
 		"rotate root": {
 			prepare: prepareRole,
@@ -71,6 +85,26 @@ func allOperations() map[string]operation {
 			check:   checkRoot,
 		},
 	}
+}
+
+func prepareLease(tr *trial) {
+	var err error
+	tr.lease, err = tr.issue()
+	must(tr.T, err)
+	if len(tr.users()) == 0 {
+		tr.fail("the test does not see the issued user")
+	}
+}
+
+// awaitExpiry stands for the request of an expiry. It returns when the server's first attempt must be over.
+func awaitExpiry(tr *trial) (*api.Secret, error) {
+	tr.endTurn()
+	return nil, wait(shortTTL+45*time.Second, tr.noLease)
+}
+
+func revokeInBackground(tr *trial, lease *api.Secret) {
+	tr.write("sys/leases/revoke", object{"lease_id": lease.LeaseID, "sync": false})
+	checkNoUsers(tr)
 }
 
 func revoke(tr *trial) (*api.Secret, error) {
@@ -92,26 +126,27 @@ func checkIssued(tr *trial) {
 		if err := tr.works(tr.resp); err != nil {
 			tr.fail("the issued credentials do not work: %v", err)
 		}
-		tr.write("sys/leases/revoke", object{"lease_id": tr.resp.LeaseID, "sync": false})
+		revokeInBackground(tr, tr.resp)
 		tr.resp = nil
 	}
 	checkNoUsers(tr)
 }
 
+func (tr *trial) noLease() error {
+	leases, err := tr.server.Logical().List("sys/leases/lookup/" + tr.name)
+	if leases != nil {
+		return errors.New("the lease exists")
+	}
+	return err
+}
+
 // checkNoUsers expects that the user is gone within the retry delay, and before its lease.
 func checkNoUsers(tr *trial) {
-	noLease := func() error {
-		leases, err := tr.server.Logical().List("sys/leases/lookup/" + tr.name)
-		if leases != nil {
-			return errors.New("the lease exists")
-		}
-		return err
-	}
-	err := wait(noLease)
+	err := wait(retryLimit, tr.noLease)
 	if left := tr.users(); len(left) > 0 {
 		tr.fail("these are left: %v (lease: %v)", left, err)
 	}
-	tr.eventually(noLease) // it stays for as long as a creation could still arrive
+	tr.eventually(tr.noLease) // it stays for as long as a creation could still arrive
 }
 
 func createRole(tr *trial) (*api.Secret, error) { return tr.try(tr.role, tr.roleParams) }
@@ -135,20 +170,30 @@ func storedPassword(tr *trial) (string, error) {
 	return password, nil
 }
 
+// clientCanLogIn tries the password that the server returns now, or the first one if it has none.
+func (tr *trial) clientCanLogIn() error {
+	if resp, err := tr.server.Logical().Read(tr.creds); err == nil && resp != nil {
+		return tr.login(resp.Data["password"].(string))
+	}
+	return tr.login(firstPassword)
+}
+
 // checkRole expects that a rotation completes, or that a role which was not created has changed nothing.
 func checkRole(tr *trial) {
-	password := firstPassword
 	role, err := tr.server.Logical().Read(tr.role)
 	must(tr.T, err)
 	if role != nil || tr.err == nil || tr.before != "" {
-		tr.eventually(func() (err error) {
-			if password, err = storedPassword(tr); err == nil && password == tr.before {
+		tr.eventually(func() error {
+			password, err := storedPassword(tr)
+			if err == nil && password == tr.before {
 				return errors.New("the password is not rotated")
 			}
 			return err
 		})
 	}
-	if err := tr.login(password); err != nil {
+	if tr.delayed { // the server must first notice a late change
+		tr.eventually(tr.clientCanLogIn)
+	} else if err := tr.clientCanLogIn(); err != nil {
 		tr.fail("the password that clients get does not work: %v", err)
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/strongroom/strongroom/test/helpers/cluster"
 )
 
-// patience is the longest retry delay, and the time for an attempt that hangs.
-const patience = rotation.MaxBackoff + time.Minute
+// retryLimit is the longest retry delay, and the time for an attempt that hangs.
+const retryLimit = rotation.MaxBackoff + time.Minute
 
 type object = map[string]any
 
@@ -35,8 +35,8 @@ func startServer(t *testing.T) *server {
 	c := cluster.NewWith(t, cluster.Options{Config: fmt.Sprintf("plugin_directory = %q", s.pluginDir), Patience: 10})
 	must(t, c.Ready(t.Context()))
 	config := api.DefaultConfig()
-	config.Address, config.MaxRetries, config.Timeout = c.Nodes[0].Addr, 0, patience
-	config.HttpClient.Timeout = patience
+	config.Address, config.MaxRetries, config.Timeout = c.Nodes[0].Addr, 0, retryLimit
+	config.HttpClient.Timeout = retryLimit
 	var err error
 	s.Client, err = api.NewClient(config)
 	must(t, err)
@@ -100,8 +100,8 @@ func (tr *trial) run(f fault, step int) (steps int) {
 }
 
 // wait is poll.Wait for hundreds of trials at once.
-func wait(check func() error) error {
-	deadline := time.Now().Add(patience)
+func wait(limit time.Duration, check func() error) error {
+	deadline := time.Now().Add(limit)
 	ticker := time.NewTicker(2 * time.Second)
 	defer ticker.Stop()
 	for {
@@ -113,8 +113,8 @@ func wait(check func() error) error {
 
 func (tr *trial) eventually(check func() error) {
 	tr.Helper()
-	if err := wait(check); err != nil {
-		tr.fail("still after %v: %v", patience, err)
+	if err := wait(retryLimit, check); err != nil {
+		tr.fail("still after %v: %v", retryLimit, err)
 	}
 }
 
