@@ -81,7 +81,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	}
 	ttl, limit := r.lives(req.Mount)
 	until := time.Now().Add(operation).Round(0) // by the clock that all nodes share, which goes on while one is frozen
-	revoke, err := json.Marshal(lent{c.name, r.name, user, r.Revocation, b.id, until.Unix(), r.accounts(c)})
+	revoke, err := json.Marshal(lent{c.name, r.name, user, r.Revocation, b.id, until.Unix(), r.leaseAccounts(c, b.kinds[c.Plugin], req.Caller.DisplayName, user)})
 	if err != nil {
 		return nil, err
 	}
@@ -148,6 +148,9 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	}
 	if err == nil && !found && b.mayBegin(l) {
 		return engine.Errorf(engine.Unavailable, "the user %q does not exist, but another node may still be creating it: revoking the lease is postponed for up to a minute", l.Name)
+	}
+	if err == nil && !found && isMySQL(c) { // not an error: an earlier attempt or an operator may have dropped it
+		b.logger.Warn("revoked a lease without finding its user; if the account was renamed, drop it yourself", "role", l.Role, "user", l.Name)
 	}
 	return upstream(fmt.Sprintf("the user %q was not deleted", l.Name), err)
 }

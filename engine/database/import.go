@@ -85,7 +85,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 		return false, nil
 	}
 	if paramsOf(r.Text("plugin_name")) == (mysqlParams{}) {
-		into.Note(path, "revoking an imported lease drops the accounts for the host % and for the hosts that its role names. If a role named other hosts when it issued a lease, GRANT SELECT (User, Host) ON mysql.user to the connection's user")
+		into.Note(path, "revoking an imported lease drops the accounts for the host % and for the hosts that its role names. It fails if none of them exists. In that case, or if a role named other hosts when it issued a lease, GRANT SELECT (User, Host) ON mysql.user to the connection's user")
 	}
 	if scheduled {
 		into.Alert(path, "imported without scheduled rotation of the root password: call the rotate-root endpoint on your own schedule")

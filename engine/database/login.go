@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/engine/database/mysql"
 )
 
 var errFixedLogin = errors.New("connection_url lacks {{username}} or {{password}}")
@@ -20,6 +21,9 @@ func (k kind) login(ctx context.Context, c *connection, user, password string) e
 		}
 		if settings.Username = user; c.params() != (redisParams{}) { // in Redis, a certificate does not name the user
 			settings.Certificate, settings.Key = "", ""
+		}
+		if isMySQL(c) { // the user may have no access to the connection's database
+			settings.URL = mysql.WithoutDatabase(settings.URL)
 		}
 	}
 	srv, err := k.open(settings)

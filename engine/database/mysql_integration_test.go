@@ -51,6 +51,10 @@ func TestMySQL(t *testing.T) {
 	t.Run("revocation", func(t *testing.T) { testMySQLRevocation(t, db) })
 	t.Run("procedures", func(t *testing.T) { testMySQLProcedures(t, db) })
 	t.Run("static role", func(t *testing.T) { testMySQLStaticRole(t, db) })
+	t.Run("earlier static role", func(t *testing.T) { testMySQLEarlierStaticRole(t, db) })
+	t.Run("partial rotation without a login", func(t *testing.T) { testMySQLPartialRotationWithoutLogin(t, db) })
+	t.Run("renamed account", func(t *testing.T) { testMySQLRenamedAccount(t, db) })
+	t.Run("without locking", func(t *testing.T) { testMySQLWithoutLocking(t, db) })
 	t.Run("root rotation", func(t *testing.T) { testMySQLRootRotation(t, db) })
 }
 

@@ -3,6 +3,7 @@ package database
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/database/dbms"
@@ -22,6 +23,25 @@ func (r *role) accounts(c *connection) *mysql.Accounts {
 		return nil
 	}
 	return new(mysql.AccountsOf(r.Creation, r.Revocation, r.Rollback))
+}
+
+// leaseAccounts returns the accounts that the lease of user stores, or nil if the database is not MySQL.
+func (r *role) leaseAccounts(c *connection, k kind, displayName, user string) *mysql.Accounts {
+	accounts := r.accounts(c)
+	if accounts != nil {
+		again, err := c.username(k, displayName, r.name)
+		accounts.FixedName = err != nil || again == user
+	}
+	return accounts
+}
+
+// accountWarnings warns if a revocation may miss MySQL accounts that r creates.
+func (r *role) accountWarnings(c *connection) []string {
+	if accounts := r.accounts(c); accounts == nil || !accounts.Incomplete {
+		return nil
+	}
+	return []string{"creation_statements may create accounts that they do not name, and a revocation may leave those. " +
+		"Drop all of them in revocation_statements, or grant the connection's user SELECT (User, Host) ON mysql.user."}
 }
 
 // withAccounts tells a MySQL server which accounts the user has.
@@ -85,21 +105,26 @@ func (l *lent) inferAccounts(ctx context.Context, v storage.View, c *connection)
 	return nil
 }
 
-// chooseAccount stores which MySQL account a new static role rotates, so that accounts added later change nothing.
-func (s *static) chooseAccount(ctx context.Context, committer engine.Committer, srv server) (err error) {
+// chooseAccounts stores which MySQL accounts the default rotation changes, so that accounts added later change nothing.
+// A new role gets one. A role of an earlier release gets all, because clients of any of them may read its password.
+// If a stored account is gone, the role chooses again.
+func (s *static) chooseAccounts(ctx context.Context, committer engine.Committer, srv server) error {
 	m, ok := srv.(*mysql.Server)
-	if !ok || s.Account != "" || s.Password != "" || len(s.Rotation) > 0 {
+	if !ok || len(s.Rotation) > 0 {
 		return nil
 	}
-	if s.Account, err = m.ChooseAccount(ctx, s.Username); err != nil {
+	all := len(s.Accounts) > 1 || len(s.Accounts) == 0 && s.Password != ""
+	chosen, err := m.ChooseAccounts(ctx, dbms.Values{Name: s.Username, Accounts: s.Accounts}, all)
+	if err != nil || slices.Equal(chosen, s.Accounts) {
 		return err
 	}
+	s.Accounts = chosen
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		stored, err := loadStatic(ctx, req.Storage, s.name)
 		if err != nil || stored == nil {
 			return err
 		}
-		stored.Account = s.Account
+		stored.Accounts = chosen
 		return stored.save(req, stored.Next)
 	})
 }
@@ -112,7 +137,7 @@ func warnOfOtherAccounts(ctx context.Context, b *backend, req *engine.Request, r
 	}
 	warnings, err := rotationWarnings(ctx, b, req.Committer, c.name, staticRole)
 	if err != nil {
-		warnings = []string{fmt.Sprintf("One account was rotated. The user's accounts for other hosts, if any, keep their passwords, and could not be listed: %v.", err)}
+		warnings = []string{fmt.Sprintf("The password was rotated. The user's other accounts, if any, keep their passwords, and could not be listed: %v.", err)}
 	}
 	if resp == nil {
 		return warn(warnings)
@@ -135,7 +160,7 @@ func rotationWarnings(ctx context.Context, b *backend, committer engine.Committe
 	}
 	user, statements := dbms.Values{Name: c.Username}, c.Rotation
 	if s != nil {
-		user, statements = dbms.Values{Name: s.Username, Account: s.Account}, s.Rotation
+		user, statements = dbms.Values{Name: s.Username, Accounts: s.Accounts}, s.Rotation
 	}
 	if len(statements) > 0 {
 		return nil, nil

@@ -53,7 +53,7 @@ func testMySQLExistingUser(t *testing.T, db *mysqltest.Server) {
 	resp := m.response(engine.Read, "creds/reader") // app@% is invisible, and no statement names it
 	t.Run("listing", func(t *testing.T) {
 		allowListing(t, db)
-		wantError(t, m.Revoke(resp.Lease.Revoke), "did not create")
+		wantError(t, m.Revoke(resp.Lease.Revoke), "may be older than the lease")
 		refused("already has a user")
 	})
 	if err := m.Revoke(resp.Lease.Revoke); err != nil || !slices.Equal(db.Hosts(t, "app"), []string{"%"}) || db.Login("app", "first") != nil {
@@ -90,10 +90,14 @@ func testMySQLRevocation(t *testing.T, db *mysqltest.Server) {
 			revoke := stored(m.response(engine.Read, "creds/reader").Lease.Revoke)
 			db.Query(t, "FLUSH PRIVILEGES") // MariaDB now ignores the account for a host name
 			change(m)
-			for range 2 { // the second time, the user is already gone
-				if err := m.Revoke(revoke); err != nil || len(db.Users(t, "v-")) > 0 {
-					t.Fatalf("%s role, lease %s: %v, users %q", name, revoke, err, db.Users(t, "v-"))
-				}
+			if err := m.Revoke(revoke); err != nil || len(db.Users(t, "v-")) > 0 {
+				t.Fatalf("%s role, lease %s: %v, users %q", name, revoke, err, db.Users(t, "v-"))
+			}
+			// The user is already gone. Only a lease that stores its accounts can tell.
+			if err := m.Revoke(revoke); !strings.Contains(string(revoke), `"accounts"`) {
+				wantError(t, err, "may have one for another host")
+			} else if err != nil {
+				t.Error(err)
 			}
 		}
 	}
@@ -121,7 +125,10 @@ func testMySQLProcedures(t *testing.T, db *mysqltest.Server) {
 	for _, user := range []string{"keeper", "caller"} {
 		m := mountMySQL(t, db)
 		m.must(engine.Update, "config/my", object{"username": user})
-		m.must(engine.Update, "roles/reader", object{"creation_statements": "CALL app.add_user('{{name}}')"})
+		resp, err := m.Do(engine.Update, "roles/reader", object{"creation_statements": "CALL app.add_user('{{name}}')"})
+		if err != nil || !strings.Contains(fmt.Sprint(resp), "accounts that they do not name") {
+			t.Errorf("no warning: %v, %v", resp, err)
+		}
 		revoke := m.response(engine.Read, "creds/reader").Lease.Revoke
 		for _, wrong := range []string{"", "CALL app.missing('{{name}}')", "DO 1"} {
 			m.must(engine.Update, "roles/reader", object{"revocation_statements": wrong})
@@ -176,21 +183,99 @@ func testMySQLStaticRole(t *testing.T, db *mysqltest.Server) {
 	works("wide")
 	m.fails(engine.Update, "static-roles/narrow", role("narrow"), engine.Upstream, "several accounts")
 
-	// An earlier release gave all accounts the password, so a client of any of them may read it.
-	if err := m.Committer().Commit(t.Context(), func(c ctx, req *engine.Request) error {
-		s := must(loadStatic(c, req.Storage, "two"))
-		s.Account = ""
-		return s.save(req, s.Next)
+	db.Query(t, "DROP USER near; RENAME USER near@'127.0.0.1' TO near@'127.0.0.%'")
+	m.must(engine.Update, "rotate-role/near", nil)
+	works("near")
+}
+
+// hasPassword reports whether user@host has the password that its static role gives to clients.
+func hasPassword(t *testing.T, m *mounted, db *mysqltest.Server, user, host string) bool {
+	password := m.must(engine.Read, "static-creds/"+user, nil)["password"]
+	return len(db.Query(t, fmt.Sprintf("SELECT 1 FROM mysql.user WHERE User = '%s' AND Host = '%s' AND authentication_string = PASSWORD('%s')", user, host, password))) == 1
+}
+
+// An earlier release gave all accounts the password, so a client of any of them may read it.
+func testMySQLEarlierStaticRole(t *testing.T, db *mysqltest.Server) {
+	db.Query(t, "CREATE USER old, old@'10.%', old@'old.example.test', moved, moved@'10.%'; FLUSH PRIVILEGES")
+	m := mountMySQL(t, db)
+	if err := m.Committer().Commit(t.Context(), func(_ ctx, req *engine.Request) error {
+		old := static{name: "old", Connection: "my", Username: "old", Password: "first", Schedule: schedule{Period: 3600}}
+		moved := old
+		moved.name, moved.Username, moved.Rotation = "moved", "moved", importedRotation(mysqlPlugin, nil)
+		return errors.Join(old.save(req, 1), moved.save(req, 1))
 	}); err != nil {
 		t.Fatal(err)
 	}
-	m.fails(engine.Update, "rotate-role/two", nil, engine.Upstream, "'two'@'%', 'two'@'old.example.test'")
-	works("two")
-	m.must(engine.Update, "static-roles/two", object{"rotation_statements": "ALTER USER '{{name}}'@'%' IDENTIFIED BY '{{password}}'"})
-	if resp, err := m.Do(engine.Update, "rotate-role/two", nil); err != nil || resp != nil {
-		t.Errorf("%v, %v", resp, err)
+	rotates := func(t *testing.T, hosts ...string) {
+		t.Helper()
+		m.must(engine.Update, "rotate-role/old", nil)
+		for _, host := range hosts {
+			if !hasPassword(t, m, db, "old", host) {
+				t.Errorf("the account for %s lacks the password", host)
+			}
+		}
 	}
-	works("two")
+	m.fails(engine.Update, "rotate-role/old", nil, engine.Upstream, "ON mysql.user for one rotation")
+	t.Run("listing", func(t *testing.T) {
+		allowListing(t, db)
+		rotates(t, "%", "10.%")
+		m.must(engine.Update, "static-roles/moved", object{"rotation_statements": ""})
+		m.must(engine.Update, "rotate-role/moved", nil)
+		if !hasPassword(t, m, db, "moved", "%") || hasPassword(t, m, db, "moved", "10.%") {
+			t.Error("an imported role without its statement must still change only the host %")
+		}
+	})
+	rotates(t, "%", "10.%")
+	db.Query(t, "RENAME USER old@'10.%' TO old@'192.%'")
+	m.fails(engine.Update, "rotate-role/old", nil, engine.Upstream, "ON mysql.user for one rotation")
+	allowListing(t, db)
+	rotates(t, "%", "192.%")
+}
+
+// A rotation applies in part, and the user cannot log in as the connection does.
+func testMySQLPartialRotationWithoutLogin(t *testing.T, db *mysqltest.Server) {
+	for user, c := range map[string]struct{ host, separator string }{
+		"nodb":   {"%", ","}, // one statement, so only a login shows its effect
+		"remote": {"10.1.%", "; ALTER USER"},
+	} {
+		db.Query(t, fmt.Sprintf("CREATE USER %s@'%s', %[1]s@'10.2.%%'", user, c.host))
+		m := mountMySQL(t, db)
+		m.must(engine.Update, "config/my", object{"connection_url": db.URL() + "app?timeout=20s"})
+		m.must(engine.Update, "static-roles/"+user, object{"db_name": "my", "username": user, "rotation_period": "1h",
+			"rotation_statements": fmt.Sprintf("ALTER USER '{{name}}'@'%s' IDENTIFIED BY '{{password}}'%s '{{name}}'@'10.2.%%' IDENTIFIED BY '{{password}}'", c.host, c.separator)})
+		db.Query(t, "DROP USER "+user+"@'10.2.%'")
+		for range 3 {
+			m.fails(engine.Update, "rotate-role/"+user, nil, engine.Upstream, "has its new password")
+			if !hasPassword(t, m, db, user, c.host) || len(m.response(engine.Read, "static-creds/"+user).Warnings) == 0 {
+				t.Errorf("%s must get the password that works, with a warning", user)
+			}
+		}
+	}
+}
+
+func testMySQLRenamedAccount(t *testing.T, db *mysqltest.Server) {
+	allowListing(t, db)
+	m := mountMySQL(t, db)
+	resp := m.response(engine.Read, "creds/reader")
+	db.Query(t, fmt.Sprintf("RENAME USER '%s'@'127.0.0.1' TO '%[1]s'@'127.0.0.%%'", resp.Data.(Credentials).Username))
+	if err := m.Revoke(resp.Lease.Revoke); err != nil || len(db.Users(t, "v-")) > 0 {
+		t.Errorf("%v, users %q", err, db.Users(t, "v-"))
+	}
+}
+
+// The connection's user may create and drop accounts, but neither lock nor list them.
+func testMySQLWithoutLocking(t *testing.T, db *mysqltest.Server) {
+	db.Query(t, "CREATE USER inserter IDENTIFIED BY 'first'; GRANT INSERT, DELETE ON mysql.* TO inserter; GRANT SELECT ON app.* TO inserter WITH GRANT OPTION")
+	m := mountMySQL(t, db)
+	m.must(engine.Update, "config/my", object{"username": "inserter"})
+	m.must(engine.Update, "roles/plain", object{"db_name": "my", "creation_statements": "CREATE USER '{{name}}'; GRANT SELECT ON app.* TO '{{name}}'", "revocation_statements": "REVOKE SELECT ON app.* FROM '{{name}}'"})
+	revoke := m.response(engine.Read, "creds/plain").Lease.Revoke
+	wantError(t, m.Revoke(revoke), "add DROP USER")
+	m.must(engine.Update, "roles/plain", object{"revocation_statements": "DROP USER '{{name}}'"})
+	if err := m.Revoke(withoutAccounts(revoke)); err != nil || len(db.Users(t, "v-")) > 0 {
+		t.Errorf("%v, users %q", err, db.Users(t, "v-"))
+	}
+	wantError(t, m.Revoke(withoutAccounts(revoke)), "cannot check whether")
 }
 
 // The default changes only the account that the connection logs in to.
@@ -209,5 +294,22 @@ func testMySQLRootRotation(t *testing.T, db *mysqltest.Server) {
 	m.fails(engine.Update, "rotate-root/my", nil, engine.Upstream, "root_rotation_statements")
 	if err := db.Login("boss", m.connection("my").Password); err != nil || db.Login("boss", "first") == nil || !slices.Equal(before, db.Query(t, "SHOW CREATE USER boss@'::1'")) {
 		t.Errorf("only the connection's account must have the new password: %v", err)
+	}
+
+	before = db.Query(t, "SHOW CREATE USER boss@'10.%'")
+	for _, user := range []string{"{{username}}", "boss"} {
+		m.must(engine.Update, "config/my", object{"root_rotation_statements": "ALTER USER '" + user + "'@'10.%' IDENTIFIED BY '{{password}}'"})
+		m.fails(engine.Update, "rotate-root/my", nil, engine.Upstream, "logs in to 'boss'@'127.0.0.%'")
+	}
+	if !slices.Equal(before, db.Query(t, "SHOW CREATE USER boss@'10.%'")) {
+		t.Error("another account has a password that is not stored")
+	}
+	m.must(engine.Update, "config/my", object{"root_rotation_statements": "ALTER USER '{{name}}'@'10.%' IDENTIFIED BY '{{password}}'; SET PASSWORD = PASSWORD('{{password}}')"})
+	m.must(engine.Update, "rotate-root/my", nil)
+
+	db.Query(t, "RENAME USER boss@'127.0.0.%' TO boss@'%'")
+	m.must(engine.Update, "config/my", object{"root_rotation_statements": ""})
+	if resp, err := m.Do(engine.Update, "rotate-root/my", nil); err != nil || !strings.Contains(fmt.Sprint(resp), "not 'boss'@'10.%'") {
+		t.Errorf("the host %% must be rotated, with a warning: %v, %v", resp, err)
 	}
 }

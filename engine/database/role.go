@@ -123,7 +123,7 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 			*seconds = int64(d.Duration(name).Seconds())
 		}
 	}
-	var warnings []string
+	warnings := r.accountWarnings(c)
 	usesRules := c != nil && c.params() == redisParams{}
 	if usesRules {
 		if warnings, err = takeRedisRole(r, d); err != nil {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/engine/database/mysql"
 	"github.com/strongroom/strongroom/engine/rotation"
 )
 
@@ -221,7 +222,13 @@ func (b *backend) trySetRoot(ctx context.Context, c *connection) (set, sure bool
 		return false, false, err
 	}
 	defer own.Close()
-	if err := own.Run(ctx, statements, dbms.Values{Name: c.Username, Password: dbms.Secret(c.Root.Pending)}); err != nil {
+	if m, ok := own.(*mysql.Server); ok {
+		err = m.CheckRootRotation(ctx, c.Rotation, c.Username)
+	}
+	if err == nil {
+		err = own.Run(ctx, statements, dbms.Values{Name: c.Username, Password: dbms.Secret(c.Root.Pending)})
+	}
+	if err != nil {
 		return false, !doubtful(err) && !refused(err), err // what the database refuses, it has rolled back
 	}
 	k := b.kinds[c.Plugin]
@@ -232,5 +239,5 @@ func (b *backend) trySetRoot(ctx context.Context, c *connection) (set, sure bool
 	if !refused(err) || k.login(ctx, c, c.Username, c.Password) != nil {
 		return false, false, err
 	}
-	return false, true, &dbms.Failure{Text: "root_rotation_statements did not change the password of the connection's database user"}
+	return false, true, &dbms.Failure{Text: "root_rotation_statements did not change the password of the connection's database user. If they changed another account, reset its password: the new one is not stored"}
 }

@@ -129,17 +129,18 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 	defer cancel()
 	srv, _, err := b.server(acting, c)
 	if err == nil {
-		err = s.chooseAccount(acting, committer, srv)
+		err = s.chooseAccounts(acting, committer, srv)
 	}
 	connected := err == nil
 	if connected {
-		err = srv.Run(acting, statements, dbms.Values{Name: s.Username, Password: dbms.Secret(s.Pending), Account: s.Account})
+		err = srv.Run(acting, statements, dbms.Values{Name: s.Username, Password: dbms.Secret(s.Pending), Accounts: s.Accounts})
 	}
 	if err != nil {
 		f := &staticFailure{Attempt: attempt, pending: s.Pending, doubt: connected && doubtful(err), rejected: connected && rejected(err)}
 		if k := kindOf(b, c); k.open != nil {
 			f.diagnose(ctx, k, c, s)
 		}
+		f.assumePending(err)
 		if !f.alreadySet(c, s) {
 			if ferr := f.record(ctx, committer, name); ferr != nil {
 				b.logger.Warn("failed to record a failed password rotation", "role", name, "error", ferr)

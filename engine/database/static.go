@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/database/mysql"
 	"github.com/strongroom/strongroom/engine/rotation"
 	"github.com/strongroom/strongroom/internal/storage"
 )
@@ -26,7 +27,7 @@ type static struct {
 	Connection string   `json:"connection"`
 	Username   string   `json:"username"`
 	Rotation   []string `json:"rotation,omitempty"`
-	Account    string   `json:"account,omitempty"` // of MySQL; see chooseAccount
+	Accounts   []string `json:"accounts,omitempty"` // of MySQL; see chooseAccounts
 	Schedule   schedule `json:"schedule"`
 	credentialConfig
 	// Password is what was set last; Pending what is being set, which is here before
@@ -35,7 +36,7 @@ type static struct {
 	Password string `json:"password,omitempty"`
 	Pending  string `json:"pending,omitempty"`
 	Doubt    int    `json:"doubt,omitempty"`
-	// Applied: Pending logs in, so clients get it, although the rotation is unfinished.
+	// Applied: the database has Pending, so clients get it, although the rotation is unfinished.
 	Applied bool `json:"applied,omitempty"`
 	// Probed: no password logged in at the last check.
 	Probed bool `json:"probed,omitempty"`
@@ -241,6 +242,9 @@ func (s *static) take(ctx context.Context, req *engine.Request, d engine.Data) e
 	}
 	if s.Username == c.Username {
 		return engine.Invalidf("%q is the user that the connection logs in as: use rotate-root/%s to change that user's password", s.Username, c.name)
+	}
+	if isMySQL(c) && len(s.Rotation) > 0 && len(s.Accounts) == 0 {
+		s.Accounts = []string{mysql.AnyHost} // if the statements are removed, it must not pass for a role of an earlier release
 	}
 	if s.Rotation, err = c.statements(d, "rotation_statements", s.Rotation); err != nil {
 		return err

@@ -24,8 +24,9 @@ type staticFailure struct {
 	rejected bool // the database responded with an error
 	// replace: the database rejects pending, which an earlier attempt may have set.
 	replace bool
-	working string // a password that has just logged in
+	working string // the password to give to clients; "": unknown
 	refused bool   // the database refused the password that clients get
+	assumed bool   // no login has confirmed working
 }
 
 // rejected reports whether err is the database's own response to a statement.
@@ -78,6 +79,14 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 	}
 }
 
+// assumePending selects the pending password if no login worked, but a statement has set it before err.
+// The user's account may be for hosts other than this node.
+func (f *staticFailure) assumePending(err error) {
+	if e, ok := errors.AsType[*dbms.Failure](err); ok && e.Applied && f.working == "" {
+		f.working, f.assumed, f.replace = f.pending, true, false
+	}
+}
+
 // alreadySet reports whether an earlier attempt completed the rotation, and the database only refuses to set a password twice.
 // A login does not show that the rest of several statements ran.
 func (f *staticFailure) alreadySet(c *connection, s *static) bool {
@@ -106,7 +115,7 @@ func (f *staticFailure) apply(s *static) {
 		s.Doubt--
 	}
 	if f.working != "" || f.refused {
-		s.Probed = f.working == ""
+		s.Probed = f.working == "" || f.assumed
 	}
 	if f.working != "" {
 		if s.Applied = f.working == s.Pending; !s.Applied {

@@ -67,7 +67,7 @@ type Values struct {
 	Name       string // {{name}} and {{username}}
 	Password   Secret // {{password}}
 	Expiration time.Time
-	Account    string // the MySQL account that the default rotation changes; "": not chosen
+	Accounts   []string // the MySQL accounts that a static role's default rotation changes
 }
 
 // Failure is why a database did not do what it was asked.
@@ -75,6 +75,8 @@ type Failure struct {
 	Text string // for people; it holds no secret, and nothing of the connection's settings
 	// Doubt: it may have happened all the same.
 	Doubt bool
+	// Applied: an earlier statement has set the password, at least for one account.
+	Applied bool
 	// Rejected: the database responded to a statement with an error. With Doubt, earlier statements may have applied.
 	Rejected bool
 	// Login: the database takes the user name and password of the connection no more.

@@ -17,7 +17,12 @@ type Accounts struct {
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Inferred means that the lease does not store its accounts, so they come from later versions of the role.
 	Inferred bool `json:"-"`
+	// FixedName means that the user's name is not random, so an account that Create could not see may have it too.
+	FixedName bool `json:"fixed_name,omitempty"`
 }
+
+// AnyHost is a user's account for the host %.
+const AnyHost = "'{{name}}'@`%`"
 
 const (
 	// nameMarker is the user name while statements are parsed.
@@ -31,6 +36,7 @@ var (
 		"['\"`]?([^\\s'\"`@,()]*" + nameMarker + "[^\\s'\"`@,()]*)['\"`]?" + `(?:\s*@\s*(` + quotedOrNot + `))?`)
 	// indirectStart matches statements that may run other statements.
 	indirectStart = regexp.MustCompile(`(?i)^(?:/\*M?!\d*\s*)?(?:CALL|EXECUTE)\b`)
+	dropStart     = regexp.MustCompile(`(?i)^(?:/\*M?!\d*\s*)?DROP\s+USER\b`)
 )
 
 // AccountsOf returns the accounts that a role's creation statements and its other statements name.
@@ -39,34 +45,60 @@ func AccountsOf(creation []string, others ...[]string) Accounts {
 	more, _ := namedAccounts(slices.Concat(others...))
 	a := Accounts{Names: union(created, more), Incomplete: indirect || len(created) == 0}
 	if a.Incomplete {
-		a.Names = union(a.Names, []string{account("%")})
+		a.Names = union(a.Names, []string{AnyHost})
 	}
 	return a
 }
 
 // Merge returns the accounts of both a and b.
 func (a Accounts) Merge(b Accounts) Accounts {
-	return Accounts{union(a.Names, b.Names), a.Incomplete || b.Incomplete, a.Inferred || b.Inferred}
+	return Accounts{union(a.Names, b.Names), a.Incomplete || b.Incomplete, a.Inferred || b.Inferred, a.FixedName || b.FixedName}
 }
 
 // namedAccounts returns the accounts in texts whose user contains {{name}}. indirect reports whether the statements
 // may also change accounts that they do not name.
 func namedAccounts(texts []string) (names []string, indirect bool) {
+	statements, indirect := parseStatements(texts)
+	for _, s := range statements {
+		names = append(names, s.accounts()...)
+	}
+	return union(names), indirect
+}
+
+// droppedAccounts returns the accounts in the DROP USER statements of texts.
+func droppedAccounts(texts []string) (names []string) {
+	statements, _ := parseStatements(texts)
+	for _, s := range statements {
+		if dropStart.MatchString(s.text) {
+			names = append(names, s.accounts()...)
+		}
+	}
+	return names
+}
+
+// parseStatements splits texts, with nameMarker as the user name. indirect reports whether they may run other statements.
+func parseStatements(texts []string) (statements []statement, indirect bool) {
 	for _, text := range texts {
 		for text != "" {
 			s, rest, err := dialect{}.next(text, dbms.Values{Name: nameMarker, Password: "password"})
 			text, indirect = rest, indirect || err != nil || indirectStart.MatchString(s.text)
-			for _, m := range accountName.FindAllStringSubmatch(s.text, -1) {
-				user, host := m[2], m[3]
-				if host == "" && (m[1] == "" || !s.simple() && !strings.HasPrefix(s.text, "/*")) {
-					continue // a database, a table or a value
-				}
-				name := "'" + user + "'" + hostSuffix(unquote(host))
-				names = append(names, strings.ReplaceAll(name, nameMarker, "{{name}}"))
-			}
+			statements = append(statements, s)
 		}
 	}
-	return union(names), indirect
+	return statements, indirect
+}
+
+// accounts returns the accounts whose user contains {{name}}, in a statement from parseStatements.
+func (s statement) accounts() (names []string) {
+	for _, m := range accountName.FindAllStringSubmatch(s.text, -1) {
+		user, host := m[2], m[3]
+		if host == "" && (m[1] == "" || !s.simple() && !strings.HasPrefix(s.text, "/*")) {
+			continue // a database, a table or a value
+		}
+		name := "'" + user + "'" + hostSuffix(unquote(host))
+		names = append(names, strings.ReplaceAll(name, nameMarker, "{{name}}"))
+	}
+	return names
 }
 
 func unquote(s string) string {

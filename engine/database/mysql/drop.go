@@ -9,11 +9,12 @@ import (
 )
 
 // Drop locks the user's accounts, and then runs the statements or, without any, drops the accounts.
-// When it returns nil, none of the accounts can log in, and no Create of the user is in flight.
+// When it returns nil, no Create of the user is in flight, and each account that it knows of is locked or dropped.
+// If the connection may neither lock nor list accounts, it trusts a procedure in the statements to drop them.
 func (s *Server) Drop(ctx context.Context, statements []string, name string) (found bool, err error) {
 	err = s.withSession(ctx, dbms.Values{Name: name}, func(c *session) error {
 		r := newRevocation(c, s.accounts, statements)
-		defer func() { found = r.found }()
+		defer func() { found = r.found || c.dropped }()
 		// Any user can take the lock, also this one. So the accounts go first, whoever holds it.
 		lockErr := c.lock(ctx, 0)
 		if err := r.remove(ctx); err != nil {
@@ -37,20 +38,21 @@ type revocation struct {
 	*session
 	accounts   Accounts
 	statements []string
-	named      []string // the accounts that the statements name
-	indirect   bool     // the statements may drop other accounts too
+	indirect   bool // the statements may drop accounts that they do not name
 
 	cleanUpFailed bool
 	found         bool
 	visible       bool     // the connection may list accounts
-	foreign       []string // accounts with the user's name that its creation statements did not create
+	unknown       []string // the server does not say whether these exist
+	foreign       []string // accounts with the user's name that may be older than the lease
 }
 
 func newRevocation(c *session, accounts Accounts, statements []string) *revocation {
 	r := &revocation{session: c, accounts: accounts, statements: statements}
-	r.named, r.indirect = namedAccounts(statements)
+	named, indirect := namedAccounts(statements)
+	r.indirect = indirect
 	if !r.exact() {
-		r.accounts.Names = union(accounts.Names, r.named, []string{account("%")})
+		r.accounts.Names = union(accounts.Names, named, []string{AnyHost})
 	}
 	return r
 }
@@ -64,7 +66,7 @@ func (r *revocation) remove(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if r.visible = l.visible; r.exact() {
+	if r.visible, r.unknown = l.visible, l.unknown; r.exact() && r.accounts.FixedName {
 		r.foreign = without(l.existing, r.accounts.Names)
 	}
 	existing := without(l.existing, r.foreign)
@@ -113,7 +115,7 @@ func (r *revocation) runAndVerify(ctx context.Context, statements, targets, lock
 		return skipped
 	}
 	if len(r.statements) > 0 && !r.indirect {
-		remaining = slices.Concat(remaining, without(l.unknown, r.named))
+		remaining = slices.Concat(remaining, without(l.unknown, droppedAccounts(r.statements)))
 	}
 	if open := without(remaining, locked); len(open) > 0 {
 		return refusal("the database does not lock %s, and revocation_statements do not drop it: add DROP USER for that account", r.describe(open...))
@@ -138,10 +140,13 @@ func (r *revocation) cleanUp(ctx context.Context, statements []string) error {
 func (r *revocation) checkComplete() error {
 	const force = "revoke the lease with -force"
 	if len(r.foreign) > 0 { // it was renamed, or belongs to someone else
-		return refusal("the account %s has the user's name, but the role did not create it: drop that account, or keep it and %s", r.describe(r.foreign...), force)
+		return refusal("the account %s has the user's name, but the role does not name it, and it may be older than the lease: drop that account, or keep it and %s", r.describe(r.foreign...), force)
 	}
-	if r.accounts.Incomplete && !r.visible && !r.found && (!r.indirect || r.cleanUpFailed) {
-		return refusal("there is no account %s, but the user may have one for another host: grant the connection's user SELECT (User, Host) ON mysql.user, or drop the user yourself and %s", r.describe(r.accounts.Names...), force)
+	if r.exact() || r.visible || r.found || r.dropped || r.indirect && !r.cleanUpFailed {
+		return nil
 	}
-	return nil
+	if len(r.unknown) > 0 {
+		return refusal("the connection cannot check whether the account %s exists: %s, or drop the user yourself and %s", r.describe(r.unknown...), grantListing, force)
+	}
+	return refusal("there is no account %s, but the user may have one for another host: %s, or drop the user yourself and %s", r.describe(r.accounts.Names...), grantListing, force)
 }

@@ -57,6 +57,13 @@ func Mask(text string) string {
 	return d.user + ":*****" + text[len(d.user)+1+len(d.password):]
 }
 
+// WithoutDatabase removes the default database from a connection_url that Open accepts.
+func WithoutDatabase(text string) string {
+	d, _ := splitDSN(text)
+	slash := strings.LastIndexByte(text, '/') + 1
+	return text[:slash] + text[slash+len(d.database):]
+}
+
 // configure returns the driver's configuration. The driver's own parser is not used: it looks up names in global
 // registries, reads time zone files, and quotes values in errors.
 func configure(s dbms.Settings) (*mysql.Config, error) {

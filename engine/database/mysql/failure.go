@@ -43,6 +43,10 @@ func denied(err error) bool {
 	return slices.Contains([]uint16{errDatabaseAccess, errTableAccess, errColumnAccess, errPrivilegeNeeded}, errorNumber(err))
 }
 
+// cannotProbe reports whether err says that an ALTER USER without options cannot show whether an account exists.
+// It is a syntax error before MySQL 5.7 and MariaDB 10.2.
+func cannotProbe(err error) bool { return denied(err) || errorNumber(err) == errSyntax }
+
 // accountExists reports whether err is the server's response to creating an account of that user a second time.
 func accountExists(err error, user string) bool {
 	return errorNumber(err) == errCannotUser && strings.Contains(err.Error(), "CREATE USER") && strings.Contains(err.Error(), user)
@@ -84,7 +88,7 @@ func (c *session) failure(err error) error {
 			f.Text = fmt.Sprintf("the database rejected a statement (error %d). The database's error message is hidden, because it may contain the password. Check the statement's syntax", e.Number)
 		}
 	}
-	f.Doubt = c.changed
+	f.Doubt, f.Applied = c.changed, c.applied
 	return f
 }
 

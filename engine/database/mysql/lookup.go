@@ -46,7 +46,7 @@ func (c *session) findAccounts(ctx context.Context, candidates []string) (l look
 		switch err := c.alterUser(ctx, name); {
 		case err == nil:
 			l.existing = append(l.existing, name)
-		case denied(err) || errorNumber(err) == errSyntax: // before MySQL 5.7 and MariaDB 10.2
+		case cannotProbe(err):
 			l.unknown = append(l.unknown, name)
 		case errorNumber(err) != errCannotUser:
 			return l, err

@@ -3,96 +3,184 @@ package mysql
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
 
-// Rotation is the default rotation statement. Run replaces it with one for a single account, because MariaDB can apply
-// a statement for several accounts to only some of them.
+// Rotation is the default rotation statement. Run replaces it with one statement for each account, because MariaDB can
+// apply a statement for several accounts to only some of them.
 const Rotation = `ALTER USER '{{name}}'@'<default host>' IDENTIFIED BY '{{password}}'`
 
-// rotationTarget is the account that the default rotation changes.
-type rotationTarget struct {
-	account   string
-	parameter string   // the parameter that replaces the default
-	others    []string // the user's other accounts
-	visible   bool     // others is complete
-}
+const grantListing = "grant the connection's user SELECT (User, Host) ON mysql.user"
 
-// ChooseAccount returns the account that a new static role rotates: the one for the host %, as in Vault, or else the user's only one.
-func (s *Server) ChooseAccount(ctx context.Context, user string) (chosen string, err error) {
-	err = s.withSession(ctx, dbms.Values{Name: user}, func(c *session) error {
-		t, err := c.rotationTarget(ctx)
-		if chosen = t.account; slices.Contains(append(t.others, t.account), account("%")) && t.visible {
-			chosen, err = account("%"), nil
+var currentUser = regexp.MustCompile(`(?i)\bCURRENT_USER\b|\bUSER\s*\(`)
+
+// ChooseAccounts returns the accounts that a static role's default rotation changes. The role keeps v.Accounts while all
+// of them exist. Otherwise it gets one account or, if all is set, every account that the server can alter.
+func (s *Server) ChooseAccounts(ctx context.Context, v dbms.Values, all bool) (chosen []string, err error) {
+	err = s.withSession(ctx, v, func(c *session) error {
+		if chosen, err = c.alterable(ctx, v.Accounts); err != nil || len(chosen) > 0 && len(chosen) == len(v.Accounts) {
+			return err
 		}
+		chosen, err = c.chooseAccounts(ctx, all, "rotation_statements")
 		return err
 	})
 	return chosen, err
 }
 
-// rotationTarget returns the static role's chosen account, or the one that the connection is logged in to. Roles of
-// earlier releases have not chosen one, and clients of all their accounts may read the password. So they must have only one.
-func (c *session) rotationTarget(ctx context.Context) (rotationTarget, error) {
-	t := rotationTarget{account: account("%"), parameter: "rotation_statements"}
-	var current string
-	if err := c.conn.QueryRowContext(ctx, "SELECT CURRENT_USER()").Scan(&current); err != nil {
-		return t, err
-	}
-	accounts, visible, err := c.listAccounts(ctx)
+// chooseAccounts returns all accounts, or else one: that for the host %, as in Vault, or the user's only one.
+func (c *session) chooseAccounts(ctx context.Context, all bool, parameter string) ([]string, error) {
+	listed, visible, err := c.listAccounts(ctx)
 	if err != nil {
-		return t, err
+		return nil, err
 	}
-	var unused []string
-	if c.values.Account != "" {
-		t.account, unused = c.values.Account, accounts
-	} else if host, own := strings.CutPrefix(current, c.values.Name+"@"); own && !strings.Contains(host, "@") {
-		t.account, t.parameter = account(host), "root_rotation_statements"
-		unused = []string{account("localhost"), account("127.0.0.1"), account("::1")} // other nodes connect from other hosts
-	} else if len(accounts) > 0 {
-		t.account = accounts[0]
-	} else if visible {
-		return t, refusal("the database has no user with this name")
+	switch {
+	case !visible && all:
+		return nil, refusal("the role rotates all accounts of its user, and the connection may not list them: %s for one rotation, or %s", grantListing, advice(parameter, ""))
+	case !visible:
+		listed = []string{AnyHost}
+	case len(listed) == 0:
+		return nil, refusal("the database has no user with this name")
 	}
-	t.others, t.visible = without(accounts, []string{t.account}), visible
-	if len(without(t.others, unused)) > 0 { // a client of another account would get a password that does not work
-		return t, refusal("the user has several accounts (%s): %s", c.describe(accounts...), t.advice())
+	accounts, err := c.alterable(ctx, listed)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(accounts) == 0 && visible:
+		return nil, refusal("the database ignores %s, as it does for host names with skip-name-resolve: create an account for an IP address", c.describe(listed...))
+	case len(accounts) == 0:
+		return nil, refusal("the database has no account %s: check the username, %s, or %s", c.describe(AnyHost), grantListing, advice(parameter, ""))
+	case all || len(accounts) == 1:
+		return accounts, nil
+	case slices.Contains(accounts, AnyHost):
+		return []string{AnyHost}, nil
 	}
-	return t, nil
+	return nil, refusal("the user has several accounts (%s): %s", c.describe(accounts...), advice(parameter, accounts[0]))
 }
 
-func (t rotationTarget) advice() string {
-	return fmt.Sprintf("name the accounts to rotate in %s, such as ALTER USER %s IDENTIFIED BY '{{password}}'", t.parameter, strings.ReplaceAll(t.account, "`", "'"))
+// alterable returns the accounts, except those that the server reports as missing. That includes the dormant ones.
+func (c *session) alterable(ctx context.Context, accounts []string) (kept []string, err error) {
+	for _, name := range accounts {
+		switch err := c.alterUser(ctx, name); {
+		case err == nil || cannotProbe(err):
+			kept = append(kept, name)
+		case errorNumber(err) != errCannotUser && errorNumber(err) != errNoMatchingUser:
+			return nil, err
+		}
+	}
+	return kept, nil
+}
+
+// ownAccount returns the account that the connection is logged in to, or "" if that belongs to another user.
+func (c *session) ownAccount(ctx context.Context) (string, error) {
+	var current string
+	err := c.conn.QueryRowContext(ctx, "SELECT CURRENT_USER()").Scan(&current)
+	if host, own := strings.CutPrefix(current, c.values.Name+"@"); own && !strings.Contains(host, "@") {
+		return account(host), err
+	}
+	return "", err
+}
+
+// rotationTargets returns the accounts that the default rotation changes, and the parameter that replaces the default.
+// They are the static role's, or else the one that the connection is logged in to.
+func (c *session) rotationTargets(ctx context.Context) (accounts []string, parameter string, err error) {
+	if len(c.values.Accounts) > 0 {
+		return c.values.Accounts, "rotation_statements", nil
+	}
+	parameter = "root_rotation_statements"
+	own, err := c.ownAccount(ctx)
+	if err != nil || own == AnyHost {
+		return []string{own}, parameter, err
+	}
+	if own == "" {
+		accounts, err = c.chooseAccounts(ctx, false, parameter)
+		return accounts, parameter, err
+	}
+	listed, _, err := c.listAccounts(ctx)
+	if err != nil {
+		return nil, parameter, err
+	}
+	remote, err := c.alterable(ctx, without(listed, []string{own, account("localhost"), account("127.0.0.1"), account("::1")}))
+	if err == nil && len(remote) > 0 {
+		err = refusal("this node logs in to %s, and other nodes that log in to %s would be locked out: %s", c.describe(own), c.describe(remote...), advice(parameter, own))
+	}
+	return []string{own}, parameter, err
+}
+
+// advice says how to replace the default rotation. example is an account that exists, or "".
+func advice(parameter, example string) string {
+	if example == "" {
+		example = account("<host>")
+	}
+	return fmt.Sprintf("name the accounts to rotate in %s, such as ALTER USER %s IDENTIFIED BY '{{password}}'", parameter, strings.ReplaceAll(example, "`", "'"))
 }
 
 // rotateDefault runs the default rotation.
 func (c *session) rotateDefault(ctx context.Context) error {
-	t, err := c.rotationTarget(ctx)
+	accounts, parameter, err := c.rotationTargets(ctx)
 	if err != nil {
 		return err
 	}
-	err = c.run(ctx, []string{"ALTER USER " + t.account + " IDENTIFIED BY '{{password}}'"}, nil)
-	if errorNumber(err) == errCannotUser {
-		return refusal("the database has no account %s, or cannot change it (error %d). Check the username and the password policy, or %s", c.describe(t.account), errCannotUser, t.advice())
+	for _, name := range accounts {
+		err := c.run(ctx, []string{"ALTER USER " + name + " IDENTIFIED BY '{{password}}'"}, nil)
+		if errorNumber(err) == errCannotUser {
+			return refusal("the database cannot change the account %s (error %d). Check the password policy, or %s", c.describe(name), errCannotUser, advice(parameter, ""))
+		}
+		if err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
+}
+
+// CheckRootRotation fails if the statements plainly set the password only for accounts that the connection does not log
+// in to. The engine would discard that password, because it does not log in.
+func (s *Server) CheckRootRotation(ctx context.Context, texts []string, user string) error {
+	var named []string
+	for _, text := range texts {
+		statements, indirect := parseStatements([]string{strings.ReplaceAll(text, "'"+user+"'", "'{{name}}'")})
+		for _, st := range statements {
+			if indirect || st.password && (!st.simple() || len(st.accounts()) == 0 || currentUser.MatchString(st.text)) {
+				return nil
+			}
+			if st.password {
+				named = union(named, st.accounts())
+			}
+		}
+	}
+	if len(named) == 0 {
+		return nil
+	}
+	return s.withSession(ctx, dbms.Values{Name: user}, func(c *session) error {
+		own, err := c.ownAccount(ctx)
+		if err != nil || own == "" || slices.Contains(named, own) {
+			return err
+		}
+		return refusal("the statements change %s, but the connection logs in to %s: %s", c.describe(named...), c.describe(own), advice("root_rotation_statements", own))
+	})
 }
 
 // RotationWarnings says which accounts of the user the default rotation leaves unchanged, or may leave unchanged.
 func (s *Server) RotationWarnings(ctx context.Context, v dbms.Values) (warnings []string, err error) {
 	err = s.withSession(ctx, v, func(c *session) error {
-		t, err := c.rotationTarget(ctx)
-		switch {
-		case err != nil:
+		rotated, parameter, err := c.rotationTargets(ctx)
+		if err != nil {
 			return err
-		case !t.visible:
-			warnings = []string{fmt.Sprintf("Only the account %s is rotated. If the user has accounts for other hosts, they keep their passwords. To remove this warning, %s.", c.describe(t.account), t.advice())}
-		case len(t.others) > 0:
-			warnings = []string{fmt.Sprintf("Only the account %s is rotated, not %s. To remove this warning, %s.", c.describe(t.account), c.describe(t.others...), t.advice())}
 		}
-		return nil
+		listed, visible, err := c.listAccounts(ctx)
+		only, remedy := "Only the account "+c.describe(rotated...)+" is rotated", advice(parameter, rotated[0])
+		if len(rotated) > 1 {
+			only = "Only the accounts " + c.describe(rotated...) + " are rotated"
+		}
+		if others := without(listed, rotated); len(others) > 0 {
+			warnings = []string{fmt.Sprintf("%s, not %s. To remove this warning, %s.", only, c.describe(others...), remedy)}
+		} else if !visible {
+			warnings = []string{fmt.Sprintf("%s. If the user has accounts for other hosts, they keep their passwords. To remove this warning, %s.", only, remedy)}
+		}
+		return err
 	})
 	return warnings, err
 }

@@ -6,6 +6,7 @@ import (
 	"database/sql"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
@@ -26,6 +27,8 @@ type session struct {
 	locked   string // name of the lock that the session holds, if any
 	stateful bool   // a statement may have changed session variables, the default database or the like
 	changed  bool   // a statement may have taken effect
+	applied  bool   // a statement has set the password of an account
+	dropped  bool   // a statement has dropped an account
 }
 
 // lockName is the name of the user's lock. MySQL allows 64 characters.
@@ -138,5 +141,9 @@ func (c *session) exec(ctx context.Context, s statement) error {
 	// MariaDB applies a statement for several accounts to those that it can.
 	noEffect := n == errSyntax || n != 0 && !interrupted(n) && s.simple() && !s.list
 	c.changed = c.changed || !noEffect
+	if err == nil && s.simple() && !ifExists.MatchString(s.text) {
+		c.applied = c.applied || s.password && strings.Contains(s.text, c.values.Name)
+		c.dropped = c.dropped || dropStart.MatchString(s.text)
+	}
 	return err
 }

@@ -15,6 +15,8 @@ var (
 	bareWord    = regexp.MustCompile(`^[A-Za-z0-9_]+$`)
 	// simpleStart matches statements that run no other statements and leave no state in the session.
 	simpleStart = regexp.MustCompile(`(?i)^(?:ALTER|CREATE|DROP|FLUSH\s+PRIVILEGES|GRANT|RENAME|REVOKE|SET\s+PASSWORD|SET\s+DEFAULT\s+ROLE)\s`)
+	// ifExists matches statements that succeed without an effect if an account is missing, or exists.
+	ifExists = regexp.MustCompile(`(?i)\bUSER\s+IF\s`)
 )
 
 // dialect is how a session's sql_mode changes the meaning of quotes.
@@ -35,8 +37,9 @@ func (d dialect) escapes(quote byte) bool {
 
 // statement is one statement with its values filled in. Its text is "" if it had only comments.
 type statement struct {
-	text string
-	list bool // it has a comma outside quotes, so it may name several accounts
+	text     string
+	list     bool // it has a comma outside quotes, so it may name several accounts
+	password bool // it contains the password
 }
 
 func (s statement) simple() bool { return simpleStart.MatchString(s.text + " ") }
@@ -59,6 +62,7 @@ func (d dialect) next(text string, v dbms.Values) (s statement, rest string, err
 			if n = d.quotedLength(text); n == 0 {
 				return s, "", refusal("a statement has an unclosed quote")
 			}
+			s.password = s.password || strings.Contains(text[:n], passwordPlaceholder)
 			if token, err = d.fillQuoted(text[:n], v); err == nil && versioned && (strings.Contains(token, "*/") || strings.Contains(token, "/*")) {
 				err = refusal("a value that contains /* or */ cannot appear inside /*! … */: move the value out of the comment")
 			}
