@@ -6,22 +6,34 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/strongroom/strongroom/engine/database/dbms"
 )
 
 // Drop removes the role called name, with the statements if there are any. It first commits NOLOGIN, so that the role
-// cannot log in even if they fail. If it finds no role, no Create of it is in flight either.
+// cannot log in even if they fail. It fails while the role can log in. If it finds no role, no Create of it is in flight either.
 func (s *Server) Drop(ctx context.Context, statements []string, name string) (found bool, err error) {
-	return found, s.within(ctx, nil, func(c *pgconn.PgConn) error {
+	canLogIn := false
+	err = s.within(ctx, nil, func(c *pgconn.PgConn) error {
 		if found, err = lockOut(ctx, c, name); err != nil || !found {
 			return err
 		}
 		if len(statements) == 0 {
 			return remove(ctx, c, name)
 		}
-		return transaction(ctx, c, readCommitted, func() error {
+		if err := transaction(ctx, c, readCommitted, func() error {
 			return execAll(ctx, c, statements, strings.NewReplacer("{{name}}", name, "{{username}}", name))
-		})
+		}); err != nil {
+			return err
+		}
+		result := c.ExecParams(ctx, "SELECT 1 FROM pg_roles WHERE rolname = $1 AND rolcanlogin", [][]byte{[]byte(name)}, nil, nil, nil).Read()
+		canLogIn = len(result.Rows) > 0
+		return result.Err
 	})
+	if err == nil && canLogIn {
+		err = &dbms.Failure{Text: "the user can still log in after revocation_statements: drop the user in those statements, or let the connection's user run ALTER ROLE ... NOLOGIN"}
+	}
+	return found, err
 }
 
 // remove drops a role and its privileges in the current database. The connection's user gets what the role owns, so that no data is lost.
