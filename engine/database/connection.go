@@ -11,6 +11,7 @@ import (
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/database/dbms"
+	"github.com/strongroom/strongroom/engine/rotation"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -40,8 +41,9 @@ type connection struct {
 	Hash           bool     `json:"hash,omitempty"`    // password_authentication is scram-sha-256
 	poolLimits
 	kindParams
-	Verify bool `json:"verify"`
-	Root   root `json:"root,omitzero"`
+	Verify bool           `json:"verify"`
+	Root   root           `json:"root,omitzero"`
+	Watch  rotation.Watch `json:"watch,omitzero"`
 }
 
 // root is a rotation of the connection's own password that is under way.
@@ -236,6 +238,9 @@ func (b *backend) writeConnection(ctx context.Context, req *engine.Request) (*en
 // Repeating the stored ones, as a setup script does, cancels nothing: the pending password may be the only valid one.
 func (c *connection) cancelRotation(req *engine.Request) (warnings []string) {
 	d := req.Data
+	if d.Has("password") && !isStoredPassword(c, d) { // the watched passwords must not go to another server
+		c.Watch = rotation.Watch{}
+	}
 	if !d.Has("password") || c.Root.Pending == "" {
 		return nil
 	}
@@ -272,6 +277,7 @@ func (b *backend) verify(ctx context.Context, srv server, c *connection) ([]stri
 	var durability dbms.Durability
 	if v, ok := srv.(volatileServer); ok && err == nil {
 		durability, err = v.Check(ctx)
+		c.Redis.SaveOptional = c.Redis.SaveOptional && !v.MaySave()
 	}
 	if err != nil {
 		return nil, engine.Invalidf("error creating database object: error verifying connection: %v; set verify_connection=false to store the connection anyway", err)

@@ -79,6 +79,9 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err != nil {
 		return nil, err
 	}
+	if err := probeSaving(ctx, b, req, c); err != nil {
+		return nil, upstream(fmt.Sprintf("no user was created for the role %q", r.name), err)
+	}
 	ttl, limit := r.lives(req.Mount)
 	until := time.Now().Add(operation).Round(0) // by the clock that all nodes share, which goes on while one is frozen
 	revoke, err := json.Marshal(lent{c.name, r.name, user, r.Revocation, b.id, until.Unix(), r.accounts(c)})
@@ -148,6 +151,12 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	}
 	if err == nil && !found && b.mayBegin(l) {
 		return engine.Errorf(engine.Unavailable, "the user %q does not exist, but another node may still be creating it: revoking the lease is postponed for up to a minute", l.Name)
+	}
+	if err == nil && maySave(srv) {
+		return requireSaving(ctx, req, c)
+	}
+	if err == nil && c.Redis.SaveOptional {
+		b.logger.Warn("deleted a user, but may not run ACL SAVE; if someone else has saved the user, a restart of the database restores it", "connection", c.name, "username", l.Name)
 	}
 	return upstream(fmt.Sprintf("the user %q was not deleted", l.Name), err)
 }

@@ -13,6 +13,46 @@ type volatileServer interface {
 	Check(ctx context.Context) (dbms.Durability, error)
 	// Save saves the users, if the server can.
 	Save(ctx context.Context) error
+	// MaySave reports whether the database has allowed this server to save.
+	MaySave() bool
+}
+
+func maySave(srv server) bool {
+	v, ok := srv.(volatileServer)
+	return ok && v.MaySave()
+}
+
+// requireSaving makes a denied save an error for the stored connection c from now on.
+func requireSaving(ctx context.Context, req *engine.Request, c *connection) error {
+	if !c.Redis.SaveOptional {
+		return nil
+	}
+	now, err := loadConnection(ctx, req.Storage, c.name)
+	if err != nil || now == nil {
+		return err
+	}
+	now.Redis.SaveOptional = false
+	return now.save(req.Storage)
+}
+
+// probeSaving finds out whether c may save, before it creates a user. The creation itself cannot write to storage.
+func probeSaving(ctx context.Context, b *backend, req *engine.Request, c *connection) error {
+	if !c.Redis.SaveOptional {
+		return nil
+	}
+	allowed, err := engine.Once(req, "save", func() (bool, error) {
+		ctx, cancel := context.WithTimeout(ctx, operation)
+		defer cancel()
+		srv, _, err := b.server(ctx, c)
+		if v, ok := srv.(volatileServer); ok && err == nil {
+			err = v.Save(ctx)
+		}
+		return maySave(srv), err
+	})
+	if err != nil || !allowed {
+		return err
+	}
+	return requireSaving(ctx, req, c)
 }
 
 // checkDurability checks the database of c, if that is a volatileServer. c may be nil.

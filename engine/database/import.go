@@ -96,7 +96,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 			return err
 		}
 		if c.params() == (redisParams{}) && c.Redis.Persistence == "" {
-			into.Note(path, "this server runs ACL SAVE after every change to a database user. If ACL SAVE fails, the change fails too. If the database cannot write its ACL file, set persistence_mode=none")
+			into.Note(path, "this server runs ACL SAVE after every change to a database user. If the connection's user has never been allowed to run it, users are not saved. Otherwise, if ACL SAVE fails, the change fails too. If the database cannot write its ACL file, set persistence_mode=none")
 		}
 		c.Verify, c.Rotation = verify, importedRotation(c.Plugin, c.Rotation)
 		return c.save(req.Storage)

@@ -35,6 +35,13 @@ type redisConfig struct {
 	InsecureTLS bool   `json:"insecure_tls,omitempty"`
 	Persistence string `json:"persistence,omitempty"`
 	SingleNode  bool   `json:"single_node,omitempty"`
+	// SaveOptional is set for a new connection, and cleared for good once it may run ACL SAVE.
+	SaveOptional bool `json:"save_optional,omitempty"`
+}
+
+// savesIfPossible reports whether persistence_mode is auto.
+func (r redisConfig) savesIfPossible() bool {
+	return r.Persistence == "" || r.Persistence == redis.PersistAuto
 }
 
 // RedisDetails are the Details of a connection to Redis or Valkey.
@@ -70,8 +77,10 @@ func (redisParams) names() []string {
 
 func (redisParams) take(c *connection, d engine.Data) error {
 	r := &c.Redis
+	isNew := r.Host == ""
 	takeStrings(d, map[string]*string{"host": &r.Host, "ca_cert": &c.CA, "tls_certificate": &c.Certificate, "private_key": &c.Key, "persistence_mode": &r.Persistence})
 	takeBools(d, map[string]*bool{"tls": &r.TLS, "insecure_tls": &r.InsecureTLS, "single_node": &r.SingleNode})
+	r.SaveOptional = (isNew || r.SaveOptional) && r.savesIfPossible()
 	if d.Has("port") {
 		r.Port = int(min(max(d.Int("port"), -1), 1<<16))
 	}

@@ -57,7 +57,7 @@ func (b *backend) rotateRoot(ctx context.Context, req *engine.Request) (*engine.
 				return err
 			}
 		}
-		attempt.Queued = c.Root.Next
+		attempt.Queued, c.Redis.SaveOptional = c.Root.Next, false // checkDurability has saved
 		return c.later(req, time.Now())
 	})
 	if err != nil {
@@ -137,6 +137,7 @@ func (b *backend) setRoot(ctx context.Context, committer engine.Committer, name 
 		}
 		if now.Root.Pending == c.Root.Pending {
 			req.Work.Remove(now.Root.Next, rootWork+name)
+			watchRoot(req, now, attempt)
 			now.Root = root{}
 		}
 		return now.save(req.Storage)

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/engine/rotation"
 )
 
-// What stands in the queue of the mount: static/<static role>, root/<connection>.
+// The prefixes of queue items: static/<static role>, root/<connection>. Either may follow rotation.WatchPrefix.
 const (
 	staticWork = "static/"
 	rootWork   = "root/"
@@ -21,11 +21,15 @@ const (
 // interrupted. It deals with failures itself, but for those of the store. Implements
 // engine.Worker.
 func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64, id string) error {
+	id, check := strings.CutPrefix(id, rotation.WatchPrefix)
 	release, err := b.locks.Take(ctx, id)
 	if err != nil {
 		return err
 	}
 	defer release()
+	if check {
+		return watcher{b}.work(ctx, committer, id)
+	}
 	if name, ok := strings.CutPrefix(id, rootWork); ok {
 		return b.resumeRoot(ctx, committer, name)
 	}
@@ -93,12 +97,15 @@ func (s *static) start(ctx context.Context, req *engine.Request) error {
 // intend stores the password to set. That is a new one, unless the database may have the pending one.
 // The queue item is due at once, for the successor of a crashed node. The role's lock keeps this node's worker away.
 func (s *static) intend(ctx context.Context, req *engine.Request) error {
+	c, err := needConnection(ctx, req.Storage, s.Connection)
+	if err != nil {
+		return err
+	}
+	if s.inDoubt() && unfenced(c) {
+		s.Watch.Extend()
+	}
 	if s.Pending == "" || s.Doubt == 0 {
 		s.Applied = false
-		c, err := needConnection(ctx, req.Storage, s.Connection)
-		if err != nil {
-			return err
-		}
 		if s.Pending, err = c.password(ctx, req, s.PasswordPolicy); err != nil {
 			return err
 		}
@@ -150,23 +157,40 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, name s
 			return upstream(fmt.Sprintf("the password of the static role %q could not be changed", name), err)
 		}
 	}
+	login := rotation.Unknown
+	if s.Watch.Suspended() {
+		login = watcher{b}.login(ctx, c, s.Username, s.Pending)
+	}
 	return settled(committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
-		now, err := loadStatic(ctx, req.Storage, name)
-		if err != nil || now == nil {
-			return err
-		}
-		if now.Pending != s.Pending { // another was faster
-			if now.Password == s.Pending {
-				return nil
+		if maySave(srv) {
+			if err := requireSaving(ctx, req, c); err != nil {
+				return err
 			}
-			return now.intend(ctx, req) // and has set later ones, which this one has replaced: on to yet another
 		}
-		now.Password, now.Pending, now.Doubt, now.Tries, now.Rotated = now.Pending, "", 0, 0, time.Now().UnixMilli()
-		now.Applied, now.Probed, now.Earlier = false, false, nil
-		now.Planned = now.Schedule.next(time.Now())
-		req.Emit(rotated(name))
-		return now.save(req, now.Planned)
+		return s.confirm(ctx, req, login)
 	}))
+}
+
+// confirm makes the pending password of s the stored role's current one. login is the result of a login with it, if there was one.
+func (s *static) confirm(ctx context.Context, req *engine.Request, login rotation.Login) error {
+	now, err := loadStatic(ctx, req.Storage, s.name)
+	if err != nil || now == nil {
+		return err
+	}
+	if now.Pending != s.Pending { // another was faster
+		if now.Password == s.Pending {
+			return nil
+		}
+		return now.intend(ctx, req) // and has set later ones, which this one has replaced: on to yet another
+	}
+	now.Password, now.Pending, now.Doubt, now.Tries, now.Rotated = now.Pending, "", 0, 0, time.Now().UnixMilli()
+	now.Applied, now.Probed, now.Earlier = false, false, nil
+	now.Planned = now.Schedule.next(time.Now())
+	if now.Watch.Suspended() {
+		now.Watch.Resume(req.Work, staticWork+s.name, login)
+	}
+	req.Emit(rotated(s.name))
+	return now.save(req, now.Planned)
 }
 
 // rotated is the event of a static role that has a new password. Its path is the same whatever

@@ -41,6 +41,8 @@ type static struct {
 	Probed bool `json:"probed,omitempty"`
 	// Earlier are pending passwords that were replaced while in doubt.
 	Earlier []string `json:"earlier,omitempty"`
+	// Watch checks Password while an attempt that got no response may still apply.
+	Watch rotation.Watch `json:"watch,omitzero"`
 
 	Rotated int64 `json:"rotated,omitempty"` // when Password was set; Unix, in milliseconds
 	Planned int64 `json:"planned"`           // when the next rotation is due; Unix

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/rotation"
 )
 
 // statusReader is the part of a backend that describes leases and queued rotations to the server. It calls no database.
@@ -20,16 +21,17 @@ func (statusReader) LeaseSystem(revoke []byte) string {
 
 // RotationStatus implements engine.Rotator.
 func (statusReader) RotationStatus(ctx context.Context, req *engine.Request, id string) (*engine.RotationStatus, error) {
+	id, check := strings.CutPrefix(id, rotation.WatchPrefix)
 	if name, ok := strings.CutPrefix(id, rootWork); ok {
 		c, err := loadConnection(ctx, req.Storage, name)
 		if c == nil {
 			return nil, err
 		}
-		return &engine.RotationStatus{System: name, Failed: c.Root.Tries > 0}, nil
+		return &engine.RotationStatus{System: name, Failed: !check && c.Root.Tries > 0}, nil
 	}
 	s, err := loadStatic(ctx, req.Storage, strings.TrimPrefix(id, staticWork))
 	if s == nil {
 		return nil, err
 	}
-	return &engine.RotationStatus{System: s.Connection, Failed: s.Tries > 0}, nil
+	return &engine.RotationStatus{System: s.Connection, Failed: !check && s.Tries > 0}, nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/engine/param"
 	"github.com/strongroom/strongroom/engine/password"
+	"github.com/strongroom/strongroom/engine/rotation"
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
@@ -44,7 +45,8 @@ type config struct {
 	Length         int64       `json:"length,omitempty" param:",omitempty" help:"Deprecated: length of new passwords. Use password_policy."`
 	SkipImport     bool        `json:"skip_static_role_import_rotation,omitempty" help:"Default value of skip_import_rotation for new static roles."`
 
-	Root rootRotation `json:"root,omitzero" param:"-"`
+	Root  rootRotation   `json:"root,omitzero" param:"-"`
+	Watch rotation.Watch `json:"watch,omitzero" param:"-"`
 	// Rejected is when the directory last rejected the bind account's password, in Unix seconds. 0: it has not since.
 	Rejected int64 `json:"rejected,omitempty" param:"-"`
 }
@@ -124,6 +126,7 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 		}
 		if !c.sameCredentials(&before) { // otherwise the pending password may be the only valid one
 			c.clearRoot(req)
+			c.Watch = rotation.Watch{}
 		}
 		if owner, err := claimOwner(ctx, req, dnClaim(c.BindDN)); err != nil || owner != "" {
 			return cmp.Or(err, engine.Invalidf("the static role %q rotates this binddn's password, and a rotation would lock the engine out: delete that role first", owner))

@@ -82,13 +82,17 @@ func unsupportedRoutes() []engine.Route {
 	return []engine.Route{route("role", "dynamic roles"), route("creds", "dynamic roles"), route("library", "service account libraries")}
 }
 
-// Work runs a rotation that is due or was interrupted. Implements engine.Worker.
+// Work runs a rotation that is due or was interrupted, or checks its password. Implements engine.Worker.
 func (b *backend) Work(ctx context.Context, committer engine.Committer, _ int64, id string) error {
+	id, check := strings.CutPrefix(id, rotation.WatchPrefix)
 	release, err := b.locks.Take(ctx, id)
 	if err != nil {
 		return err
 	}
 	defer release()
+	if check {
+		return b.check(ctx, committer, id)
+	}
 	if name, ok := strings.CutPrefix(id, rolePrefix); ok {
 		return b.rotateIfDue(ctx, committer, name)
 	}

@@ -32,6 +32,8 @@ type role struct {
 	LastPassword auth.Secret `json:"last_password,omitempty"`
 	Pending      auth.Secret `json:"pending,omitempty"` // the directory may already have it
 	Probed       bool        `json:"probed,omitempty"`  // a bind with Pending has failed
+	// Watch checks Password while an attempt that got no response may still apply.
+	Watch rotation.Watch `json:"watch,omitzero"`
 
 	Rotated int64 `json:"rotated,omitempty"` // when Password was set, in milliseconds
 	Planned int64 `json:"planned"`           // when the next rotation is due

@@ -72,7 +72,7 @@ func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by
 	if err != nil {
 		return err
 	}
-	discard := false
+	discard, resumed := false, before.Root.Pending != ""
 	s, unlock, err := b.openLocked(limited, committer, by)
 	if err == nil {
 		defer unlock()
@@ -82,13 +82,16 @@ func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by
 		}
 	}
 	if err == nil {
-		return confirmRoot(ctx, committer, s.config.Root.Pending)
+		return confirmRoot(ctx, committer, s.config.Root.Pending, resumed)
 	}
 	if kind := engine.KindOf(err); kind != engine.Upstream && kind != engine.Invalid {
 		return err
 	}
 	storeErr := editConfig(ctx, committer, func(req *engine.Request, c *config) {
 		if discard && c.Root.Pending == s.config.Root.Pending {
+			if resumed {
+				c.watchRoot(req)
+			}
 			c.clearRoot(req)
 		} else if c.Root.Pending != "" {
 			var next time.Time
@@ -149,10 +152,12 @@ func (s *session) storePendingRoot(ctx context.Context, committer engine.Committ
 }
 
 // confirmRoot stores the password with which a bind has just succeeded.
-func confirmRoot(ctx context.Context, committer engine.Committer, password auth.Secret) error {
+func confirmRoot(ctx context.Context, committer engine.Committer, password auth.Secret, resumed bool) error {
 	err := editConfig(ctx, committer, func(req *engine.Request, c *config) {
 		if c.Root.Pending == password {
-			c.BindPass = password
+			if c.BindPass = password; resumed {
+				c.watchRoot(req)
+			}
 			c.clearRoot(req)
 		}
 	})

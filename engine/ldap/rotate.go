@@ -71,7 +71,11 @@ func (b *backend) rotate(ctx context.Context, committer engine.Committer, r *rol
 		}
 	}
 	if err == nil {
-		return a.confirm(ctx, committer)
+		login := rotation.Unknown
+		if a.resumed || r.Watch.Suspended() {
+			login = s.login(a.dn, a.pending)
+		}
+		return a.confirm(ctx, committer, login)
 	}
 	if kind := engine.KindOf(err); kind != engine.Upstream && kind != engine.Invalid {
 		return err // storage failed, so the outcome of a commit may be unknown: leave the queue as it is
@@ -117,6 +121,8 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 			if r.Pending, err = s.config.generatePassword(ctx, req); err != nil {
 				return err
 			}
+		} else {
+			r.Watch.Extend()
 		}
 		return r.save(req, time.Now().Unix())
 	})
@@ -170,8 +176,8 @@ func (a *attempt) appliedDespite(s *session, cause error) bool {
 	return valid
 }
 
-// confirm makes the pending password the current one.
-func (a *attempt) confirm(ctx context.Context, committer engine.Committer) error {
+// confirm makes the pending password the current one. login is the result of a bind with it, if there was one.
+func (a *attempt) confirm(ctx context.Context, committer engine.Committer, login rotation.Login) error {
 	err := editRole(ctx, committer, a.role.name, func(req *engine.Request, r *role) error {
 		now := time.Now()
 		if r.Password == a.pending && r.Pending != a.pending { // another node has confirmed it
@@ -182,6 +188,9 @@ func (a *attempt) confirm(ctx context.Context, committer engine.Committer) error
 		}
 		r.LastPassword, r.Password, r.Pending, r.Probed, r.Skipped, r.Tries = r.Password, r.Pending, "", false, false, 0
 		r.Rotated, r.Planned = now.UnixMilli(), now.Unix()+r.Period
+		if r.Watch.Suspended() {
+			r.Watch.Resume(req.Work, rolePrefix+r.name, login)
+		}
 		credentials := "static-cred/" + r.name
 		req.Emit(engine.Event{Type: "ldap/rotate", Path: "rotate-role/" + r.name, DataPath: credentials, Subject: credentials,
 			Modified: true, Metadata: map[string]string{"name": r.name}})

@@ -40,6 +40,17 @@ type session struct {
 	usedPending bool
 }
 
+// dial connects without binding.
+func dial(ctx context.Context, c *config) (*session, error) {
+	server := c.Server
+	server.ConnectTimeout = min(server.ConnectTimeout, int64(max(dialSeconds/(strings.Count(c.URL, ",")+1), 1)))
+	conn, err := server.Dial(ctx)
+	if err != nil {
+		return nil, engine.Errorf(engine.Upstream, "cannot connect to the directory: %v. Check the config's url, starttls and certificate parameters", err)
+	}
+	return &session{Conn: conn, config: c}, nil
+}
+
 // open connects and binds as the bind account.
 func (b *backend) open(ctx context.Context, committer engine.Committer, by trigger) (*session, error) {
 	s, unlock, err := b.openLocked(ctx, committer, by)
@@ -55,13 +66,10 @@ func (b *backend) openLocked(ctx context.Context, committer engine.Committer, by
 	if err != nil {
 		return nil, nil, err
 	}
-	server := c.Server
-	server.ConnectTimeout = min(server.ConnectTimeout, int64(max(dialSeconds/(strings.Count(c.URL, ",")+1), 1)))
-	conn, err := server.Dial(ctx)
+	s, err := dial(ctx, c)
 	if err != nil {
-		return nil, nil, engine.Errorf(engine.Upstream, "cannot connect to the directory: %v. Check the config's url, starttls and certificate parameters", err)
+		return nil, nil, err
 	}
-	s := &session{Conn: conn, config: c}
 	if unlock, err = b.locks.Take(ctx, bindLock); err != nil {
 		s.Close()
 		return nil, nil, engine.Errorf(engine.Upstream, "timed out because another request or rotation is still waiting for the LDAP server to respond: try again")

@@ -5,10 +5,14 @@ import (
 	"strings"
 
 	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/rotation"
 )
 
 // RotationStatus implements engine.Rotator. A mount has only one directory, so the status names no system.
 func (b *backend) RotationStatus(ctx context.Context, req *engine.Request, id string) (*engine.RotationStatus, error) {
+	if strings.HasPrefix(id, rotation.WatchPrefix) {
+		return &engine.RotationStatus{}, nil
+	}
 	if id == rootWork {
 		c, err := loadConfig(ctx, req)
 		if c == nil {

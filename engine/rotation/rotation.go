@@ -1,5 +1,5 @@
 // Package rotation owns what the engines that rotate passwords in other systems share (ADR 27):
-// the retry schedule, and locks by name.
+// the retry schedule, checks for delayed changes, and locks by name.
 package rotation
 
 import (

@@ -53,6 +53,8 @@ type Redis struct {
 	Persistence string
 	// SingleNode accepts a server that has replicas or is part of a cluster.
 	SingleNode bool
+	// SaveOptional accepts a denied ACL SAVE, because the connection has never been allowed to run it.
+	SaveOptional bool
 }
 
 // Durability is what a restart or failover of the database would lose.

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/gomodule/redigo/redis"
@@ -32,6 +33,7 @@ type Server struct {
 	settings dbms.Settings
 	tls      *tls.Config // nil: plain TCP
 	slots    chan struct{}
+	maySave  atomic.Bool
 }
 
 // Open validates the settings. It does no I/O.
@@ -89,9 +91,10 @@ func (*Server) Close() {}
 type session struct {
 	conn     redis.Conn
 	settings dbms.Redis
-	deadline time.Time // zero: none
-	hello    any       // the reply to HELLO
-	skipped  bool      // a safeguard was skipped for lack of permission
+	deadline time.Time    // zero: none
+	hello    any          // the reply to HELLO
+	skipped  bool         // a safeguard was skipped for lack of permission
+	maySave  *atomic.Bool // of the Server
 }
 
 // connect logs in under a client name, and calls use. The connection is closed when ctx is done.
@@ -112,7 +115,7 @@ func (s *Server) connect(ctx context.Context, client string, use func(*session) 
 	}
 	defer socket.Close()
 	defer context.AfterFunc(ctx, func() { socket.Close() })()
-	c := &session{conn: redis.NewConn(limitReplies(socket), 0, 0), settings: s.settings.Redis}
+	c := &session{conn: redis.NewConn(limitReplies(socket), 0, 0), settings: s.settings.Redis, maySave: &s.maySave}
 	c.deadline, _ = ctx.Deadline()
 	// Unlike AUTH and CLIENT SETNAME, HELLO needs no permission and reports whether the server is in a cluster.
 	if c.hello, err = c.conn.Do("HELLO", 2, "AUTH", s.settings.Username, string(s.settings.Password), "SETNAME", client); err != nil {

@@ -64,6 +64,10 @@ func (s *Server) Save(ctx context.Context) error {
 	})
 }
 
+// MaySave reports whether the server has allowed an ACL SAVE of s. The ACL file may then contain users that s manages,
+// so a later denial must fail the change.
+func (s *Server) MaySave() bool { return s.maySave.Load() }
+
 // save reports whether it saved the users. A failure is in doubt, because the file may have been replaced nevertheless.
 func (c *session) save() (saved bool, err error) {
 	mode := c.settings.Persistence
@@ -71,7 +75,10 @@ func (c *session) save() (saved bool, err error) {
 		return false, nil
 	}
 	_, err = c.do("ACL SAVE")
-	if denied(err) && (mode == "" || mode == PersistAuto) {
+	if err == nil || errors.Is(err, errNoACLFile) {
+		c.maySave.Store(true)
+	}
+	if denied(err) && (mode == "" || mode == PersistAuto) && c.settings.SaveOptional && !c.maySave.Load() {
 		return false, c.optional(err)
 	}
 	if errors.Is(err, errNoACLFile) && mode != PersistACLFile {

@@ -1,0 +1,144 @@
+package database
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"github.com/strongroom/strongroom/engine"
+	"github.com/strongroom/strongroom/engine/rotation"
+)
+
+// watcher is the part of a backend that repairs a password which a delayed change has overwritten.
+type watcher struct{ *backend }
+
+// unfenced reports whether a password change that got no response can apply after a later one. In PostgreSQL and MySQL
+// it holds a lock that its retry waits for. The fence of Redis needs optional permissions.
+func unfenced(c *connection) bool { return c.External != nil || c.params() == (redisParams{}) }
+
+// work runs a check for the rotation id, whose lock is held.
+func (b watcher) work(ctx context.Context, committer engine.Committer, id string) error {
+	if name, ok := strings.CutPrefix(id, rootWork); ok {
+		return b.checkRoot(ctx, committer, name)
+	}
+	return b.checkStatic(ctx, committer, strings.TrimPrefix(id, staticWork))
+}
+
+// login logs in as user. A connection that cannot log in as that user counts as a refusal.
+func (b watcher) login(ctx context.Context, c *connection, user, password string) rotation.Login {
+	k := kindOf(b.backend, c)
+	if k.open == nil {
+		return rotation.Unknown
+	}
+	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
+	defer cancel()
+	switch err := k.login(ctx, c, user, password); {
+	case err == nil:
+		return rotation.Accepted
+	case errors.Is(err, errFixedLogin):
+		return rotation.Refused
+	case !refused(err), c.External != nil && k.login(ctx, c, c.Username, c.Password) != nil: // a plugin reports an outage like a wrong password
+		return rotation.Unknown
+	}
+	return rotation.Refused
+}
+
+// checkStatic queues a rotation if the password of a static role is refused.
+func (b watcher) checkStatic(ctx context.Context, committer engine.Committer, name string) error {
+	var s *static
+	var c *connection
+	err := committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
+		if s, err = loadStatic(ctx, req.Storage, name); s != nil {
+			c, err = loadConnection(ctx, req.Storage, s.Connection)
+		}
+		return err
+	})
+	if err != nil || s == nil || !s.Watch.Due() {
+		return err
+	}
+	login := rotation.Unknown
+	if c != nil && !s.inDoubt() {
+		login = b.login(ctx, c, s.Username, s.Password)
+	}
+	if login == rotation.Refused {
+		b.logger.Warn("the database refuses a static role's password, which a delayed change may have overwritten; rotating it again", "role", name)
+	}
+	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
+		now, err := loadStatic(ctx, req.Storage, name)
+		if err != nil || now == nil || !now.Watch.Due() {
+			return err
+		}
+		if now.Watch.Record(req.Work, staticWork+name, login); login == rotation.Refused {
+			now.Planned = time.Now().Unix()
+			return now.save(req, now.Planned)
+		}
+		return now.save(req, now.Next)
+	})
+}
+
+// watchRoot keeps the passwords of a root rotation that is ending, if it took several attempts.
+func watchRoot(req *engine.Request, c *connection, last rotation.Attempt) {
+	if unfenced(c) && (!last.Manual || last.Queued != 0) {
+		c.Watch.Extend(c.Root.Earlier...)
+		c.Watch.Extend(c.Root.Pending)
+		c.Watch.Schedule(req.Work, rootWork+c.name)
+	}
+}
+
+// checkRoot stores a delayed password that has replaced the connection's own, and queues a rotation back to the newer one.
+// So both stay stored until Redis has saved one.
+func (b watcher) checkRoot(ctx context.Context, committer engine.Committer, name string) error {
+	c, err := currentConnection(ctx, committer, name)
+	if err != nil || c == nil || !c.Watch.Due() {
+		return err
+	}
+	working, login := b.findRoot(ctx, c)
+	if working != "" {
+		b.logger.Warn("a delayed change has overwritten a connection's password; rotating it again", "connection", name)
+	}
+	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
+		now, err := loadConnection(ctx, req.Storage, name)
+		if err != nil || now == nil {
+			return err
+		}
+		if working != "" && now.sameLogin(c) {
+			if now.Root.Pending == "" {
+				now.Root.Pending = now.Password
+			}
+			now.Password = working
+			now.Watch.Schedule(req.Work, rootWork+name)
+			return now.later(req, time.Now())
+		}
+		if now.Watch.Record(req.Work, rootWork+name, login); login == rotation.Refused { // more logins would only lock the account
+			now.Watch = rotation.Watch{}
+		}
+		return now.save(req.Storage)
+	})
+}
+
+// findRoot returns the result of a login with the connection's password, and the delayed password that works instead, if any.
+func (b watcher) findRoot(ctx context.Context, c *connection) (working string, _ rotation.Login) {
+	others, k := c.Watch.Others(c.Password), kindOf(b.backend, c)
+	if len(others) == 0 || k.open == nil {
+		return "", rotation.Accepted
+	}
+	ctx, cancel := context.WithTimeout(ctx, operation)
+	defer cancel()
+	if err := k.login(ctx, c, c.Username, c.Password); err == nil {
+		return "", rotation.Accepted
+	} else if !refused(err) || c.Root.Pending != "" && !refused(k.login(ctx, c, c.Username, c.Root.Pending)) {
+		return "", rotation.Unknown
+	}
+	for _, password := range others {
+		if err := k.login(ctx, c, c.Username, password); err == nil {
+			return password, rotation.Refused
+		} else if !refused(err) {
+			return "", rotation.Unknown
+		}
+	}
+	if c.External != nil && c.Watch.Next < c.Watch.Until { // it may be an outage
+		return "", rotation.Unknown
+	}
+	return "", rotation.Refused
+}
