@@ -79,6 +79,9 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	if err != nil {
 		return nil, err
 	}
+	if err := probeSaving(ctx, b, req, c); err != nil {
+		return nil, upstream(fmt.Sprintf("no user was created for the role %q", r.name), err)
+	}
 	ttl, limit := r.lives(req.Mount)
 	until := time.Now().Add(operation).Round(0) // by the clock that all nodes share, which goes on while one is frozen
 	revoke, err := json.Marshal(lent{c.name, r.name, user, r.Revocation, b.id, until.Unix(), r.leaseAccounts(c, b.kinds[c.Plugin], req.Caller.DisplayName, user)})
@@ -151,6 +154,12 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	}
 	if err == nil && !found && isMySQL(c) { // not an error: an earlier attempt or an operator may have dropped it
 		b.logger.Warn("revoked a lease without finding its user; if the account was renamed, drop it yourself", "role", l.Role, "user", l.Name)
+	}
+	if err == nil && maySave(srv) {
+		return requireSaving(ctx, req, c)
+	}
+	if err == nil && c.Redis.SaveOptional {
+		b.logger.Warn("deleted a user, but may not run ACL SAVE; if someone else has saved the user, a restart of the database restores it", "connection", c.name, "username", l.Name)
 	}
 	return upstream(fmt.Sprintf("the user %q was not deleted", l.Name), err)
 }
