@@ -70,7 +70,7 @@ Revokes a lease and its secret. With -prefix, ID is a path, and all leases under
 			f.BoolVar(&opts.Prefix, "prefix", false, "Revoke all leases whose IDs begin with the argument.")
 			f.BoolVar(&opts.Force, "force", false, "With -prefix: delete the leases even if their secrets cannot be revoked. The short form is -f.")
 			f.BoolVar(&opts.Force, "f", false, "")
-			f.BoolVar(&opts.Sync, "sync", false, "Wait until the leases are revoked.")
+			f.BoolVar(&opts.Sync, "sync", false, "Wait until the leases are revoked. Without it, a failed revocation is not reported.")
 			return request(func(ctx context.Context, c *call, client *api.Client) error {
 				opts.LeaseID = strings.TrimSpace(c.args[0])
 				if opts.Force && !opts.Prefix {
@@ -87,7 +87,7 @@ Revokes a lease and its secret. With -prefix, ID is a path, and all leases under
 				}
 				switch {
 				case opts.Force:
-					c.printf("Success! Dropped all leases under: %s", opts.LeaseID)
+					c.printf("Success! Removed all leases that match: %s", opts.LeaseID)
 				case !opts.Sync:
 					c.println("Success! The server accepted the revocation. To wait for it to finish, pass -sync.")
 				case opts.Prefix:

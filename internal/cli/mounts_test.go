@@ -260,7 +260,7 @@ func TestLease(t *testing.T) {
 	}, {
 		args:    []string{"lease", "revoke", "-force", "-prefix", "db/"},
 		answers: map[string]answer{"PUT sys/leases/revoke-force/db": noContent},
-		stdout:  "Success! Dropped all leases under: db/\n",
+		stdout:  "Success! Removed all leases that match: db/\n",
 		stderr:  "WARNING! -force deletes a lease even if its credential cannot be revoked. Check for credentials that still exist, such as database users, and remove them yourself.\n",
 	}, {
 		args:    []string{"secrets", "disable", "db"},

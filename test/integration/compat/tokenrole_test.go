@@ -131,7 +131,7 @@ deny
 1
 Success! Revoked lease: {any}
 Success! The server accepted the revocation. To wait for it to finish, pass -sync.
-Success! Dropped all leases under: auth/token/create
+Success! Removed all leases that match: auth/token/create
 gone
 Success! Revoked the token, unless it was already gone.
 `
