@@ -26,6 +26,9 @@ var (
 	errBackupTimeout = fmt.Errorf("the snapshot was not stored within %v", finalBackupTimeout)
 )
 
+// revocationGrace is how long a shutdown lets requests wait for revocations. They must respond before their connections are closed.
+const revocationGrace = 2 * time.Second
+
 // Drain prepares n for Close. It backs up pending changes, transfers leadership, and calls stopServing, which must wait
 // for the requests in flight.
 //
@@ -38,6 +41,9 @@ func Drain(n *Node, stopServing func()) {
 	err := finalBackup{n}.run(ctx)
 	s := n.Session()
 	transferred := n.HandOver()
+	if s != nil {
+		defer time.AfterFunc(revocationGrace, s.StopRevoking).Stop()
+	}
 	stopServing()
 	if s != nil && !transferred { // no successor backs up the writes that arrived meanwhile
 		err = s.FlushBackups(ctx)

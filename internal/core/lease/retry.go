@@ -14,7 +14,9 @@ import (
 const (
 	// MaxTries is the number of failed attempts after which a lease is listed as irrevocable. Retries continue.
 	MaxTries = 6
-	maxError = 256 // bytes of an error that are stored
+	// Ellipsis ends a stored error that was truncated.
+	Ellipsis = "…"
+	maxError = 512 // bytes of an error that are stored
 )
 
 // Irrevocable reports whether revoking the lease has failed MaxTries times.
@@ -54,7 +56,7 @@ func (l *Lease) recordFailure(cause error) int64 {
 	now := time.Now()
 	l.expire(now)
 	if l.Error = cause.Error(); len(l.Error) > maxError {
-		l.Error = strings.ToValidUTF8(l.Error[:maxError], "")
+		l.Error = strings.ToValidUTF8(l.Error[:maxError-len(Ellipsis)], "") + Ellipsis
 	}
 	return now.Add(rotation.Backoff(l.Tries)).Unix()
 }

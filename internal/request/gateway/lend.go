@@ -142,7 +142,7 @@ func (l *lender) act(ctx context.Context, resp *Response) error {
 func (l *lender) forget(ctx context.Context, resp *Response) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
-	if err := l.revoker.drop(ctx, lease.Namespace(resp.LeaseID), resp.LeaseID); err != nil {
+	if _, err := l.revoker.drop(ctx, lease.Namespace(resp.LeaseID), resp.LeaseID); err != nil {
 		l.logger.Warn("cannot delete the lease of a secret that was never created; when that lease expires, the server may wrongly revoke another request's secret", "lease_id", resp.LeaseID, "error", err)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -35,8 +34,13 @@ type LeaseRevoker struct {
 	quotas    *quota.Store // nil: none
 	failures  *metrics.Counter
 	scheduler *scheduler
-	stopped   atomic.Bool // nothing sweeps any more
 	groups    groupCommit
+	inFlight  sync.Map // lease ID to *attemptResult
+	abandoned abandonedLeases
+
+	stopped  context.Context // cancelled when requests may no longer revoke leases, or wait for that
+	stop     context.CancelCauseFunc
+	detached sync.WaitGroup // the attempts that requests started; added to under mu
 
 	mu      sync.Mutex
 	woken   []chan struct{}
@@ -48,6 +52,7 @@ type LeaseRevoker struct {
 func NewLeaseRevoker(store storage.Store, mounts *mount.Manager, plugins *pluginmount.Host, tokens *token.Store, quotas *quota.Store, registry *metrics.Registry, logger hclog.Logger) *LeaseRevoker {
 	r := &LeaseRevoker{store: store, mounts: mounts, plugins: plugins, tokens: tokens, quotas: quotas, logger: logger,
 		failures: registry.Counter("expire.lease_expiration.error"), settled: map[string]bool{}, acting: map[string]chan struct{}{}}
+	r.stopped, r.stop = context.WithCancelCause(context.Background())
 	r.scheduler = newScheduler(store, leaseHandler{r}, logger, "cannot revoke some leases; will retry")
 	return r
 }
@@ -106,9 +111,15 @@ func (r *LeaseRevoker) Sweep(ctx context.Context) (int, error) {
 	return r.scheduler.sweep(ctx, queues)
 }
 
-// Wait waits for the work that Sweep started. Cancel Sweep's context first.
+// StopRevoking makes the requests that wait for revocations respond now. The next active node finishes those revocations.
+func (g *Gateway) StopRevoking() { g.lender.revoker.stop(errStopped) }
+
+// Wait cancels the attempts of requests, and waits for those and for the work that Sweep started. Cancel Sweep's context first.
 func (r *LeaseRevoker) Wait() {
-	r.stopped.Store(true)
+	r.mu.Lock()
+	r.stop(errStopped)
+	r.mu.Unlock()
+	r.detached.Wait()
 	r.scheduler.running.Wait()
 }
 
@@ -183,10 +194,8 @@ func (r *LeaseRevoker) forget(ctx context.Context, ns string, it lease.Item) err
 	return tx.Commit(ctx)
 }
 
-// end revokes the lease id and returns its record. due is the time of the lease's queue item, or 0 for a client's request.
-// The record is nil if there is no such lease, or if it is queued for another time. If the engine fails, end records
-// the error and returns it.
-func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
+// attempt does the work of end, which alone may call it.
+func (r *LeaseRevoker) attempt(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
 	book := lease.Open(ns)
 	r.await(ctx, id)
 	if rec := r.groups.end(ctx, r, ns, id, due, how); rec != nil {
@@ -202,7 +211,7 @@ func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how le
 		cause := r.revoke(ctx, tx, ns, rec, &memo)
 		switch {
 		case ctx.Err() != nil:
-			return nil, ctx.Err()
+			return nil, context.Cause(ctx)
 		case errors.Is(cause, storage.ErrConflict): // not a failure of the external system
 			continue
 		case cause != nil: // what the engine has written is dropped
@@ -261,18 +270,19 @@ func (r *LeaseRevoker) revoke(ctx context.Context, tx *storage.Tx, ns string, re
 	return e.Revoke(ctx, leaseRequest(tx, ns, m, rec, 0, memo), rec.Revoke)
 }
 
-// drop deletes the lease id without a word to its engine.
-func (r *LeaseRevoker) drop(ctx context.Context, ns, id string) error {
-	return retry(ctx, func() error {
+// drop deletes the lease id without calling its engine. It reports whether the lease existed.
+func (r *LeaseRevoker) drop(ctx context.Context, ns, id string) (found bool, err error) {
+	err = retry(ctx, func() error {
 		tx := storage.Begin(r.store)
 		rec, _, err := lease.Open(ns).Get(ctx, tx, id)
-		if err != nil || rec == nil {
+		if found = rec != nil; !found {
 			return err
 		}
 		lease.Open(ns).Remove(tx, rec)
 		freeQuota(r.quotas, tx, rec)
 		return tx.Commit(ctx)
 	})
+	return found, err
 }
 
 // endSoon has the lease id ended by the next Sweep.

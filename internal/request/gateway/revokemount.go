@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,7 +18,8 @@ import (
 const watchLimit = 5 * time.Second
 
 // Watch is for a request that has the leases of some mounts, given by UUID, revoked in the background. The returned
-// function waits a short time, and then warns of the leases under prefix that are left. The warning ends with advice.
+// function retries the leases under prefix that failed earlier, waits a short time, and then warns of those that are left.
+// The warning ends with advice.
 func (r *LeaseRevoker) Watch(ctx context.Context, ns string, mounts []string, prefix, advice string) (call.AfterCommit, error) {
 	p := &progress{revoker: r, ns: ns}
 	for _, uuid := range mounts {
@@ -31,17 +33,48 @@ func (r *LeaseRevoker) Watch(ctx context.Context, ns string, mounts []string, pr
 		}
 	}
 	return func(ctx context.Context) ([]string, error) {
-		ctx, cancel := beforeDeadline(ctx)
+		ctx, cancel := p.limitWait(ctx)
 		defer cancel()
-		ctx, stop := context.WithTimeout(ctx, watchLimit)
-		defer stop()
-		_ = p.await(ctx, watchLimit) // however the wait ends, the request has succeeded
+		if p.requeueFailed(ctx) == nil { // otherwise the stored errors may be stale, so all leases count as pending
+			ctx, stop := context.WithTimeout(ctx, watchLimit)
+			defer stop()
+			_ = p.await(ctx, watchLimit) // however the wait ends, the request has succeeded
+		}
 		if p.revoked() == p.total {
 			return nil, nil
 		}
 		return []string{fmt.Sprintf("%d of %d leases are not revoked yet, and their credentials may still work. %s %s",
 			p.total-p.revoked(), p.total, p.describeRemaining(), advice)}, nil
 	}, nil
+}
+
+// requeueFailed clears the errors of the pending leases that failed earlier, and queues those leases for now.
+func (p *progress) requeueFailed(ctx context.Context) error {
+	book, store := lease.Open(p.ns), p.revoker.store
+	for ids := range slices.Chunk(p.pending, leaseBatch) {
+		if err := ctx.Err(); err != nil {
+			return err
+		}
+		err := retry(ctx, func() error {
+			tx := storage.Begin(store)
+			for _, id := range ids {
+				rec, _, err := book.Get(ctx, store, id) // outside tx, which would conflict with the sweeper's work on the other leases
+				if rec != nil && rec.Error != "" {
+					if rec, _, err = book.Get(ctx, tx, id); rec != nil {
+						err = lease.OpenRequests(p.ns).Requeue(tx, rec)
+					}
+				}
+				if err != nil {
+					return err
+				}
+			}
+			return tx.Commit(ctx)
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Settle implements mount.Settle: it revokes the tokens and leases of a disabled mount.

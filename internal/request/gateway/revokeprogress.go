@@ -19,20 +19,22 @@ const (
 )
 
 var (
-	errStalled = errors.New("no further lease was revoked in time")
-	errStopped = errors.New("this node was sealed or is no longer the active node")
+	errStalled   = errors.New("no further lease was revoked in time")
+	errWaitLimit = fmt.Errorf("it reached the limit of %v", waitLimit)
+	errStopped   = errors.New("this node was sealed, is shutting down, or is no longer the active node")
 )
 
 // progress follows the revocation of a fixed set of leases and tokens, by polling their records.
 type progress struct {
 	revoker *LeaseRevoker
 	ns      string
-	prefix  string // of the request to revoke a prefix, if there is one
+	prefix  *string // of the request to revoke a prefix, if there is one; "" is the whole namespace
+	forced  bool
 
 	total   int
 	pending []string // not tried yet, or in flight
 	failed  []failure
-	dropped []failure // removed by force
+	dropped []failure // removed by force, by any request
 }
 
 type failure struct{ id, cause string }
@@ -45,14 +47,14 @@ func (p *progress) revoked() int { return p.total - len(p.pending) - len(p.faile
 func (p *progress) update(ctx context.Context) error {
 	book, store := lease.Open(p.ns), p.revoker.store
 	var request lease.PrefixRequest
-	if p.prefix != "" {
+	if p.prefix != nil {
 		var err error
-		if request, err = lease.OpenRequests(p.ns).PrefixRequest(ctx, store, p.prefix); err != nil {
+		if request, err = lease.OpenRequests(p.ns).PrefixRequest(ctx, store, *p.prefix); err != nil {
 			return err
 		}
 	}
 	var pending []string
-	var failed []failure
+	var failed, dropped []failure
 	for _, id := range p.remaining() {
 		rec, tok, err := book.Get(ctx, store, id)
 		switch {
@@ -62,9 +64,13 @@ func (p *progress) update(ctx context.Context) error {
 			failed = append(failed, failure{id, rec.Error})
 		case rec != nil || tok != "":
 			pending = append(pending, id)
+		default:
+			if cause, ok := p.revoker.abandoned.cause(id); ok {
+				dropped = append(dropped, failure{id, cause})
+			}
 		}
 	}
-	p.pending, p.failed = pending, failed
+	p.pending, p.failed, p.dropped = pending, failed, append(p.dropped, dropped...)
 	return nil
 }
 
@@ -92,9 +98,7 @@ func (p *progress) await(ctx context.Context, stall time.Duration) error {
 		case len(p.pending) == 0:
 			return nil
 		case ctx.Err() != nil:
-			return ctx.Err()
-		case p.revoker.stopped.Load():
-			return errStopped
+			return context.Cause(ctx)
 		case time.Since(advanced) >= stall:
 			return errStalled
 		}
@@ -113,22 +117,28 @@ func (p *progress) result(cause error) error {
 		return nil
 	}
 	kind := engine.Upstream
-	text := fmt.Sprintf("revoked %d of %d leases; %d failed, and %d are not tried yet or in flight.", p.revoked(), p.total, len(p.failed), len(p.pending))
-	if len(p.dropped) > 0 {
-		text += fmt.Sprintf(" Removed %d without revoking them; the server's log lists those.", len(p.dropped))
-	}
+	text := fmt.Sprintf("revoked %d of %d leases; %d failed, and %d are pending.", p.revoked(), p.total, len(p.failed), len(p.pending))
 	if cause != nil {
+		kind = interruptionKind(cause)
 		text += " The request stopped waiting because " + interruption(cause) + "."
-		if !errors.Is(cause, errStalled) {
-			kind = engine.Unavailable
-		}
 	}
-	return engine.Errorf(kind, "%s %s %s", text, p.describeRemaining(), keepsRetrying)
+	text += " " + p.describeRemaining()
+	switch {
+	case len(p.remaining()) == 0:
+	case p.forced:
+		text += " To remove the rest, repeat the request"
+	default:
+		text += " " + keepsRetrying
+	}
+	return engine.Errorf(kind, "%s", text)
 }
 
 // describeRemaining names some of the leases that are not revoked.
 func (p *progress) describeRemaining() string {
 	var parts []string
+	if len(p.dropped) > 0 {
+		parts = append(parts, fmt.Sprintf("Removed %d by force, without revoking them. Their credentials may still work, and the server's log lists them.", len(p.dropped)))
+	}
 	if len(p.failed) > 0 {
 		parts = append(parts, describeFailures(p.failed))
 	}
@@ -144,7 +154,11 @@ func describeFailures(failures []failure) string {
 	for i, f := range failures {
 		ids[i] = f.id
 	}
-	return fmt.Sprintf("Failed: %s. First error: %s.", firstOf(ids), strings.TrimSuffix(failures[0].cause, "."))
+	cause := strings.TrimSuffix(failures[0].cause, ".")
+	if !strings.HasSuffix(cause, lease.Ellipsis) {
+		cause += "."
+	}
+	return fmt.Sprintf("Failed: %s. First error: %s", firstOf(ids), cause)
 }
 
 func firstOf(ids []string) string {
@@ -154,6 +168,14 @@ func firstOf(ids []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(ids[:namedLeases], ", "), len(ids)-namedLeases)
 }
 
+// interruptionKind blames the external system for a wait that took too long, and this node for any other interruption.
+func interruptionKind(cause error) engine.Kind {
+	if errors.Is(cause, errStalled) || errors.Is(cause, errWaitLimit) {
+		return engine.Upstream
+	}
+	return engine.Unavailable
+}
+
 // interruption says why a request stopped waiting.
 func interruption(cause error) string {
 	switch {
@@ -161,7 +183,7 @@ func interruption(cause error) string {
 		return "it reached its time limit"
 	case errors.Is(cause, context.Canceled):
 		return "it was cancelled"
-	case errors.Is(cause, errStalled), errors.Is(cause, errStopped):
+	case errors.Is(cause, errStalled), errors.Is(cause, errWaitLimit), errors.Is(cause, errStopped):
 		return cause.Error()
 	case errors.Is(cause, storage.ErrNotLeader), errors.Is(cause, barrier.ErrSealed):
 		return errStopped.Error()

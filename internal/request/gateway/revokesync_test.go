@@ -74,7 +74,7 @@ func TestRepeatedPrefixRevocation(t *testing.T) {
 			w.Fail(false, hangs)
 			_, err = s.Do(s.Root, engine.Update, "sys/leases/revoke-prefix/db", "")
 			if hangs {
-				mentions(t, err, "; 0 failed", "450 are not tried")
+				mentions(t, err, "; 0 failed", "450 are pending")
 			} else if n := len(w.Alive()); err != nil || n != 0 {
 				t.Errorf("%d users are left: %v", n, err)
 			}
@@ -85,10 +85,10 @@ func TestRepeatedPrefixRevocation(t *testing.T) {
 // However the request ends, it says how far it got, the healthy system's leases are revoked, and the rest follows.
 func TestInterruptedPrefixRevocation(t *testing.T) {
 	for reason, interrupt := range map[string]func(*activetest.Server, context.CancelFunc){
-		"time limit":       func(*activetest.Server, context.CancelFunc) {},
-		"cancelled":        func(_ *activetest.Server, cancel context.CancelFunc) { cancel() },
-		"the active node":  func(s *activetest.Server, _ context.CancelFunc) { s.Session.Close(); s.Reopen() },
-		"no further lease": nil,
+		"time limit":      func(*activetest.Server, context.CancelFunc) {},
+		"cancelled":       func(_ *activetest.Server, cancel context.CancelFunc) { cancel() },
+		"the active node": func(s *activetest.Server, _ context.CancelFunc) { s.Session.Close(); s.Reopen() },
+		"limit of 50s":    nil,
 	} {
 		activetest.Lend(t, func(t *testing.T, s *activetest.Server, w *activetest.Accounts) {
 			healthy := mountOther(s, "all/healthy")
@@ -115,7 +115,7 @@ func TestInterruptedPrefixRevocation(t *testing.T) {
 				interrupt(s, cancel)
 			}
 			err := <-result
-			mentions(t, err, "revoked 1 of 251", "250 are not tried", reason, "background")
+			mentions(t, err, "revoked 1 of 251", "250 are pending", reason, "background")
 			if errors.Is(err, storage.ErrNotLeader) || ctx.Err() == context.DeadlineExceeded || len(healthy.Alive()) != 0 {
 				t.Errorf("%s: error %v, context %v, healthy users %v", reason, err, ctx.Err(), healthy.Alive())
 			}

@@ -25,6 +25,7 @@ type Accounts struct {
 	ended   map[string]int // revocation attempts, successful or not
 	refuses bool
 	stalls  bool
+	delay   time.Duration
 	closed  int
 }
 
@@ -40,6 +41,13 @@ func (a *Accounts) Fail(refuses, stalls bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.refuses, a.stalls = refuses, stalls
+}
+
+// Delay makes every call to the external system take d.
+func (a *Accounts) Delay(d time.Duration) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.delay = d
 }
 
 // Alive returns the existing users.
@@ -65,8 +73,15 @@ func (a *Accounts) Closed() int {
 
 func (a *Accounts) do(ctx context.Context, f func()) error {
 	a.mu.Lock()
-	refuses, stalls := a.refuses, a.stalls
+	refuses, stalls, delay := a.refuses, a.stalls, a.delay
 	a.mu.Unlock()
+	if delay > 0 {
+		select {
+		case <-time.After(delay):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
 	switch {
 	case stalls:
 		<-ctx.Done()

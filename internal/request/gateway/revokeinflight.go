@@ -1,0 +1,76 @@
+package gateway
+
+import (
+	"context"
+
+	"github.com/strongroom/strongroom/internal/core/lease"
+)
+
+// attemptResult has the results of LeaseRevoker.end, once done is closed.
+type attemptResult struct {
+	done chan struct{}
+	rec  *lease.Lease
+	err  error
+}
+
+// end revokes the lease id and returns its record. due is the time of the lease's queue item, or 0 for a client's request.
+// The record is nil if there is no such lease, or if it is queued for another time. If the engine fails, end records
+// the error and returns it.
+//
+// A lease has one attempt at a time. A request gets the result of the attempt in flight, and the sweeper rereads the lease after it.
+func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
+	own := &attemptResult{done: make(chan struct{})}
+	for {
+		running, found := r.inFlight.LoadOrStore(id, own)
+		if !found {
+			break
+		}
+		other := running.(*attemptResult)
+		select {
+		case <-other.done:
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+		if due == 0 && other.rec != nil { // without a record, that attempt says nothing about the lease
+			return other.rec, other.err
+		}
+	}
+	defer close(own.done)
+	defer r.inFlight.Delete(id)
+	own.rec, own.err = r.attempt(ctx, ns, id, due, how)
+	return own.rec, own.err
+}
+
+// endDetached is end for a request: ctx limits only the wait. An external system may keep running a cancelled call,
+// and the sweeper's attempt would then overlap it.
+func (r *LeaseRevoker) endDetached(ctx context.Context, ns, id string, how lease.Revocation) (*lease.Lease, error) {
+	if ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	result := &attemptResult{done: make(chan struct{})}
+	r.mu.Lock()
+	if r.stopped.Err() != nil {
+		r.mu.Unlock()
+		return nil, errStopped
+	}
+	r.detached.Go(func() {
+		defer close(result.done)
+		ctx, cancel := r.untilStopped(context.WithoutCancel(ctx))
+		defer cancel()
+		result.rec, result.err = r.end(ctx, ns, id, 0, how)
+	})
+	r.mu.Unlock()
+	select {
+	case <-result.done:
+		return result.rec, result.err
+	case <-ctx.Done():
+		return nil, context.Cause(ctx)
+	}
+}
+
+// untilStopped returns a context that is also cancelled, with the cause errStopped, when r stops.
+func (r *LeaseRevoker) untilStopped(ctx context.Context) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	unregister := context.AfterFunc(r.stopped, func() { cancel(errStopped) })
+	return ctx, func() { unregister(); cancel(nil) }
+}
