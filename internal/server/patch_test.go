@@ -28,7 +28,7 @@ func patchCases() map[string]patchCase {
 			"issuing_certificates":"http://a","crl_distribution_points":"http://a","delta_crl_distribution_points":"http://a","ocsp_servers":"http://a"}`, nil},
 		"secret/metadata/x": {"secret/metadata/x", `{"max_versions":3,"delete_version_after":"1h","rotate_after":"1h","expires_at":"2999-01-01","custom_metadata":{"a":"b"}}`,
 			[]string{"after", "limit", "exclude_deleted"}},
-		"sys/namespaces/x": {"sys/namespaces/x", `{"custom_metadata":{"a":"b"}}`, nil},
+		"sys/namespaces/x": {"sys/namespaces/x", `{"custom_metadata":{"a":"b"}}`, []string{"force"}},
 		"secret/data/x":    {"secret/metadata/x", `{}`, []string{"data", "options", "version"}}, // see TestPatchMergesMaps
 	}
 }
