@@ -7058,6 +7058,7 @@ export interface components {
                     custom_metadata?: {
                         [key: string]: unknown;
                     };
+                    force?: boolean;
                 };
             };
             "sys/plugins/catalog/{type}": {
