@@ -49,6 +49,22 @@ export async function databaseRole() {
   await api('DELETE', 'sys/mounts/first-db')
 }
 
+/** Disabling an engine names the leases that the database refuses to revoke. */
+export async function leftLeases() {
+  await api('POST', 'sys/mounts/left-db', { type: 'database' })
+  await api('POST', 'left-db/config/shop', { plugin_name: 'postgresql-database-plugin', connection_url: setting.database.url, username: 'postgres', password: setting.database.password, allowed_roles: '*' })
+  await api('POST', 'left-db/roles/reader', { db_name: 'shop', creation_statements: 'CREATE ROLE "{{name}}"', revocation_statements: 'SELECT 1/0' })
+  const lease = (await api('GET', 'left-db/creds/reader')).lease_id
+  const page = await enter(keys.root, '/secrets')
+  await click(page, 'button', 'More about left-db/')
+  await click(page, 'menuitem', 'Disable…')
+  await page.getByLabel('Type left-db to confirm').fill('left-db')
+  await page.getByRole('alertdialog').getByRole('button', { name: 'Disable' }).click()
+  await page.getByText(lease).waitFor()
+  await both(page, 'engine-left-leases')
+  await api('PUT', 'sys/leases/revoke-force/left-db')
+}
+
 export async function hints() {
   const mounts = ['first', 'a', 'b', 'c', 'd'] // the list of engines has a filter from six on
   for (const path of mounts) await api('POST', `sys/mounts/${path}`, { type: 'kv-v2' })

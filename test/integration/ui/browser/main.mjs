@@ -172,6 +172,7 @@ const parts = {
   everybody: [
     ['first day: every link works', firstDay.links],
     ['first day: a database role', firstDay.databaseRole],
+    ['first day: leases of a disabled engine', firstDay.leftLeases],
     ['first day: hints and focus', firstDay.hints],
     ['few rights: each by clicking', ordinary.everyRight],
     ['few rights: only writing', ordinary.writeOnly],

@@ -7,6 +7,7 @@ import { useMay, useNamespace } from '../../api/queries'
 import { session } from '../../api/session'
 import { Button, Confirm, Dialog, Empty, Loading, PageHead, Problem, Table, TextArea, TextField, toast } from '../../kit'
 import { ActForm } from '../../kit/parts'
+import { Warnings } from '../../kit/report'
 import { lines, pairs } from '../identity/identity'
 
 /** The namespaces directly below the one that the reader is in. */
@@ -29,6 +30,7 @@ export default function Namespaces() {
   const [ending, end] = useState('')
   const [name, setName] = useState('')
   const [metadata, setMetadata] = useState('')
+  const [warnings, setWarnings] = useState<string[] | null>(null) // about leases that delay a deletion
   const mayCreate = useMay('sys/namespaces/new', 'create')
   const mayDelete = useMay('sys/namespaces/any', 'delete')
   const changed = () => client.invalidateQueries({ queryKey: ['namespaces'] })
@@ -59,6 +61,7 @@ export default function Namespaces() {
           </Button>
         )}
       </PageHead>
+      <Warnings of={warnings} />
       {error ? (
         <Problem error={error} retry={() => void refetch()} />
       ) : !data ? (
@@ -122,7 +125,11 @@ export default function Namespaces() {
           action="Delete"
           typed={ending}
           onClose={() => end('')}
-          run={(confirmed) => remove(`sys/namespaces/${ending}`, confirmed).then(changed)}
+          run={(confirmed) =>
+            remove(`sys/namespaces/${ending}`, confirmed)
+              .then((response) => setWarnings(response?.warnings ?? null))
+              .then(changed)
+          }
         >
           Everything in the namespace is deleted: secrets, policies, tokens and leases. This cannot be undone.
         </Confirm>

@@ -4,6 +4,7 @@ import { lazy, Suspense, useState } from 'react'
 import { remove } from '../../api/client'
 import { mounts, mountsChanged, useMay } from '../../api/queries'
 import { Badge, Confirm, Empty, Icon, Loading, Menu, type MenuEntry, openFirstRow, PageHead, Problem, SearchField, Table, toast } from '../../kit'
+import { Warnings } from '../../kit/report'
 import './secrets.css'
 
 const Tune = lazy(() => import('../mounts/Tune')) // the first page is to be small
@@ -17,6 +18,7 @@ export default function Engines() {
   const [filter, setFilter] = useState('')
   const client = useQueryClient()
   const [ask, setAsk] = useState<{ what: 'tune' | 'disable'; path: string }>()
+  const [warnings, setWarnings] = useState<string[] | null>(null) // about leases that a disabled engine has left
   const mayEnable = useMay('sys/mounts/new', 'update')
   const mayTune = useMay('sys/mounts/any/tune', 'read', 'update')
   const mayDisable = useMay('sys/mounts/any', 'delete')
@@ -46,6 +48,7 @@ export default function Engines() {
           </Link>
         )}
       </PageHead>
+      <Warnings of={warnings} />
       <div className="stack">
         {all.length > 5 && <SearchField label="Filter engines" value={filter} onChange={setFilter} onKeyDown={openFirstRow} />}
         <div className="card">
@@ -110,6 +113,7 @@ export default function Engines() {
           onClose={() => setAsk(undefined)}
           run={(confirmed) =>
             remove(`sys/mounts/${ask.path}`, confirmed)
+              .then((response) => setWarnings(response?.warnings ?? null))
               .then(changed)
               .then(() => toast(`${ask.path}/ disabled.`))
           }
