@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
-	"net/http"
+	"net"
 	"strings"
+	"syscall"
 
 	"github.com/hashicorp/vault/api"
 )
@@ -79,11 +81,8 @@ Revokes a lease and its secret. With -prefix, ID is a path, and all leases under
 				if opts.Force {
 					c.complain(ansiYellow, "WARNING! -force deletes a lease even if its credential cannot be revoked. Check for credentials that still exist, such as database users, and remove them yourself.")
 				}
-				if opts.Sync || opts.Force {
-					client.SetCheckRetry(retryWithoutResponse)
-				}
 				if err := printingWarnings(c, client).Sys().RevokeWithOptionsWithContext(ctx, &opts); err != nil {
-					return apiError(fmt.Sprintf("Error revoking lease %s", opts.LeaseID), err)
+					return apiError(fmt.Sprintf("Error revoking lease %s", opts.LeaseID), unknownProgress(err, opts))
 				}
 				switch {
 				case opts.Force:
@@ -101,12 +100,21 @@ Revokes a lease and its secret. With -prefix, ID is a path, and all leases under
 	}
 }
 
-// retryWithoutResponse repeats only requests that got no response. A second response would count only the leases that the first left over.
-func retryWithoutResponse(ctx context.Context, resp *http.Response, err error) (bool, error) {
-	if resp != nil {
-		return false, nil
+// unknownProgress explains an error of a revocation whose response never arrived, as after Ctrl-C or a timeout.
+func unknownProgress(err error, opts api.RevokeOptions) error {
+	timeout, ok := errors.AsType[net.Error](err)
+	lost := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
+	if !lost && !errors.Is(err, context.Canceled) && !(ok && timeout.Timeout()) {
+		return err
 	}
-	return api.DefaultRetryPolicy(ctx, resp, err)
+	if !opts.Prefix {
+		return fmt.Errorf("%w\n\nThe lease may already be revoked. To check, run: vault lease lookup %s", err, opts.LeaseID)
+	}
+	done := "Some leases may already be revoked, and the server may still be revoking the rest."
+	if opts.Force {
+		done = "Some leases may already be revoked, or removed although their credentials still work. The server's log lists those. To remove the rest, repeat this command."
+	}
+	return fmt.Errorf("%w\n\n%s To list the remaining leases, run: vault list sys/leases/lookup/%s", err, done, opts.LeaseID)
 }
 
 // printingWarnings returns a client that prints the warnings of its responses, in every output format. The library's

@@ -1,7 +1,11 @@
 package cli
 
 import (
+	"io"
 	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
 	"testing"
 )
 
@@ -12,5 +16,32 @@ func TestRetriesAfterProxyError(t *testing.T) {
 		if retry, _ := mayRetry(t.Context(), resp, nil); !retry {
 			t.Errorf("a 502 of type %s is not retried", contentType)
 		}
+	}
+}
+
+func TestLeaseRevokeRetriesRefusal(t *testing.T) {
+	var requests atomic.Int64
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if requests.Add(1) == 1 {
+			http.Error(w, `{"errors":["Vault is sealed"]}`, http.StatusServiceUnavailable)
+		}
+	}))
+	defer s.Close()
+	t.Setenv("VAULT_MAX_RETRIES", "1")
+	if got := newTerminal(t, &fakeServer{url: s.URL}).run("lease", "revoke", "-sync", "db/creds/app/1"); got.code != 0 {
+		t.Errorf("exit code %d: %s", got.code, got.stderr)
+	}
+}
+
+func TestLeaseRevokeTimeout(t *testing.T) {
+	s := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		io.Copy(io.Discard, r.Body)
+		<-r.Context().Done()
+	}))
+	defer s.Close()
+	t.Setenv("VAULT_CLIENT_TIMEOUT", "100ms")
+	got := newTerminal(t, &fakeServer{url: s.URL}).run("lease", "revoke", "-force", "-prefix", "db/")
+	if got.code != 2 || !strings.Contains(got.stderr, "or removed") || !strings.Contains(got.stderr, "vault list sys/leases/lookup/db/") {
+		t.Errorf("exit code %d: %s", got.code, got.stderr)
 	}
 }
