@@ -111,7 +111,11 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 	}
 	if err == nil && resp.afterCommit != nil {
 		var warnings []string
+		limited := rec.last.Token != nil && rec.last.Token.Uses != 0
 		warnings, err = resp.afterCommit(ctx)
+		if partial, ok := errors.AsType[*PartialError](err); ok && limited {
+			partial.Failover = nil // a repetition would spend another use of the token
+		}
 		resp.Warnings, resp.Empty = append(resp.Warnings, warnings...), resp.Empty && len(warnings) == 0
 	}
 	if err == nil && resp.settled != nil && g.lender.revoker.settle(ctx, resp.settled) {
@@ -121,7 +125,11 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 		resp = nil
 	}
 	defer func() { g.meter.served(start, rec.last, resp) }()
+	partial, _ := errors.AsType[*PartialError](err)
 	out, err := rec.response(ctx, resp, withProgress(err, effects))
+	if partial != nil && !errors.Is(err, partial) { // the audit log withholds the text, but the next active node may still finish the request
+		err = &PartialError{Err: err, Committed: true, Failover: partial.Failover}
+	}
 	if err != nil {
 		g.lender.withdraw(ctx, resp)
 	} else if v := rec.last; v != nil && v.engReq != nil && v.engReq.SecretRead.Name != "" {

@@ -15,8 +15,16 @@ type PartialError struct {
 	Err error
 	// Progress tells the client what was done. It is empty if Err is a handler's own error, which explains that better.
 	Progress string
-	// Committed is set if the request has written to storage, or may have. Only the client may then repeat it.
+	// Committed is set if the request has written to storage, or may have. Only the client may then repeat it, unless Failover is set.
 	Committed bool
+	// Failover is set if the next active node can finish the request.
+	Failover *Failover
+}
+
+// Failover describes a revocation that stopped because its node is no longer active. Revocation is idempotent, so it may be repeated.
+type Failover struct {
+	Forced  bool `json:"forced"`
+	Removed int  `json:"removed"` // leases that are known to be removed without revocation
 }
 
 func (e *PartialError) Error() string { return e.Err.Error() }
@@ -26,6 +34,9 @@ func (e *PartialError) Unwrap() error { return e.Err }
 
 // withProgress returns err as a *PartialError if the request may have had an effect.
 func withProgress(err error, effects *storage.Effects) error {
+	if _, ok := errors.AsType[*PartialError](err); ok {
+		return err
+	}
 	committed, unknown, external := effects.Committed.Load(), effects.Unknown.Load(), effects.External.Load()
 	if err == nil || committed+unknown == 0 && !external {
 		return err

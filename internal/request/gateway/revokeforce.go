@@ -136,6 +136,9 @@ func (f *forcedRevocation) drop(ctx context.Context, id, cause string) error {
 		return err
 	}
 	time.AfterFunc(2*waitLimit, forget)
+	if errors.Is(err, storage.ErrUnknownOutcome) {
+		f.revoker.logger.Warn("may have removed a lease by force; its credentials may still work", "lease_id", id, "error", cause)
+	}
 	if err != nil {
 		return err
 	}

@@ -62,6 +62,9 @@ func (r *LeaseRevoker) endDetached(ctx context.Context, ns, id string, how lease
 	r.mu.Unlock()
 	select {
 	case <-result.done:
+		if result.err != nil && r.stopped.Err() != nil { // the call was cancelled, which is not the external system's failure
+			return nil, errStopped
+		}
 		return result.rec, result.err
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)

@@ -21,7 +21,7 @@ const (
 var (
 	errStalled   = errors.New("no further lease was revoked in time")
 	errWaitLimit = fmt.Errorf("it reached the limit of %v", waitLimit)
-	errStopped   = errors.New("this node was sealed, is shutting down, or is no longer the active node")
+	errStopped   = errors.New("the active node was sealed, stepped down, or is shutting down")
 )
 
 // progress follows the revocation of a fixed set of leases and tokens, by polling their records.
@@ -32,6 +32,7 @@ type progress struct {
 	forced  bool
 
 	total   int
+	stale   bool     // the last update failed, so more leases may be revoked
 	pending []string // not tried yet, or in flight
 	failed  []failure
 	dropped []failure // removed by force, by any request
@@ -43,9 +44,10 @@ func (p *progress) add(id string) { p.pending, p.total = append(p.pending, id), 
 
 func (p *progress) revoked() int { return p.total - len(p.pending) - len(p.failed) - len(p.dropped) }
 
-// update reads the leases that were not revoked yet. After an error, p is unchanged.
+// update reads the leases that were not revoked yet. After an error, the counts are unchanged.
 func (p *progress) update(ctx context.Context) error {
 	book, store := lease.Open(p.ns), p.revoker.store
+	p.stale = true
 	var request lease.PrefixRequest
 	if p.prefix != nil {
 		var err error
@@ -71,6 +73,7 @@ func (p *progress) update(ctx context.Context) error {
 		}
 	}
 	p.pending, p.failed, p.dropped = pending, failed, append(p.dropped, dropped...)
+	p.stale = false
 	return nil
 }
 
@@ -117,7 +120,7 @@ func (p *progress) result(cause error) error {
 		return nil
 	}
 	kind := engine.Upstream
-	text := fmt.Sprintf("revoked %d of %d leases; %d failed, and %d are pending.", p.revoked(), p.total, len(p.failed), len(p.pending))
+	text := p.describeCounts()
 	if cause != nil {
 		kind = interruptionKind(cause)
 		text += " The request stopped waiting because " + interruption(cause) + "."
@@ -126,11 +129,38 @@ func (p *progress) result(cause error) error {
 	switch {
 	case len(p.remaining()) == 0:
 	case p.forced:
-		text += " To remove the rest, repeat the request"
+		text += " The remaining leases were not removed. To remove them, repeat the request"
 	default:
 		text += " " + keepsRetrying
 	}
-	return engine.Errorf(kind, "%s", text)
+	return p.partial(engine.Errorf(kind, "%s", text), cause)
+}
+
+// partial returns err as a *PartialError, even if this request wrote nothing: the sweeper worked on its behalf.
+func (p *progress) partial(err, cause error) error {
+	out := &PartialError{Err: err, Committed: true}
+	if cause != nil && (p.revoker.stopped.Err() != nil || lostLeadership(cause)) {
+		out.Failover = &Failover{Forced: p.forced, Removed: len(p.dropped)}
+	}
+	return out
+}
+
+func lostLeadership(err error) bool {
+	return errors.Is(err, storage.ErrNotLeader) || errors.Is(err, barrier.ErrSealed) || errors.Is(err, storage.ErrClosed) || errors.Is(err, storage.ErrUnknownOutcome)
+}
+
+func (p *progress) describeCounts() string {
+	atLeast, atMost, noun, verb := "", "", "leases", "are"
+	if p.stale {
+		atLeast, atMost = "at least ", "at most "
+	}
+	if p.total == 1 {
+		noun = "lease"
+	}
+	if len(p.pending) == 1 {
+		verb = "is"
+	}
+	return fmt.Sprintf("revoked %s%d of %d %s; %d failed, and %s%d %s pending.", atLeast, p.revoked(), p.total, noun, len(p.failed), atMost, len(p.pending), verb)
 }
 
 // describeRemaining names some of the leases that are not revoked.
@@ -187,7 +217,7 @@ func interruption(cause error) string {
 		return cause.Error()
 	case errors.Is(cause, storage.ErrNotLeader), errors.Is(cause, barrier.ErrSealed):
 		return errStopped.Error()
-	case errors.Is(cause, errContended): // its text says that nothing was written
+	case errors.Is(cause, errContended): // its text blames other clients
 		return "storage is busy"
 	}
 	return fmt.Sprintf("of a storage error (%v)", cause)

@@ -55,15 +55,15 @@ func (p *progress) revokeOne(ctx context.Context, how lease.Revocation) ([]strin
 	id := p.pending[0]
 	rec, err := p.revoker.endDetached(ctx, p.ns, id, how)
 	if cause, ok := p.revoker.abandoned.cause(id); ok && rec == nil {
-		return nil, engine.Errorf(engine.Upstream, "another request removed the lease %q by force. Its credentials may still work, so delete them yourself. The revocation failed with: %s", id, cause)
+		return nil, p.partial(engine.Errorf(engine.Upstream, "another request removed the lease %q by force. Its credentials may still work, so delete them yourself. The revocation failed with: %s", id, cause), nil)
 	}
 	switch {
 	case err == nil:
 		return nil, nil
 	case engineFailed(rec, err):
-		return nil, engine.Errorf(engine.KindOf(err), "%v. %s", err, keepsRetrying)
+		return nil, p.partial(engine.Errorf(engine.KindOf(err), "%v. %s", err, keepsRetrying), nil)
 	}
-	return nil, engine.Errorf(interruptionKind(err), "the lease %q has expired, but its revocation is not confirmed, because %s. The server continues it in the background", id, interruption(err))
+	return nil, p.partial(engine.Errorf(interruptionKind(err), "the lease %q has expired, but its revocation is not confirmed, because %s. The server continues it in the background", id, interruption(err)), err)
 }
 
 // engineFailed reports whether the results of LeaseRevoker.end mean that the engine was asked, and failed.

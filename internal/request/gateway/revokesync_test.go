@@ -115,7 +115,7 @@ func TestInterruptedPrefixRevocation(t *testing.T) {
 				interrupt(s, cancel)
 			}
 			err := <-result
-			mentions(t, err, "revoked 1 of 251", "250 are pending", reason, "background")
+			mentions(t, err, " 1 of 251", "250 are pending", reason, "background")
 			if errors.Is(err, storage.ErrNotLeader) || ctx.Err() == context.DeadlineExceeded || len(healthy.Alive()) != 0 {
 				t.Errorf("%s: error %v, context %v, healthy users %v", reason, err, ctx.Err(), healthy.Alive())
 			}

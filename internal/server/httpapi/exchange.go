@@ -28,7 +28,8 @@ type exchange struct {
 	path      string // below /v1/
 	body      []byte
 	forwarded bool
-	repeated  bool // an earlier attempt, here or on another node, may have had an effect that is safe to repeat
+	repeated  bool               // an earlier attempt, here or on another node, may have had an effect that is safe to repeat
+	resumed   *resumedRevocation // w points here once a failover has interrupted a revocation
 	snapshot  gateway.SnapshotRef
 	streamed  bool
 	recorder  statusRecorder // w points here if the request is counted in the history

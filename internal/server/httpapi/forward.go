@@ -23,7 +23,7 @@ import (
 const (
 	// remoteHeader carries the client's address between nodes.
 	remoteHeader = "X-Strongroom-Remote"
-	// repeatedHeader carries exchange.repeated.
+	// repeatedHeader carries exchange.repeated, in a request and in a refusal.
 	repeatedHeader = "X-Strongroom-Repeated"
 	// timeoutHeader carries what is left of max_request_duration. The standby waits for responseGrace longer,
 	// so that the client gets the leader's error, which says how much was done.
@@ -52,8 +52,8 @@ type forwarder struct{ *responder }
 
 // forward has the leader serve x. For as long as a failover may take, it repeats requests
 // that are safe to repeat: those that were never sent, those that a node refused before
-// their first commit, and reads that count no use of their token. (A read may issue a
-// second lease: the undelivered one expires.) It returns false, and has not responded,
+// their first commit, and reads and revocations that count no use of their token. (A read may
+// issue a second lease: the undelivered one expires.) It returns false, and has not responded,
 // if this node leads by now.
 func (f *forwarder) forward(x *exchange) (answered bool) {
 	grace := patience // extends the deadline, because a leader may hold the request while it drains its plugins
@@ -64,21 +64,35 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 				return true
 			}
 			once := f.mayReachPlugin(x) // now, because this node may have no Session during a failover
+			revocation := f.repeatableRevocation(x)
 			start := time.Now()
 			resp, sent, err := f.send(x, leader)
-			if err == nil && resp.Header.Get(cluster.NotActive) == "" {
+			resumed := false
+			switch {
+			case err == nil && resp.Header.Get(failoverHeader) != "":
+				x.resume(readFailover(resp))
+				resumed = true
+			case err == nil && resp.Header.Get(cluster.NotActive) == "":
 				copyResponse(x.w, resp)
 				return true
-			}
-			x.repeated = x.repeated || sent
-			if err == nil {
+			case err == nil:
 				resp.Body.Close()
+				x.repeated = x.repeated || resp.Header.Get(repeatedHeader) != ""
 				held := min(time.Since(start), grace)
 				deadline, grace = deadline.Add(held), grace-held
-			} else if sent && (once || !f.repeatable(x)) {
+			case !sent:
+			case revocation != nil:
+				x.resume(*revocation, lostRevocationText)
+				resumed = true
+			case !once && f.repeatable(x):
+				x.repeated = true
+			default:
 				f.logger.Warn("the leader was lost while it was serving a forwarded request", "request_id", x.id, "leader", leader.NodeID, "error", err)
 				writeErrors(x.w, http.StatusBadGateway, "the leader was lost while it was serving the request, so the request may or may not have taken effect: read the current state before you retry")
 				return true
+			}
+			if resumed { // the failover begins only now
+				deadline = deadline.Add(time.Since(start))
 			}
 		}
 		switch {
@@ -101,6 +115,7 @@ func (f *forwarder) atLeader(x *exchange, serve func(*exchange, node.Session) er
 			err := f.node.Member().Leads(x.ctx)
 			if err == nil {
 				err = serve(x, s)
+				x.repeated = x.repeated || err != nil
 			}
 			if err == nil {
 				return
@@ -109,7 +124,6 @@ func (f *forwarder) atLeader(x *exchange, serve func(*exchange, node.Session) er
 				f.respondError(x.w, x.id, err)
 				return
 			}
-			x.repeated = true
 		}
 		leader, ok := f.node.Member().Leader()
 		// Who has sent it here may not be able to send it again: it waits for a leader that
@@ -155,7 +169,7 @@ func (x *exchange) wait(deadline time.Time) bool {
 	x.w.Header().Set("Retry-After", "1")
 	outcome := "nothing was done; "
 	if x.repeated {
-		outcome = ""
+		outcome = "the request may have taken effect; "
 	}
 	writeErrors(x.w, http.StatusServiceUnavailable, "local node not active but active cluster node not found: "+outcome+"check that a majority of the nodes are running and at least one is unsealed, then try again")
 	return false

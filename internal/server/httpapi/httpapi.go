@@ -222,6 +222,9 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 		return
 	}
 	h.dispatch(x)
+	if x.resumed != nil {
+		x.resumed.respond(x.id)
+	}
 }
 
 // tidied sends a read of a path with empty segments, such as /v1//secret/data/app, to the path without them. A write goes on, and is refused:
@@ -288,12 +291,13 @@ func (h *Handler) dispatch(x *exchange) {
 			if err = h.perform(x, s); err == nil {
 				return
 			}
+			served, _ := errors.AsType[servedError](err)
+			x.repeated = !served.noEffect
 		}
-		if !errors.Is(err, storage.ErrNotLeader) && !(x.forwarded && errors.Is(err, barrier.ErrSealed)) {
+		if !h.leaders.handOver(x, err) && !errors.Is(err, storage.ErrNotLeader) && !(x.forwarded && errors.Is(err, barrier.ErrSealed)) {
 			h.respondError(x.w, x.id, err)
 			return
 		}
-		x.repeated = true // leadership or the keys were lost before the first commit
 	} else if s := h.node.Reader(); s != nil && x.servedHere() && h.opened(x) == nil && h.read(x, s) {
 		return
 	}

@@ -89,6 +89,9 @@ func (r *responder) refuse(x *exchange) bool {
 	st := r.node.State()
 	if x.forwarded { // whatever the reason: another node may serve it in a moment
 		x.w.Header().Set(cluster.NotActive, "1")
+		if x.repeated {
+			x.w.Header().Set(repeatedHeader, "1")
+		}
 	}
 	switch {
 	case st.Notice != nil && x.path == "sys/storage/raft/bootstrap/challenge": // an empty node that asks must not found a cluster of its own
