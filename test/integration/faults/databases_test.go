@@ -33,7 +33,7 @@ func (tr *trial) userPrefix() string { return tr.name + "_v" }
 func mountDatabase(tr *trial, connection object, creation string, login func(user, password string) error) accounts {
 	connection["username"], connection["password"], connection["allowed_roles"] = tr.admin(), firstPassword, "*"
 	connection["username_template"] = tr.userPrefix() + "{{random 20}}"
-	tr.write("sys/mounts/"+tr.name, object{"type": "database"})
+	tr.enable("database")
 	tr.write(tr.name+"/config/db", connection)
 	tr.write(tr.name+"/roles/reader", object{"db_name": "db", "creation_statements": creation})
 	return accounts{
@@ -46,9 +46,9 @@ func mountDatabase(tr *trial, connection object, creation string, login func(use
 	}
 }
 
-func startPostgres(t *testing.T, _ *server) service {
+func startPostgres(t *testing.T, _ *suite) service {
 	db := pgtest.New(t, "-c", "max_connections=1000")
-	return service{db.Addr(), append(databaseOperations(), "renew"), func(tr *trial) accounts {
+	return service{addr: db.Addr(), operations: append(databaseOperations(), "renew"), mount: func(tr *trial) accounts {
 		db.Query(tr, fmt.Sprintf("CREATE ROLE %s LOGIN CREATEROLE PASSWORD '%[3]s'; CREATE ROLE %[2]s LOGIN PASSWORD '%[3]s' ADMIN %[1]s", tr.admin(), tr.app(), firstPassword))
 		a := mountDatabase(tr, object{"plugin_name": "postgresql-database-plugin", "connection_url": "postgresql://{{username}}:{{password}}@" + tr.proxy.addr() + "/postgres?sslmode=disable"},
 			`CREATE ROLE "{{name}}" LOGIN PASSWORD '{{password}}'; ALTER ROLE "{{name}}" VALID UNTIL '{{expiration}}'`, db.Login)
@@ -63,14 +63,14 @@ func startPostgres(t *testing.T, _ *server) service {
 	}}
 }
 
-func startMariaDB(t *testing.T, _ *server) service {
+func startMariaDB(t *testing.T, _ *suite) service {
 	return mariaDBService(mysqltest.New(t, "--max-connections=1000"))
 }
 
 // startMariaDBWithStatements rotates two accounts. MariaDB commits each statement, so a rotation can stop between them.
-func startMariaDBWithStatements(t *testing.T, _ *server) service {
+func startMariaDBWithStatements(t *testing.T, _ *suite) service {
 	db := mysqltest.New(t, "--max-connections=1000")
-	return service{db.Addr(), []string{"create role", "rotate role"}, func(tr *trial) accounts {
+	return service{addr: db.Addr(), operations: []string{"create role", "rotate role"}, mount: func(tr *trial) accounts {
 		a := mariaDBService(db).mount(tr)
 		db.Query(tr, fmt.Sprintf("CREATE USER %s@'127.0.0.1' IDENTIFIED BY '%s'", tr.app(), firstPassword))
 		a.roleParams["rotation_statements"] = `ALTER USER '{{name}}'@'127.0.0.1' IDENTIFIED BY '{{password}}'; ALTER USER '{{name}}'@'%' IDENTIFIED BY '{{password}}'`
@@ -79,7 +79,7 @@ func startMariaDBWithStatements(t *testing.T, _ *server) service {
 }
 
 func mariaDBService(db *mysqltest.Server) service {
-	return service{db.Addr(), databaseOperations(), func(tr *trial) accounts {
+	return service{addr: db.Addr(), operations: databaseOperations(), mount: func(tr *trial) accounts {
 		db.Query(tr, fmt.Sprintf(`CREATE USER %s IDENTIFIED BY '%[3]s', %[2]s IDENTIFIED BY '%[3]s';
 			GRANT SELECT ON app.* TO %[1]s WITH GRANT OPTION`, tr.admin(), tr.app(), firstPassword))
 		// A session keeps the privileges that it had at its login, but a new limit applies to it.
@@ -98,7 +98,7 @@ func mariaDBService(db *mysqltest.Server) service {
 	}}
 }
 
-func startRedis(t *testing.T, _ *server) service {
+func startRedis(t *testing.T, _ *suite) service {
 	return redisService(t, func(addr string) object {
 		host, port, _ := net.SplitHostPort(addr)
 		return object{"plugin_name": "redis-database-plugin", "host": host, "port": port}
@@ -106,7 +106,7 @@ func startRedis(t *testing.T, _ *server) service {
 }
 
 // startPlugin registers a plugin on Vault's SDK whose database is a Redis.
-func startPlugin(t *testing.T, s *server) service {
+func startPlugin(t *testing.T, s *suite) service {
 	path := filepath.Join(s.pluginDir, "redisdb")
 	build := exec.CommandContext(t.Context(), "go", "build", "-buildvcs=false", "-ldflags", "-s -w", "-o", path, "./redisdb")
 	build.Dir, build.Env = "../plugins/testdata", append(os.Environ(), gobuild.Env()...)
@@ -115,14 +115,14 @@ func startPlugin(t *testing.T, s *server) service {
 	}
 	binary, err := os.ReadFile(path)
 	must(t, err)
-	_, err = s.Logical().Write("sys/plugins/catalog/database/redisdb", object{"command": "redisdb", "sha256": fmt.Sprintf("%x", sha256.Sum256(binary))})
-	must(t, err)
-	return redisService(t, func(addr string) object { return object{"plugin_name": "redisdb", "address": addr} })
+	svc := redisService(t, func(addr string) object { return object{"plugin_name": "redisdb", "address": addr} })
+	svc.plugin = &api.RegisterPluginInput{Name: "redisdb", Type: api.PluginTypeDatabase, Command: "redisdb", SHA256: fmt.Sprintf("%x", sha256.Sum256(binary))}
+	return svc
 }
 
 func redisService(t *testing.T, connection func(addr string) object) service {
 	db := redistest.New(t, redistest.Options{})
-	return service{db.Addr(), databaseOperations(), func(tr *trial) accounts {
+	return service{addr: db.Addr(), operations: databaseOperations(), mount: func(tr *trial) accounts {
 		db.Do(tr, "ACL", "SETUSER", tr.admin(), "on", ">"+firstPassword, "+@all", "~*")
 		db.Do(tr, "ACL", "SETUSER", tr.app(), "on", ">"+firstPassword, "+@all", "~app:*")
 		a := mountDatabase(tr, connection(tr.proxy.addr()), `["~*", "+@read"]`, db.Login)

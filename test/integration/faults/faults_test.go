@@ -1,6 +1,6 @@
 //go:build integration
 
-// Package faults makes real services fail at every step of issuing, revoking and rotating, beside a real server.
+// Package faults makes real services fail at every step of issuing, revoking and rotating, beside real servers.
 // Afterwards no user may outlive its lease by more than the retry delay, and every stored password must work.
 //
 // Timeouts and retries take their real time. So all trials run at once, each with its own mount, accounts and proxy.
@@ -56,9 +56,9 @@ func allFaults() map[string]fault {
 }
 
 func TestFaults(t *testing.T) {
-	s := startServer(t)
+	s := newSuite(t)
 	var wg sync.WaitGroup
-	for name, start := range map[string]func(*testing.T, *server) service{
+	for name, start := range map[string]func(*testing.T, *suite) service{
 		"postgresql": startPostgres, "mariadb": startMariaDB, "mariadb with statements": startMariaDBWithStatements, "redis": startRedis,
 		"ldap": startLDAP("0"), "ldap with history": startLDAP("5"), "kubernetes": startKubernetes, "plugin": startPlugin,
 	} {
@@ -67,33 +67,39 @@ func TestFaults(t *testing.T) {
 	wg.Wait()
 }
 
-func testService(t *testing.T, s *server, svc service) {
+func testService(t *testing.T, s *suite, svc service) {
 	var wg sync.WaitGroup
 	for name, op := range allOperations() {
 		if slices.Contains(svc.operations, name) {
-			wg.Go(func() { t.Run(name, func(t *testing.T) { testOperation(t, s, svc, op) }) })
+			wg.Go(func() { t.Run(name, func(t *testing.T) { testOperation(t, s.startServer(t, svc), svc, op) }) })
 		}
 	}
 	wg.Wait()
 }
 
 // testOperation counts the steps of op, and then injects each fault at each step.
-func testOperation(t *testing.T, s *server, svc service, op operation) {
+func testOperation(t *testing.T, s server, svc service, op operation) {
 	tr := newTrial(t, s, svc, op)
 	steps := tr.run(fault{}, 0)
 	if tr.err != nil || steps < 2 {
 		t.Fatalf("without a fault: %d steps, %v", steps, tr.err)
 	}
-	var wg sync.WaitGroup
+	// A new mount makes every transaction in flight run again, so all trials mount before any starts.
+	var mounting, all sync.WaitGroup
+	mounting.Add(steps * len(allFaults()))
 	for name, f := range allFaults() {
-		wg.Go(func() {
+		all.Go(func() {
 			var trials sync.WaitGroup
 			var ran, disturbed atomic.Int64
 			for step := 1; step <= steps; step++ {
 				trials.Go(func() {
+					mounted := sync.OnceFunc(mounting.Done)
+					defer mounted() // the trial has failed, or -run does not select it
 					t.Run(fmt.Sprint(name, " at ", step), func(t *testing.T) {
 						ran.Add(1)
 						tr := newTrial(t, s, svc, op)
+						mounted()
+						mounting.Wait()
 						if tr.run(f, step); tr.err != nil || tr.delayed {
 							disturbed.Add(1)
 						}
@@ -106,5 +112,5 @@ func testOperation(t *testing.T, s *server, svc service, op operation) {
 			}
 		})
 	}
-	wg.Wait()
+	all.Wait()
 }

@@ -30,7 +30,7 @@ type kubernetes struct {
 	ca     string
 }
 
-func startKubernetes(t *testing.T, _ *server) service {
+func startKubernetes(t *testing.T, _ *suite) service {
 	cp := kubetest.New(t)
 	log.SetLogger(logr.Discard())
 	config, err := clientcmd.BuildConfigFromFlags("", cp.Kubeconfig)
@@ -39,7 +39,7 @@ func startKubernetes(t *testing.T, _ *server) service {
 	k := kubernetes{config: config, ca: string(cp.CA)}
 	k.Client, err = client.New(config, client.Options{})
 	must(t, err)
-	return service{strings.TrimPrefix(cp.URL, "https://"), []string{"issue", "revoke", "expire"}, k.mount}
+	return service{addr: strings.TrimPrefix(cp.URL, "https://"), operations: []string{"issue", "revoke", "expire"}, mount: k.mount}
 }
 
 // mount gives the trial a namespace, and a service account that administers it.
@@ -63,7 +63,7 @@ func (k kubernetes) mount(tr *trial) accounts {
 		})
 	}
 	allow(true)
-	tr.write("sys/mounts/"+tr.name, object{"type": "kubernetes"})
+	tr.enable("kubernetes")
 	tr.write(tr.name+"/config", object{"kubernetes_host": "https://" + tr.proxy.addr(), "kubernetes_ca_cert": k.ca, "service_account_jwt": token.Status.Token})
 	tr.write(tr.name+"/roles/reader", object{"allowed_kubernetes_namespaces": tr.name,
 		"generated_role_rules": `{"rules":[{"apiGroups":[""],"resources":["pods"],"verbs":["list"]}]}`})

@@ -10,15 +10,15 @@ import (
 )
 
 // With a history, the directory refuses a password that an earlier attempt has set.
-func startLDAP(history string) func(*testing.T, *server) service {
-	return func(t *testing.T, _ *server) service { return ldapService(t, history) }
+func startLDAP(history string) func(*testing.T, *suite) service {
+	return func(t *testing.T, _ *suite) service { return ldapService(t, history) }
 }
 
 func ldapService(t *testing.T, history string) service {
 	d := ldaptest.New(t)
 	d.SetPolicy(t, "usual", ldaptest.Attributes{"pwdInHistory": {history}})
 	d.SetPolicy(t, "impossible", ldaptest.Attributes{"pwdInHistory": {history}, "pwdCheckQuality": {"2"}, "pwdMinLength": {"1000"}})
-	return service{strings.TrimPrefix(d.URL, "ldap://"), []string{"create role", "rotate role", "rotate root"}, func(tr *trial) accounts {
+	return service{addr: strings.TrimPrefix(d.URL, "ldap://"), operations: []string{"create role", "rotate role", "rotate root"}, mount: func(tr *trial) accounts {
 		admin := "cn=manager-" + tr.name + ",dc=example,dc=com"
 		d.Add(tr, admin, ldaptest.Attributes{"objectClass": {"person"}, "cn": {"manager-" + tr.name}, "sn": {"manager"}, "userPassword": {firstPassword}})
 		app := d.AddPerson(tr, tr.app(), tr.app(), nil)
@@ -29,7 +29,7 @@ func ldapService(t *testing.T, history string) service {
 			}
 		}
 		allow(true)
-		tr.write("sys/mounts/"+tr.name, object{"type": "ldap"})
+		tr.enable("ldap")
 		tr.write(tr.name+"/config", object{"url": "ldap://" + tr.proxy.addr(), "binddn": admin, "bindpass": firstPassword, "userdn": ldaptest.People, "userattr": "uid"})
 		return accounts{
 			allow: allow,

@@ -21,6 +21,7 @@ const shortTTL = 20 * time.Second
 type service struct {
 	addr       string
 	operations []string
+	plugin     *api.RegisterPluginInput // nil for a built-in engine
 	// mount creates the trial's accounts in the service, and mounts an engine that reaches it through the trial's proxy.
 	mount func(*trial) accounts
 }
@@ -45,6 +46,7 @@ type operation struct {
 	check   func(*trial) // waits for the server's retries. It can be repeated
 
 	rotatesRole bool
+	ttl         time.Duration // of leases; 0: the default
 }
 
 func allOperations() map[string]operation {
@@ -66,10 +68,8 @@ func allOperations() map[string]operation {
 			check: func(tr *trial) { revokeInBackground(tr, tr.lease) },
 		},
 		"expire": {
-			prepare: func(tr *trial) {
-				tr.write("sys/mounts/"+tr.name+"/tune", object{"default_lease_ttl": shortTTL.String()})
-				prepareLease(tr)
-			},
+			ttl:     shortTTL,
+			prepare: prepareLease,
 			request: awaitExpiry,
 			check:   checkNoUsers,
 		},

@@ -21,34 +21,54 @@ const retryLimit = rotation.MaxBackoff + time.Minute
 
 type object = map[string]any
 
-// server is the one Strongroom that all trials share.
-type server struct {
-	*api.Client
-	pluginDir string
-	serial    atomic.Int64
-	turns     chan struct{} // limits the trials that are using the CPU, so that only faults cause timeouts
+// suite is what all trials share.
+type suite struct {
+	binDir, pluginDir string
+	serial            atomic.Int64
+	turns             chan struct{} // limits the trials that are using the CPU, so that only faults cause timeouts
 }
 
-func startServer(t *testing.T) *server {
-	s := &server{pluginDir: t.TempDir(), turns: make(chan struct{}, 8)}
+func newSuite(t *testing.T) *suite {
+	binDir, err := cluster.Build(t.Context(), os.Stderr)
+	must(t, err)
+	s := &suite{binDir: binDir, pluginDir: t.TempDir(), turns: make(chan struct{}, 8)}
 	must(t, os.Chmod(s.pluginDir, 0o700))
-	c := cluster.NewWith(t, cluster.Options{Config: fmt.Sprintf("plugin_directory = %q", s.pluginDir), Patience: 10})
+	return s
+}
+
+// takeTurn waits for a turn, and returns the function that ends it.
+func (s *suite) takeTurn() func() {
+	s.turns <- struct{}{}
+	return sync.OnceFunc(func() { <-s.turns })
+}
+
+// server is the Strongroom of one operation's trials.
+type server struct {
+	*api.Client
+	*suite
+}
+
+func (s *suite) startServer(t *testing.T, svc service) server {
+	defer s.takeTurn()()
+	c := cluster.NewWith(t, cluster.Options{BinDir: s.binDir, Config: fmt.Sprintf("plugin_directory = %q", s.pluginDir), Patience: 3})
 	must(t, c.Ready(t.Context()))
 	config := api.DefaultConfig()
 	config.Address, config.MaxRetries, config.Timeout = c.Nodes[0].Addr, 0, retryLimit
 	config.HttpClient.Timeout = retryLimit
-	var err error
-	s.Client, err = api.NewClient(config)
+	client, err := api.NewClient(config)
 	must(t, err)
-	s.SetToken(c.Keys.Root)
-	return s
+	client.SetToken(c.Keys.Root)
+	if svc.plugin != nil {
+		must(t, client.Sys().RegisterPlugin(svc.plugin))
+	}
+	return server{client, s}
 }
 
 // trial is one operation with one fault at one step.
 type trial struct {
 	*testing.T
 	accounts
-	server    *server
+	server    server
 	operation operation
 	proxy     *proxy
 	name      string // of its mount, and the start of its accounts' names
@@ -61,17 +81,21 @@ type trial struct {
 	delayed bool // the proxy has held a step
 }
 
-func newTrial(t *testing.T, s *server, svc service, op operation) *trial {
-	s.turns <- struct{}{}
+func newTrial(t *testing.T, s server, svc service, op operation) *trial {
+	defer s.takeTurn()()
 	tr := &trial{T: t, server: s, operation: op, proxy: newProxy(t, svc.addr), name: fmt.Sprintf("t%04d", s.serial.Add(1))}
-	tr.endTurn = sync.OnceFunc(func() { <-s.turns })
-	t.Cleanup(tr.endTurn)
 	tr.accounts = svc.mount(tr)
 	return tr
 }
 
+func (tr *trial) enable(engine string) {
+	tr.write("sys/mounts/"+tr.name, object{"type": engine, "config": object{"default_lease_ttl": tr.operation.ttl.String()}})
+}
+
 // run sends the operation's request with f at that step, ends the fault and checks the result. It returns the request's steps.
 func (tr *trial) run(f fault, step int) (steps int) {
+	tr.endTurn = tr.server.takeTurn()
+	defer tr.endTurn()
 	if tr.operation.prepare != nil {
 		tr.operation.prepare(tr)
 	}
