@@ -105,8 +105,8 @@ data is deleted in the background. You must delete its child namespaces first.`,
 			}
 			if secret != nil {
 				c.warnings(secret.Warnings)
-				if len(secret.Warnings) > 0 && len(secret.Data) == 0 {
-					return nil // The warning says that the namespace does not exist.
+				if len(secret.Warnings) > 0 {
+					return nil // The namespace does not exist, or its deletion waits for leases.
 				}
 			}
 			c.printf("Success! Namespace deleted at: %s", mountPath(c.args[0]))

@@ -23,7 +23,7 @@ func (s *Session) start(c Config, root call.Realm, leases *gateway.LeaseRevoker,
 		lease.Run(ctx, c.Logger.Named("lease"), leases.Woken(), s.leaseJobs(c, leases))
 		leases.Wait()
 	})
-	s.done.Go(func() { // in its own loop, because it calls external systems, which may hang
+	s.done.Go(func() { // in its own loop, so that a large namespace delays no revocation
 		namespaces := gateway.NewNamespaceDeleter(c.Store, root.Tokens, leases)
 		lease.Run(ctx, c.Logger.Named("lease"), leases.Woken(), map[string]lease.Job{"delete namespaces": namespaces.Sweep})
 	})

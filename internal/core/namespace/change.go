@@ -120,7 +120,11 @@ func (t *Tree) Doom(tx *storage.Tx, n *Namespace) error {
 		return engine.Invalidf("the root namespace cannot be deleted")
 	case n.Deleting:
 		return nil
-	case len(t.Below(n, true)) > 0:
+	}
+	if children := t.Below(n, true); len(children) > 0 {
+		if child := children[0]; child.Deleting { // lists omit it
+			return engine.Invalidf("cannot delete namespace %q: it contains child namespaces, and the deletion of %q waits until its leases are revoked. %s", n.Path, child.Path, child.ForceAdvice())
+		}
 		return engine.Invalidf("cannot delete namespace %q: it contains child namespaces; delete them first", n.Path)
 	}
 	next := *n
@@ -131,7 +135,7 @@ func (t *Tree) Doom(tx *storage.Tx, n *Namespace) error {
 
 // ForceAdvice says how to finish deleting n if its leases cannot be revoked.
 func (n *Namespace) ForceAdvice() string {
-	return fmt.Sprintf(`To abandon the leases, run "vault delete sys/namespaces/%s force=true" in the parent namespace`, path.Base(n.Path))
+	return fmt.Sprintf(`To abandon the leases, run "vault delete %ssys/namespaces/%s force=true" in the root namespace`, n.parent(), path.Base(n.Path))
 }
 
 // Doomed yields the ids of the namespaces that are being deleted.

@@ -195,6 +195,21 @@ func TestHungNamespaceDeletion(t *testing.T) {
 	})
 }
 
+func TestParentNamesTheChildThatWaits(t *testing.T) {
+	withFleet(t, func(t *testing.T, s *activetest.Server, f *fleet) {
+		s.Must(s.Root, engine.Update, "sys/namespaces/a", "")
+		s.Must(s.Root, engine.Update, "a/sys/namespaces/b", "")
+		s.Must(s.Root, engine.Update, "a/b/sys/mounts/fleet", `{"type":"fleet"}`)
+		add(s, "a/b/fleet/leases/gone", 1, 3600)
+		f.fail("gone", errRefused)
+		s.Must(s.Root, engine.Delete, "a/sys/namespaces/b", "")
+		s.Fails(engine.Invalid, "vault delete a/sys/namespaces/b force=true", s.Root, engine.Delete, "sys/namespaces/a", "")
+		s.Must(s.Root, engine.Delete, "a/sys/namespaces/b", `{"force":true}`)
+		wait(5 * time.Second)
+		s.Must(s.Root, engine.Delete, "sys/namespaces/a", "")
+	})
+}
+
 func TestNamespaceDeletionOutlastsAnOutage(t *testing.T) {
 	withFleet(t, func(t *testing.T, s *activetest.Server, f *fleet) {
 		for _, name := range []string{"returns", "gone"} {
