@@ -53,6 +53,8 @@ func TestMySQL(t *testing.T) {
 	t.Run("static role", func(t *testing.T) { testMySQLStaticRole(t, db) })
 	t.Run("earlier static role", func(t *testing.T) { testMySQLEarlierStaticRole(t, db) })
 	t.Run("partial rotation without a login", func(t *testing.T) { testMySQLPartialRotationWithoutLogin(t, db) })
+	t.Run("partial rotation of another user", func(t *testing.T) { testMySQLPartialRotationOfOtherUser(t, db) })
+	t.Run("dropped account", func(t *testing.T) { testMySQLDroppedAccount(t, db) })
 	t.Run("renamed account", func(t *testing.T) { testMySQLRenamedAccount(t, db) })
 	t.Run("without locking", func(t *testing.T) { testMySQLWithoutLocking(t, db) })
 	t.Run("root rotation", func(t *testing.T) { testMySQLRootRotation(t, db) })

@@ -107,17 +107,53 @@ func (l *lent) inferAccounts(ctx context.Context, v storage.View, c *connection)
 
 // chooseAccounts stores which MySQL accounts the default rotation changes, so that accounts added later change nothing.
 // A new role gets one. A role of an earlier release gets all, because clients of any of them may read its password.
-// If a stored account is gone, the role chooses again.
-func (s *static) chooseAccounts(ctx context.Context, committer engine.Committer, srv server) error {
+// Missing accounts are removed, but never replaced here: the user's other accounts may belong to someone else.
+func (s *static) chooseAccounts(ctx context.Context, committer engine.Committer, srv server) (err error) {
 	m, ok := srv.(*mysql.Server)
 	if !ok || len(s.Rotation) > 0 {
 		return nil
 	}
-	all := len(s.Accounts) > 1 || len(s.Accounts) == 0 && s.Password != ""
-	chosen, err := m.ChooseAccounts(ctx, dbms.Values{Name: s.Username, Accounts: s.Accounts}, all)
+	var chosen []string
+	if len(s.Accounts) == 0 {
+		chosen, err = m.ChooseAccounts(ctx, s.Username, s.Password != "")
+	} else if chosen, err = m.RemainingAccounts(ctx, s.Username, s.Accounts); err == nil && len(chosen) == 0 {
+		err = &dbms.Failure{Text: fmt.Sprintf("the database no longer has %s: create it again, or write the role again to choose another account", mysql.Describe(s.Username, s.Accounts))}
+	}
 	if err != nil || slices.Equal(chosen, s.Accounts) {
 		return err
 	}
+	return s.saveAccounts(ctx, committer, chosen)
+}
+
+// replaceAccounts gives a MySQL role that was just written another account, if all of its own are gone.
+// A failure is only a warning, because the write has succeeded.
+func (s *static) replaceAccounts(ctx context.Context, b *backend, committer engine.Committer, c *connection) (replaced bool, warnings []string) {
+	if !isMySQL(c) || len(s.Rotation) > 0 || len(s.Accounts) == 0 {
+		return false, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, operation)
+	defer cancel()
+	former := mysql.Describe(s.Username, s.Accounts)
+	srv, _, err := b.server(ctx, c)
+	var accounts []string
+	if m, ok := srv.(*mysql.Server); ok && err == nil {
+		if accounts, err = m.RemainingAccounts(ctx, s.Username, s.Accounts); len(accounts) > 0 {
+			return false, nil
+		}
+		if err == nil {
+			accounts, err = m.ChooseAccounts(ctx, s.Username, false)
+		}
+	}
+	if err == nil {
+		err = s.saveAccounts(ctx, committer, accounts)
+	}
+	if err != nil {
+		return false, []string{fmt.Sprintf("The role was saved, but %s could not be confirmed or replaced: %v.", former, err)}
+	}
+	return true, []string{fmt.Sprintf("The database no longer has %s, so the role now rotates %s.", former, mysql.Describe(s.Username, accounts))}
+}
+
+func (s *static) saveAccounts(ctx context.Context, committer engine.Committer, chosen []string) error {
 	s.Accounts = chosen
 	return committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		stored, err := loadStatic(ctx, req.Storage, s.name)

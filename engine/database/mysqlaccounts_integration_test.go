@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/strongroom/strongroom/engine"
 	"github.com/strongroom/strongroom/test/helpers/mysqltest"
@@ -184,8 +185,64 @@ func testMySQLStaticRole(t *testing.T, db *mysqltest.Server) {
 	m.fails(engine.Update, "static-roles/narrow", role("narrow"), engine.Upstream, "several accounts")
 
 	db.Query(t, "DROP USER near; RENAME USER near@'127.0.0.1' TO near@'127.0.0.%'")
-	m.must(engine.Update, "rotate-role/near", nil)
+	m.must(engine.Update, "static-roles/near", role("near"))
 	works("near")
+}
+
+// Only a write of the role replaces its account. Until then, readers are warned that rotations fail.
+func testMySQLDroppedAccount(t *testing.T, db *mysqltest.Server) {
+	db.Query(t, "CREATE USER gone, gone@'127.0.0.1' IDENTIFIED BY 'mine'")
+	allowListing(t, db)
+	m := mountMySQL(t, db)
+	m.must(engine.Update, "static-roles/gone", object{"db_name": "my", "username": "gone", "rotation_period": "1h"})
+	warnings := func() string { return strings.Join(m.response(engine.Read, "static-creds/gone").Warnings, "") }
+	write := func() string {
+		return fmt.Sprint(must(m.Do(engine.Update, "static-roles/gone", object{"rotation_period": "1h"})))
+	}
+	db.Query(t, "DROP USER gone")
+	m.backInTime(2 * time.Hour)
+	must(m.Work(time.Now()))
+	if !strings.Contains(warnings(), "the last rotation failed") {
+		t.Errorf("warnings after a failed rotation: %q", warnings())
+	}
+	m.fails(engine.Update, "rotate-role/gone", nil, engine.Upstream, "write the role again")
+	if err := db.Login("gone", "mine"); err != nil {
+		t.Fatalf("the owner of the other account is locked out: %v", err)
+	}
+
+	db.Query(t, "CREATE USER gone@'10.%'")
+	if got := write(); !strings.Contains(got, "several accounts") {
+		t.Errorf("no warning that the role has no account: %s", got)
+	}
+	db.Query(t, "DROP USER gone@'10.%'")
+	if got := write(); !strings.Contains(got, "now rotates 'gone'@'127.0.0.1'") || !hasPassword(t, m, db, "gone", "127.0.0.1") || warnings() != "" {
+		t.Errorf("the write must rotate the remaining account, and say so: %s, then %q", got, warnings())
+	}
+	before := m.static("gone").Password
+	if write(); m.static("gone").Password != before {
+		t.Error("a write rotated a role whose account exists")
+	}
+}
+
+// The statement that succeeds changes another user, so clients keep the previous password.
+func testMySQLPartialRotationOfOtherUser(t *testing.T, db *mysqltest.Server) {
+	for user, other := range map[string]string{"z": "'{{name}}_ro'@'%'", "localhost": "bystander@'localhost'"} {
+		db.Query(t, fmt.Sprintf("CREATE USER %s@'10.1.%%', %[1]s@'10.2.%%', %s", user, strings.ReplaceAll(other, "{{name}}", user)))
+		var statements string
+		for _, account := range []string{other, "'{{name}}'@'10.2.%'", "'{{name}}'@'10.1.%'"} {
+			statements += "ALTER USER " + account + " IDENTIFIED BY '{{password}}';"
+		}
+		m := mountMySQL(t, db)
+		m.must(engine.Update, "static-roles/"+user, object{"db_name": "my", "username": user, "rotation_period": "1h", "rotation_statements": statements})
+		db.Query(t, "DROP USER "+user+"@'10.2.%'")
+		for range 2 {
+			_, err := m.Do(engine.Update, "rotate-role/"+user, nil)
+			wantError(t, err, "could not be changed")
+			if !hasPassword(t, m, db, user, "10.1.%") {
+				t.Errorf("%s gets a password that none of its accounts has", user)
+			}
+		}
+	}
 }
 
 // hasPassword reports whether user@host has the password that its static role gives to clients.
@@ -216,6 +273,9 @@ func testMySQLEarlierStaticRole(t *testing.T, db *mysqltest.Server) {
 		}
 	}
 	m.fails(engine.Update, "rotate-role/old", nil, engine.Upstream, "ON mysql.user for one rotation")
+	if len(m.response(engine.Read, "static-creds/old").Warnings) == 0 {
+		t.Error("readers are not warned that rotations fail")
+	}
 	t.Run("listing", func(t *testing.T) {
 		allowListing(t, db)
 		rotates(t, "%", "10.%")
@@ -227,9 +287,10 @@ func testMySQLEarlierStaticRole(t *testing.T, db *mysqltest.Server) {
 	})
 	rotates(t, "%", "10.%")
 	db.Query(t, "RENAME USER old@'10.%' TO old@'192.%'")
-	m.fails(engine.Update, "rotate-role/old", nil, engine.Upstream, "ON mysql.user for one rotation")
 	allowListing(t, db)
-	rotates(t, "%", "192.%")
+	if rotates(t, "%"); hasPassword(t, m, db, "old", "192.%") {
+		t.Error("a role that lost one account has taken over another")
+	}
 }
 
 // A rotation applies in part, and the user cannot log in as the connection does.

@@ -221,9 +221,17 @@ func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.
 		return nil, err
 	}
 	defer release()
-	var c *connection
+	c, err := rotateNow(ctx, b, req.Committer, name)
+	if err != nil {
+		return nil, err
+	}
+	return warnOfOtherAccounts(ctx, b, req, b.warnOfDurability(ctx, c), c, name), nil
+}
+
+// rotateNow runs a manual rotation, and returns the role's connection. The caller holds the role's lock.
+func rotateNow(ctx context.Context, b *backend, committer engine.Committer, name string) (c *connection, err error) {
 	attempt := rotation.Attempt{Manual: true}
-	err = req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
+	err = committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
 		s, err := loadStatic(ctx, req.Storage, name)
 		if err != nil {
 			return err
@@ -237,11 +245,8 @@ func (b *backend) rotateRole(ctx context.Context, req *engine.Request) (*engine.
 		attempt.Queued = s.Next
 		return s.start(ctx, req)
 	})
-	if err == nil {
-		err = b.rotate(ctx, req.Committer, name, attempt)
-	}
 	if err != nil {
 		return nil, err
 	}
-	return warnOfOtherAccounts(ctx, b, req, b.warnOfDurability(ctx, c), c, name), nil
+	return c, b.rotate(ctx, committer, name, attempt)
 }

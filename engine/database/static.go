@@ -131,6 +131,8 @@ func staticCreds(ctx context.Context, req *engine.Request) (*engine.Response, er
 	resp := &engine.Response{Data: StaticCredentials{Credentials{s.Username, s.current()}, ttl, s.times()}}
 	if s.inDoubt() && s.Tries > 0 {
 		resp.Warnings = []string{fmt.Sprintf("a rotation failed and may have applied in part, so this password may not work everywhere: write to rotate-role/%s to retry it and see the error", s.name)}
+	} else if s.Tries > 0 {
+		resp.Warnings = []string{fmt.Sprintf("the last rotation failed, so this password was not changed: write to rotate-role/%s to retry it and see the error", s.name)}
 	}
 	return resp, nil
 }
@@ -145,9 +147,9 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 	defer release()
 	first, attempt := false, rotation.Attempt{Manual: true}
 	var c *connection
-	err = req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) error {
-		s, err := loadStatic(ctx, req.Storage, d.String("name"))
-		if err != nil {
+	var s *static
+	err = req.Committer.Commit(ctx, func(ctx context.Context, req *engine.Request) (err error) {
+		if s, err = loadStatic(ctx, req.Storage, d.String("name")); err != nil {
 			return err
 		}
 		first = s == nil || s.Password == "" && s.Pending != ""
@@ -157,10 +159,10 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 		if err := s.take(ctx, req, d); err != nil {
 			return err
 		}
+		if c, err = loadConnection(ctx, req.Storage, s.Connection); err != nil {
+			return err
+		}
 		if first {
-			if c, err = loadConnection(ctx, req.Storage, s.Connection); err != nil {
-				return err
-			}
 			attempt.Queued = s.Next
 			return s.intend(ctx, req)
 		}
@@ -170,13 +172,27 @@ func (b *backend) writeStatic(ctx context.Context, req *engine.Request) (*engine
 		s.Planned = s.Schedule.next(s.since())
 		return s.save(req, s.Planned)
 	})
-	if err != nil || !first {
+	if err != nil {
 		return nil, err
 	}
-	if err := b.rotate(ctx, req.Committer, d.String("name"), attempt); err != nil {
-		return nil, abandon(ctx, b.logger, req.Committer, d.String("name"), err)
+	replaced, warnings := s.replaceAccounts(ctx, b, req.Committer, c)
+	switch {
+	case first:
+		if err := b.rotate(ctx, req.Committer, s.name, attempt); err != nil {
+			return nil, abandon(ctx, b.logger, req.Committer, s.name, err)
+		}
+	case replaced: // the new account does not have the role's password yet
+		if _, err := rotateNow(ctx, b, req.Committer, s.name); err != nil {
+			warnings = append(warnings, fmt.Sprintf("Its first rotation failed: %v.", err))
+			return warn(warnings), nil
+		}
+	default:
+		return warn(warnings), nil
 	}
-	return warnOfOtherAccounts(ctx, b, req, b.warnOfDurability(ctx, c), c, d.String("name")), nil
+	if resp := warnOfOtherAccounts(ctx, b, req, b.warnOfDurability(ctx, c), c, s.name); resp != nil {
+		warnings = append(warnings, resp.Warnings...)
+	}
+	return warn(warnings), nil
 }
 
 // abandon deletes a new static role whose first rotation failed with cause, and returns the error for the client.

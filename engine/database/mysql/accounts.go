@@ -34,6 +34,9 @@ var (
 	// accountName matches what introduces an account, if anything, then the user, and then the host, if any.
 	accountName = regexp.MustCompile(`(?i)(\b(?:USER(?:\s+IF(?:\s+NOT)?\s+EXISTS)?|TO|FROM)\s*|,\s*)?` +
 		"['\"`]?([^\\s'\"`@,()]*" + nameMarker + "[^\\s'\"`@,()]*)['\"`]?" + `(?:\s*@\s*(` + quotedOrNot + `))?`)
+	// passwordTarget matches a word or string, then a host, if any, and then what introduces a password, if anything.
+	// It consumes whole strings and hosts, so that nothing in them passes for a user.
+	passwordTarget = regexp.MustCompile(`(?i)(` + quotedOrNot + `)(?:\s*@\s*(?:` + quotedOrNot + `))?\s*(IDENTIFIED\b|=)?`)
 	// indirectStart matches statements that may run other statements.
 	indirectStart = regexp.MustCompile(`(?i)^(?:/\*M?!\d*\s*)?(?:CALL|EXECUTE)\b`)
 	dropStart     = regexp.MustCompile(`(?i)^(?:/\*M?!\d*\s*)?DROP\s+USER\b`)
@@ -99,6 +102,13 @@ func (s statement) accounts() (names []string) {
 		names = append(names, strings.ReplaceAll(name, nameMarker, "{{name}}"))
 	}
 	return names
+}
+
+// setsPasswordOf reports whether s sets the password for an account whose user is exactly user.
+func (s statement) setsPasswordOf(user string) bool {
+	return s.password && slices.ContainsFunc(passwordTarget.FindAllStringSubmatch(s.text, -1), func(m []string) bool {
+		return m[2] != "" && unquote(m[1]) == user
+	})
 }
 
 func unquote(s string) string {

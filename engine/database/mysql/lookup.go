@@ -69,6 +69,9 @@ func (c *session) alterUser(ctx context.Context, arguments string) error {
 }
 
 // describe lists accounts for a message.
-func (c *session) describe(accounts ...string) string {
-	return strings.NewReplacer("{{name}}", c.values.Name, "`", "'").Replace(strings.Join(accounts, ", "))
+func (c *session) describe(accounts ...string) string { return Describe(c.values.Name, accounts) }
+
+// Describe lists the user's accounts for a message.
+func Describe(user string, accounts []string) string {
+	return strings.NewReplacer("{{name}}", user, "`", "'").Replace(strings.Join(accounts, ", "))
 }

@@ -18,17 +18,23 @@ const grantListing = "grant the connection's user SELECT (User, Host) ON mysql.u
 
 var currentUser = regexp.MustCompile(`(?i)\bCURRENT_USER\b|\bUSER\s*\(`)
 
-// ChooseAccounts returns the accounts that a static role's default rotation changes. The role keeps v.Accounts while all
-// of them exist. Otherwise it gets one account or, if all is set, every account that the server can alter.
-func (s *Server) ChooseAccounts(ctx context.Context, v dbms.Values, all bool) (chosen []string, err error) {
-	err = s.withSession(ctx, v, func(c *session) error {
-		if chosen, err = c.alterable(ctx, v.Accounts); err != nil || len(chosen) > 0 && len(chosen) == len(v.Accounts) {
-			return err
-		}
+// ChooseAccounts returns the accounts for a static role's default rotation: one or, if all is set, every account of the
+// user that the server can alter.
+func (s *Server) ChooseAccounts(ctx context.Context, user string, all bool) (chosen []string, err error) {
+	err = s.withSession(ctx, dbms.Values{Name: user}, func(c *session) error {
 		chosen, err = c.chooseAccounts(ctx, all, "rotation_statements")
 		return err
 	})
 	return chosen, err
+}
+
+// RemainingAccounts returns the user's accounts, except those that the server reports as missing.
+func (s *Server) RemainingAccounts(ctx context.Context, user string, accounts []string) (remaining []string, err error) {
+	err = s.withSession(ctx, dbms.Values{Name: user}, func(c *session) error {
+		remaining, err = c.alterable(ctx, accounts)
+		return err
+	})
+	return remaining, err
 }
 
 // chooseAccounts returns all accounts, or else one: that for the host %, as in Vault, or the user's only one.

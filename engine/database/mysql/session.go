@@ -6,7 +6,6 @@ import (
 	"database/sql"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/strongroom/strongroom/engine/database/dbms"
@@ -27,7 +26,7 @@ type session struct {
 	locked   string // name of the lock that the session holds, if any
 	stateful bool   // a statement may have changed session variables, the default database or the like
 	changed  bool   // a statement may have taken effect
-	applied  bool   // a statement has set the password of an account
+	applied  bool   // a statement has set the password of one of the user's accounts
 	dropped  bool   // a statement has dropped an account
 }
 
@@ -142,7 +141,7 @@ func (c *session) exec(ctx context.Context, s statement) error {
 	noEffect := n == errSyntax || n != 0 && !interrupted(n) && s.simple() && !s.list
 	c.changed = c.changed || !noEffect
 	if err == nil && s.simple() && !ifExists.MatchString(s.text) {
-		c.applied = c.applied || s.password && strings.Contains(s.text, c.values.Name)
+		c.applied = c.applied || s.setsPasswordOf(c.values.Name)
 		c.dropped = c.dropped || dropStart.MatchString(s.text)
 	}
 	return err
