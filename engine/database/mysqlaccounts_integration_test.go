@@ -161,7 +161,7 @@ func testMySQLStaticRole(t *testing.T, db *mysqltest.Server) {
 	m.fails(engine.Update, "static-roles/near", role("near"), engine.Upstream, "rotation_statements")
 	for _, path := range []string{"static-roles/two", "rotate-role/two"} {
 		data := map[string]object{"static-roles/two": role("two")}[path]
-		if resp, err := m.Do(engine.Update, path, data); err != nil || resp == nil || !strings.Contains(fmt.Sprint(resp.Warnings), "'two'@'%'") {
+		if resp, err := m.Do(engine.Update, path, data); err != nil || resp != nil { // 204, as in Vault
 			t.Errorf("%s: %v, %v", path, resp, err)
 		}
 		works("two")

@@ -183,7 +183,7 @@ func (s *Server) RotationWarnings(ctx context.Context, v dbms.Values) (warnings 
 		}
 		if others := without(listed, rotated); len(others) > 0 {
 			warnings = []string{fmt.Sprintf("%s, not %s. To remove this warning, %s.", only, c.describe(others...), remedy)}
-		} else if !visible {
+		} else if !visible && !slices.Equal(rotated, []string{AnyHost}) { // Vault rotates that one without a warning
 			warnings = []string{fmt.Sprintf("%s. If the user has accounts for other hosts, they keep their passwords. To remove this warning, %s.", only, remedy)}
 		}
 		return err
