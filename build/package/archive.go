@@ -16,14 +16,14 @@ import (
 	"github.com/strongroom/strongroom/build/program"
 )
 
-// file is one of an archive.
+// file is an archive entry.
 type file struct {
 	name    string
 	mode    fs.FileMode
 	content []byte
 }
 
-// archive writes the program with its licences and completions.
+// archive writes a tarball with the binary, its licences and the shell completions.
 func (o options) archive(src program.Source, p program.Program, system, arch string) error {
 	name := fmt.Sprintf("strongroom-%s-%s-%s", o.version, system, arch)
 	dir := filepath.Dir(p.Path)
@@ -50,7 +50,7 @@ func (o options) archive(src program.Source, p program.Program, system, arch str
 	return writeTar(filepath.Join(o.out, name+".tar.gz"), files, src.Created)
 }
 
-// writeTar writes a compressed tar file, the same bytes every time.
+// writeTar writes a reproducible .tar.gz file.
 func writeTar(path string, files []file, at time.Time) error {
 	var buffer bytes.Buffer
 	compressed := gzip.NewWriter(&buffer)
@@ -70,7 +70,7 @@ func writeTar(path string, files []file, at time.Time) error {
 	return os.WriteFile(path, buffer.Bytes(), 0o644)
 }
 
-// writeSums writes the checksums of all files in dir, and lists them.
+// writeSums writes SHA256SUMS for all files in dir, and prints their paths.
 func writeSums(dir string, progress io.Writer) error {
 	var sums bytes.Buffer
 	root := os.DirFS(dir)

@@ -102,7 +102,7 @@ func chart(root, name, version string) ([]file, error) {
 	}
 	description = chartVersion.ReplaceAll(description, []byte("version: "+chartVersionOf(version)))
 	description = appVersion.ReplaceAll(description, []byte("appVersion: "+version))
-	files := []file{{name + "/Chart.yaml", 0o644, description}} // first, where Helm looks
+	files := []file{{name + "/Chart.yaml", 0o644, description}} // Helm expects this file first
 	ignored, err := os.ReadFile(filepath.Join(dir, ".helmignore"))
 	if err != nil {
 		return nil, err
@@ -125,7 +125,7 @@ func chart(root, name, version string) ([]file, error) {
 	return files, err
 }
 
-// matches is whether one of the patterns, one a line, is a file's.
+// matches reports whether name matches any line of patterns.
 func matches(patterns, name string) bool {
 	for pattern := range strings.Lines(patterns) {
 		if ok, _ := filepath.Match(strings.TrimSpace(pattern), name); ok {

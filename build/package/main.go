@@ -1,6 +1,5 @@
-// Command package writes what people install to a folder: packages for Debian, Red Hat and Alpine, archives of the server and of its pkcs11 plugin,
-// a Helm chart repository, a manifest for K3s, shell completions, a list of what is in the programs (SPDX), and checksums.
-// The same commit gives the same bytes.
+// Command package writes the release files to a directory: deb, rpm and apk packages, archives of the server and the pkcs11 plugin,
+// a Helm chart repository, a K3s manifest, shell completions, an SPDX SBOM and checksums. The output is reproducible.
 //
 //	go run ./build/package -version 0.1.0 -arch amd64,arm64 -system linux,darwin -out dist
 package main
@@ -36,14 +35,13 @@ func main() {
 	}
 }
 
-// options are the flags.
 type options struct {
 	version                string
 	architectures, systems []string
 	out                    string
 }
 
-// Charts and packages sort versions, so they take no others.
+// semantic matches a semantic version. Helm and package managers sort versions, so they accept no other form.
 var semantic = regexp.MustCompile(`^(\d+\.\d+\.\d+)(?:-([0-9A-Za-z.-]+))?$`)
 
 func parse(args []string, stderr io.Writer) (options, error) {
@@ -72,7 +70,7 @@ func parse(args []string, stderr io.Writer) (options, error) {
 	return o, err
 }
 
-// choose is the words of a list, each one of known.
+// choose splits a comma-separated list, and rejects unknown and duplicate values.
 func choose(name, list string, known ...string) ([]string, error) {
 	words := strings.Split(list, ",")
 	for i, word := range words {
@@ -86,7 +84,6 @@ func choose(name, list string, known ...string) ([]string, error) {
 	return words, nil
 }
 
-// build writes everything and says on progress what it does.
 func (o options) build(ctx context.Context, progress io.Writer) error {
 	src, err := program.Find(ctx, o.version)
 	if err != nil {
@@ -137,7 +134,7 @@ func (o options) build(ctx context.Context, progress io.Writer) error {
 	return writeSums(o.out, progress)
 }
 
-// platform compiles the server for one platform, and packs it.
+// platform compiles and packages the server for one platform.
 func (o options) platform(ctx context.Context, src program.Source, system, arch, dir string) (program.Program, error) {
 	programs, err := src.Compile(ctx, system, arch, dir, "strongroom")
 	if err != nil {
@@ -167,7 +164,7 @@ func (o options) platform(ctx context.Context, src program.Source, system, arch,
 	return p, o.packages(ctx, src, arch, dir, "deb", "rpm", "apk")
 }
 
-// removeFormer removes what an earlier run wrote, maybe of another version.
+// removeFormer removes the output of earlier runs, of any version.
 func removeFormer(dir string) error {
 	for _, pattern := range []string{"strongroom-[0-9]*", "strongroom_[0-9]*", pkcs11Plugin + "-[0-9]*", "vault-[0-9]*.tgz", "vault-secrets-operator-[0-9]*.tgz", "completion", "SHA256SUMS"} {
 		files, err := filepath.Glob(filepath.Join(dir, pattern))
@@ -183,5 +180,4 @@ func removeFormer(dir string) error {
 	return nil
 }
 
-// epoch is at as SOURCE_DATE_EPOCH has it.
 func epoch(at time.Time) string { return fmt.Sprintf("SOURCE_DATE_EPOCH=%d", at.Unix()) }

@@ -11,10 +11,10 @@ import (
 	"github.com/strongroom/strongroom/build/program"
 )
 
-// nfpm is a module of its own version, run from source, as the linters are.
+// nfpm is pinned, and runs from source like the linters.
 const nfpm = "github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2"
 
-// packages writes packages of the given kinds, of the server whose files are in dir.
+// packages builds deb, rpm or apk packages from the server's files in dir.
 func (o options) packages(ctx context.Context, src program.Source, arch, dir string, kinds ...string) error {
 	out, err := filepath.Abs(o.out)
 	if err != nil {
@@ -38,7 +38,7 @@ func (o options) packages(ctx context.Context, src program.Source, arch, dir str
 
 var alpineSuffix = regexp.MustCompile(`^(alpha|beta|pre|rc)[.-]?(\d*)$`)
 
-// alpinePrerelease is the suffix of a version that apk knows: it takes no others than these.
+// alpinePrerelease maps a prerelease to one of the few suffixes that apk accepts.
 func alpinePrerelease(prerelease string) string {
 	if m := alpineSuffix.FindStringSubmatch(prerelease); m != nil {
 		return m[1] + m[2]

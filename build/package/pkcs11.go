@@ -13,8 +13,8 @@ import (
 
 const pkcs11Plugin = "strongroom-kms-pkcs11"
 
-// pkcs11Archives writes the plugin of the pkcs11 seal for Linux, and returns the binaries. It needs glibc, so the server's
-// packages do not contain it. It skips an architecture without a C compiler, and says so.
+// pkcs11Archives builds the Linux archives of the pkcs11 seal plugin, and returns the binaries. The plugin needs glibc, so the server's
+// packages omit it. An architecture without a C compiler is skipped with a message.
 func (o options) pkcs11Archives(ctx context.Context, src program.Source, work string, progress io.Writer) ([]program.Program, error) {
 	var plugins []program.Program
 	for _, arch := range o.architectures {

@@ -29,7 +29,7 @@ type document struct {
 	Relationships []relationship `json:"relationships"`
 }
 
-// component is a program or a module, which SPDX calls a package.
+// component is a binary or a module, which SPDX calls a package.
 type component struct {
 	ID               string      `json:"SPDXID"`
 	Name             string      `json:"name"`
@@ -64,8 +64,8 @@ var notInIdentifier = regexp.MustCompile(`[^A-Za-z0-9.]+`)
 
 func identifier(name string) string { return "SPDXRef-" + notInIdentifier.ReplaceAllString(name, "-") }
 
-// writeBill lists the modules that the programs say they are made of, and the packages in the server's web UI. A program that was
-// built for several platforms is one.
+// writeBill writes the SBOM: the modules in each binary's build info, and the packages in the web UI. A binary that was built for several
+// platforms is listed once.
 func writeBill(ctx context.Context, path string, src program.Source, version string, programs []program.Program) error {
 	d := document{Version: "SPDX-2.3", DataLicense: "CC0-1.0", ID: "SPDXRef-DOCUMENT", Name: "strongroom-" + version,
 		Namespace: "https://github.com/strongroom/strongroom/spdx/" + version + "/" + src.Revision}
@@ -105,7 +105,7 @@ func purl(kind, name, version string) []reference {
 	return []reference{{"PACKAGE-MANAGER", "purl", "pkg:" + kind + "/" + strings.Replace(name, "@", "%40", 1) + "@" + version}}
 }
 
-// addUI adds the packages that the bundler put into the web UI, as it listed them.
+// addUI adds the npm packages that the bundler listed for the web UI.
 func (d *document) addUI(root string) error {
 	file, err := os.Open(filepath.Join(root, "ui/dist/app/licences.json.gz"))
 	if err != nil {
@@ -129,7 +129,7 @@ func (d *document) addUI(root string) error {
 	return nil
 }
 
-// add notes c, once, and how it belongs to another element.
+// add records c and its relation to element, without duplicates.
 func (d *document) add(c component, element, relation string) {
 	if !slices.ContainsFunc(d.Packages, func(known component) bool { return known.ID == c.ID }) {
 		d.Packages = append(d.Packages, c)

@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// APLv2 is the Apache licence where a module leaves the choice between that and another.
+// licenceFile includes APLv2, the Apache licence file of a dual-licensed module.
 var licenceFile = regexp.MustCompile(`(?i)^(licen[sc]e|copying|aplv2$)`)
 
-// Licence is the SPDX name of the licence whose text stands in dir.
+// Licence returns the SPDX identifier of the licence in dir.
 func Licence(dir string) (string, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -32,7 +32,7 @@ func Licence(dir string) (string, error) {
 	return "", fmt.Errorf("%s contains no licence that this project accepts: check whether the module may be used", dir)
 }
 
-// identify is the SPDX name of the licence with that text; "" if it is none that this project takes.
+// identify returns the SPDX identifier for a licence text, or "" if this project does not accept the licence.
 func identify(text string) string {
 	text = strings.Join(strings.Fields(text), " ")
 	has := func(part string) bool { return strings.Contains(text, part) }

@@ -1,4 +1,4 @@
-// Package program compiles Strongroom's programs as releases have them, and says what is in them.
+// Package program compiles Strongroom's release binaries, and lists their modules and licences.
 package program
 
 import (
@@ -15,12 +15,12 @@ import (
 	"time"
 )
 
-// Source is the repository that the programs are built from.
+// Source is the repository that the binaries are built from.
 type Source struct {
-	Root     string    // of the module
-	Revision string    // the commit; "" without git and $REVISION
-	Created  time.Time // the commit's; without git and $BUILD_DATE the first second of 1970
-	ldflags  string    // as build/ldflags prints them
+	Root     string    // root directory of the module
+	Revision string    // the commit; empty without git or $REVISION
+	Created  time.Time // commit time; the Unix epoch without git or $BUILD_DATE
+	ldflags  string    // output of build/ldflags
 }
 
 var (
@@ -28,7 +28,7 @@ var (
 	buildDate = regexp.MustCompile(`\.BuildDate=(\S+)`)
 )
 
-// Find looks for the module that the working directory is in.
+// Find locates the module that contains the working directory.
 func Find(ctx context.Context, version string) (Source, error) {
 	mod, err := Output(ctx, "", "go", "env", "GOMOD")
 	if err != nil {
@@ -56,12 +56,12 @@ func Find(ctx context.Context, version string) (Source, error) {
 // Program is one compiled binary.
 type Program struct {
 	Path string
-	Info *debug.BuildInfo // the modules in it
+	Info *debug.BuildInfo
 }
 
-// Compile builds the programs cmd/NAME for system and arch, which are Go's names, into dir.
+// Compile builds cmd/NAME into dir for each name. system and arch are GOOS and GOARCH values.
 func (s Source) Compile(ctx context.Context, system, arch, dir string, names ...string) ([]Program, error) {
-	// The Dockerfile brings the web UI built, and make has made it: this is for whoever runs the command alone.
+	// The Dockerfile and make build the web UI first. This covers running the command directly.
 	if _, err := os.Stat(filepath.Join(s.Root, "ui", "dist", "app", "index.html.gz")); err != nil {
 		if _, err := Output(ctx, s.Root, "make", "ui"); err != nil {
 			return nil, fmt.Errorf("build the web UI, which the server embeds: %w", err)
@@ -97,7 +97,7 @@ func (s Source) compile(ctx context.Context, system, arch, dir string, env, name
 	return programs, nil
 }
 
-// Modules are what p is made of, each once, without the main module.
+// Modules returns p's dependencies, with replacements applied.
 func (p Program) Modules() []debug.Module {
 	var list []debug.Module
 	for _, m := range p.Info.Deps {
@@ -109,10 +109,10 @@ func (p Program) Modules() []debug.Module {
 	return list
 }
 
-// Module is a module with the folder that its source is in.
+// Module is a Go module and its source directory.
 type Module struct{ Path, Version, Dir string }
 
-// Modules are what p is made of, with their folders.
+// Modules returns p's dependencies with their source directories.
 func (s Source) Modules(ctx context.Context, p Program) ([]Module, error) {
 	args := []string{"list", "-m", "-f", "{{.Path}}\t{{.Version}}\t{{.Dir}}"}
 	for _, m := range p.Modules() {
@@ -130,8 +130,7 @@ func (s Source) Modules(ctx context.Context, p Program) ([]Module, error) {
 	return modules, nil
 }
 
-// Licences is the text that the licences of p's modules and of Go ask to be
-// passed on with the program. A module without one is an error.
+// Licences returns the notices of Go and of p's modules, which must ship with the binary. A module without one is an error.
 func (s Source) Licences(ctx context.Context, p Program) ([]byte, error) {
 	goroot, err := Output(ctx, s.Root, "go", "env", "GOROOT")
 	if err != nil {
@@ -175,13 +174,13 @@ func addLicences(text *bytes.Buffer, module, dir string) error {
 
 var noticeFile = regexp.MustCompile(`(?i)^(licen[sc]e|copying|notice|patents|aplv2$)`)
 
-// Output runs a program and returns what it prints, less the space around it.
+// Output is like Capture, but trims surrounding white space.
 func Output(ctx context.Context, dir, name string, args ...string) (string, error) {
 	out, err := Capture(ctx, dir, name, args...)
 	return strings.TrimSpace(string(out)), err
 }
 
-// Capture runs a program and returns all that it prints.
+// Capture runs a command and returns its standard output.
 func Capture(ctx context.Context, dir, name string, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.Dir = dir

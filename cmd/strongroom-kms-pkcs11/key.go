@@ -115,7 +115,7 @@ func (s *session) encryptOnToken(m *pkcs11.Mechanism, object pkcs11.ObjectHandle
 }
 
 func (s *session) encryptRSA(k key, plaintext []byte) ([]byte, error) {
-	// The private key's own attributes come first: anybody may be able to create a public key with the same label.
+	// Prefer the private key's attributes: anybody may be able to create a public key with the same label.
 	public := s.readPublicKey(k.handle)
 	var object pkcs11.ObjectHandle
 	if public == nil || s.config.EncryptOnToken {
@@ -162,14 +162,14 @@ func oaep(hash crypto.Hash) *pkcs11.Mechanism {
 	return pkcs11.NewMechanism(pkcs11.CKM_RSA_PKCS_OAEP, pkcs11.NewOAEPParams(ids[0], ids[1], pkcs11.CKZ_DATA_SPECIFIED, nil))
 }
 
-// decrypt tells a wrong key from a failing token by a round trip with the same key. Tokens disagree on the error for a wrong key.
+// decrypt uses a round trip to distinguish a wrong key from a failing token, because tokens disagree on the error for a wrong key.
 func (s *session) decrypt(k key, blob *wrapping.BlobInfo, aad []byte) ([]byte, error) {
 	plaintext, failure := s.decryptWithHash(k, blob, aad, s.config.OAEPHash)
 	if failure == nil {
 		return plaintext, nil
 	}
 	if k.mechanism == hsmconfig.RSAOAEP {
-		// The ciphertext does not name its hash, and rsa_oaep_hash may have changed with a rotation.
+		// The ciphertext does not record its hash, and a rotation may have changed rsa_oaep_hash.
 		for _, hash := range hsmconfig.OAEPHashes() {
 			if plaintext, err := s.decryptWithHash(k, blob, aad, hash); err == nil {
 				return plaintext, nil
@@ -188,7 +188,7 @@ func (s *session) decrypt(k key, blob *wrapping.BlobInfo, aad []byte) ([]byte, e
 	if string(back) != probe {
 		return nil, status.Error(codeUnreachable, "the token cannot decrypt data that it has just encrypted: check the token and its library")
 	}
-	// The first failure may have been a brief one.
+	// The first failure may have been transient.
 	if plaintext, err := s.decryptWithHash(k, blob, aad, s.config.OAEPHash); err == nil {
 		return plaintext, nil
 	}

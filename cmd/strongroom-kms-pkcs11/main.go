@@ -24,7 +24,7 @@ func main() {
 	plugin.Serve(&plugin.ServeOpts{WrapperFactoryFunc: func() wrapping.Wrapper { return &wrapper{libraries: libs} }})
 }
 
-// exitOnSIGTERM lets the call in flight finish first. SoftHSM rewrites its token's file at each login, and loses the token if that is interrupted.
+// exitOnSIGTERM waits for the call in flight. SoftHSM rewrites the token's file at each login, and an interruption destroys the token.
 func exitOnSIGTERM(libs *libraries) {
 	terminated, _ := signal.NotifyContext(context.Background(), syscall.SIGTERM)
 	signal.Ignore(syscall.SIGPIPE) // standard error is a pipe to the server, which may be gone

@@ -17,7 +17,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal/hsmconfig"
 )
 
-// libraries are the loaded PKCS#11 libraries. Their state belongs to the process, so one call runs at a time.
+// libraries are the loaded PKCS#11 libraries. Their state is process-wide, so calls are serialized.
 type libraries struct {
 	mu     sync.Mutex
 	loaded map[string]*pkcs11.Ctx
@@ -48,14 +48,14 @@ type session struct {
 	config hsmconfig.Config
 }
 
-// withSession logs in and calls use. It initializes the library each time, because many libraries see a reinserted token only then.
+// withSession logs in and calls use. It initializes the library each time, or many libraries would miss a reinserted token.
 func (w *wrapper) withSession(use func(*session) error) error {
 	w.libraries.mu.Lock()
 	defer w.libraries.mu.Unlock()
 	if w.wrongPIN != nil {
 		return w.wrongPIN
 	}
-	runtime.LockOSThread() // some libraries keep a session's state in its thread
+	runtime.LockOSThread() // some libraries keep session state in thread-local storage
 	defer runtime.UnlockOSThread()
 	lib, err := w.libraries.load(w.config.Library)
 	if err != nil {
@@ -88,7 +88,7 @@ func (w *wrapper) withSession(use func(*session) error) error {
 	return use(&session{lib, handle, w.config})
 }
 
-// checkPINCounter leaves the last login attempt to a person. The token counts for all nodes and across restarts, which no process can.
+// checkPINCounter leaves the last login attempt to a person. Only the token can count failures across nodes and restarts.
 func checkPINCounter(token pkcs11.TokenInfo) error {
 	switch {
 	case token.Flags&pkcs11.CKF_USER_PIN_LOCKED != 0:
@@ -136,7 +136,6 @@ func is(err error, codes ...pkcs11.Error) bool {
 	return errors.As(err, &code) && slices.Contains(codes, code)
 }
 
-// tokenError explains an error of the library.
 func tokenError(action string, err error) error {
 	switch {
 	case is(err, pkcs11.CKR_PIN_LOCKED, pkcs11.CKR_PIN_EXPIRED, pkcs11.CKR_USER_PIN_NOT_INITIALIZED):

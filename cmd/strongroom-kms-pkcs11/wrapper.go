@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal/hsmconfig"
 )
 
-// The protocol has no kinds of errors, so these gRPC codes tell the server what failed.
+// The plugin protocol has no error types, so these gRPC codes tell the server what failed.
 const (
 	codeUnreachable = codes.Aborted
 	codeRefused     = codes.PermissionDenied
@@ -75,8 +75,8 @@ func (w *wrapper) Decrypt(_ context.Context, blob *wrapping.BlobInfo, options ..
 	return plaintext, err
 }
 
-// decrypt uses the key that blob names, which after a rotation is not the configured one.
-// If the token lacks that key, it tries the configured one: the key may have been renamed, or be named in another notation.
+// decrypt uses the key that blob names, which may predate a rotation. If the token lacks that key, decrypt tries the configured one: the
+// key may have been renamed, or its name may use another notation.
 func (w *wrapper) decrypt(s *session, blob *wrapping.BlobInfo, aad []byte) ([]byte, error) {
 	mechanism := hsmconfig.AESGCM
 	if len(blob.Iv) == 0 {

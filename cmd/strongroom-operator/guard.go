@@ -11,10 +11,10 @@ import (
 )
 
 const (
-	// The API server publishes a schema shortly after its definition changes, so the check at start is repeated.
+	// The API server publishes a schema shortly after its CRD changes, so the startup check retries.
 	publishAttempts = 10
 	publishPause    = 500 * time.Millisecond
-	// guardInterval is the time between two checks while the operator runs. An unchanged schema costs one 304 response.
+	// guardInterval can be short, because an unchanged schema costs only a 304 response.
 	guardInterval = 5 * time.Second
 )
 
@@ -36,16 +36,16 @@ func (c *schemaChecker) require(ctx context.Context) error {
 	}
 }
 
-// schemaGuard stops the operator when the definitions lack its fields. The API server drops such fields without an
-// error. The operator would then forget what it has issued, and issue it again at every reconciliation.
+// schemaGuard stops the operator when the CRDs lack its fields. The API server silently drops such fields. The operator would then forget
+// what it has issued, and issue it again at every reconciliation.
 type schemaGuard struct {
 	checker *schemaChecker
 	logger  logr.Logger
 	stop    context.CancelCauseFunc
 }
 
-// runGuarded calls run if the definitions are complete, and cancels its context when they no longer are. run must make
-// its clients from the config that it is given.
+// runGuarded calls run if the CRDs are complete, and cancels its context when they no longer are. run must create its clients from the
+// config that it receives.
 func runGuarded(ctx context.Context, cluster *rest.Config, logger logr.Logger, run func(context.Context, *rest.Config) error) error {
 	checker, err := newSchemaChecker(cluster)
 	if err != nil {
@@ -67,8 +67,8 @@ func runGuarded(ctx context.Context, cluster *rest.Config, logger logr.Logger, r
 	return err
 }
 
-// poll looks for missing fields until ctx ends. A missing kind does no harm, because it has no resources. An API server
-// that has just restarted also publishes its kinds one by one.
+// poll checks for missing fields until ctx is done. It ignores a missing kind, which has no resources to damage. Also, an API server that
+// has just restarted publishes its kinds one by one.
 func (g *schemaGuard) poll(ctx context.Context) {
 	ticker := time.NewTicker(guardInterval)
 	defer ticker.Stop()

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// schemasPath publishes the schemas of the operator's kinds. Every authenticated user may read it, while reading the
-	// definitions themselves needs cluster-wide rights that an operator with -watch-namespaces lacks.
+	// schemasPath publishes the schemas of the operator's kinds to every authenticated user. Reading the CRDs themselves needs
+	// cluster-wide permissions, which an operator with -watch-namespaces lacks.
 	schemasPath    = "/openapi/v3/apis/secrets.hashicorp.com/v1beta1"
 	schemasTimeout = 30 * time.Second
 )
@@ -33,7 +33,7 @@ type fieldTree struct {
 	Kinds        []struct{ Kind string } `json:"x-kubernetes-group-version-kind"`
 }
 
-// UnmarshalJSON also accepts the boolean that additionalProperties may be.
+// UnmarshalJSON also accepts a boolean, which is valid for additionalProperties.
 func (s *fieldTree) UnmarshalJSON(data []byte) error {
 	if json.Unmarshal(data, &s.KeepsUnknown) == nil {
 		return nil
@@ -42,7 +42,7 @@ func (s *fieldTree) UnmarshalJSON(data []byte) error {
 	return json.Unmarshal(data, (*plain)(s))
 }
 
-// droppedBy lists the fields of s that an API server with the schema served would drop.
+// droppedBy lists the fields of s that the served schema would drop.
 func (s *fieldTree) droppedBy(served *fieldTree, path string) (dropped []string) {
 	compare := func(want, have *fieldTree, path string) {
 		switch {
@@ -61,13 +61,13 @@ func (s *fieldTree) droppedBy(served *fieldTree, path string) (dropped []string)
 	return dropped
 }
 
-// schemaDiff is what the cluster lacks of this version's definitions.
+// schemaDiff lists the parts of this version's CRDs that the cluster lacks.
 type schemaDiff struct {
-	kinds  []string // that it does not serve
-	fields []string // of the kinds that it serves, such as VaultSecret.status.secretMAC
+	kinds  []string
+	fields []string // missing from served kinds, such as VaultSecret.status.secretMAC
 }
 
-// err names what is missing and the next step. It is nil if nothing is missing.
+// err returns nil if nothing is missing.
 func (d schemaDiff) err() error {
 	const named = 5
 	missing := slices.Concat(d.kinds, d.fields)
@@ -87,7 +87,7 @@ type schemaChecker struct {
 	client *http.Client
 	url    string
 	want   map[string]*fieldTree // by kind
-	etag   string                // of the document that gave last
+	etag   string                // ETag of the document that last was computed from
 	last   schemaDiff
 }
 
@@ -107,7 +107,7 @@ func newSchemaChecker(cluster *rest.Config) (*schemaChecker, error) {
 	return &schemaChecker{client: client, url: server.JoinPath(schemasPath).String(), want: want}, nil
 }
 
-// ownSchemas returns the schemas of the built-in definitions by kind.
+// ownSchemas returns the schemas of the embedded CRDs by kind.
 func ownSchemas() (map[string]*fieldTree, error) {
 	names, err := fs.Glob(crd.Files, "*.yaml")
 	if err != nil {
@@ -135,7 +135,7 @@ func ownSchemas() (map[string]*fieldTree, error) {
 	return schemas, nil
 }
 
-// diff reads the cluster's schemas, unless they are unchanged, and compares them.
+// diff reuses the last result if the cluster's schemas are unchanged.
 func (c *schemaChecker) diff(ctx context.Context) (schemaDiff, error) {
 	ctx, cancel := context.WithTimeout(ctx, schemasTimeout)
 	defer cancel()

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/operator/plugin"
 )
 
-// companions are the programs that bring secrets to workloads, beside the server and its command line.
+// companions returns the subcommands that deliver secrets to workloads.
 func companions() map[string]cli.Program {
 	process := csi.Process{Version: server.Version, Stdout: os.Stdout, Stderr: os.Stderr}
 	return map[string]cli.Program{

@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cli"
 )
 
-// companions say that they are left out: make demo compiles the server without them, in a fifth less time.
+// companions returns stubs that fail. make demo omits the real commands, which cuts its compile time by a fifth.
 func companions() map[string]cli.Program {
 	programs := make(map[string]cli.Program)
 	for _, name := range []string{"agent", "proxy", "csi-driver", "csi-provider", "injector", "kubectl"} {

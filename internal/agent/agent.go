@@ -1,5 +1,5 @@
-// Package agent implements `vault agent` and `vault proxy`. It reads the configuration and runs the configured auto-auth,
-// templates, child process and listeners.
+// Package agent implements `vault agent` and `vault proxy`. An Agent runs the auto-auth, templates, child process and listeners of one
+// configuration. A reload builds a new Agent, which takes over the token and the leases.
 package agent
 
 import (
@@ -25,7 +25,7 @@ import (
 // revokeTimeout limits how long the agent spends revoking its token and leases at exit.
 const revokeTimeout = 5 * time.Second
 
-// Agent is a running agent or proxy. Its configuration never changes: a reload creates a new Agent.
+// Agent is a running agent or proxy. Its configuration never changes.
 type Agent struct {
 	config    *config.Config
 	logger    hclog.Logger
@@ -46,8 +46,8 @@ type exitError int
 
 func (e exitError) Error() string { return fmt.Sprintf("the process exited with code %d", int(e)) }
 
-// newAgent creates the agent for c. The argument previous is the stopped agent that the new one replaces, or the zero Agent.
-// Secrets are refreshed until ctx is done. The argument name is either "agent" or "proxy".
+// newAgent creates the "agent" or "proxy" for c. It replaces previous, which is a stopped or zero Agent. Secrets are refreshed until ctx
+// is done.
 func newAgent(ctx context.Context, name string, c *config.Config, previous *Agent, logger hclog.Logger) (*Agent, error) {
 	a := &Agent{config: c, logger: logger, metrics: metrics.New(c.Telemetry), failed: make(chan error, 1)}
 	var err error
@@ -79,7 +79,6 @@ func newAgent(ctx context.Context, name string, c *config.Config, previous *Agen
 	return a, nil
 }
 
-// prepareTemplates creates the secret store, the renderer and, if there is an exec block, the supervisor.
 func (a *Agent) prepareTemplates(ctx context.Context, previous *Agent, logger hclog.Logger) (err error) {
 	c := a.config
 	if a.store, err = render.NewStore(ctx, c, a.session, logger, a.fail); err != nil {
@@ -100,7 +99,7 @@ func (a *Agent) prepareTemplates(ctx context.Context, previous *Agent, logger hc
 	return err
 }
 
-// fail stops the agent. If fail is called more than once, the first error is used. A nil err means a clean exit.
+// fail stops the agent. The first error wins, and nil means a clean exit.
 func (a *Agent) fail(err error) {
 	select {
 	case a.failed <- err:
@@ -186,7 +185,6 @@ func (a *Agent) revokeLeases() {
 	}
 }
 
-// writePID writes the process ID to a file. The returned function deletes the file.
 func writePID(path string) (remove func(), err error) {
 	if path == "" {
 		return func() {}, nil
@@ -197,7 +195,6 @@ func writePID(path string) (remove func(), err error) {
 	return func() { _ = os.Remove(path) }, nil
 }
 
-// exitCode returns the exit code for the error that stopped the agent.
 func exitCode(err error) int {
 	var exitErr exitError
 	switch {

@@ -47,7 +47,6 @@ func Proxy(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 `}, args, stdout, stderr)
 }
 
-// options holds the parsed command line.
 type options struct {
 	program
 	paths []string
@@ -100,7 +99,6 @@ func parse(p program, args []string, out io.Writer) (*options, error) {
 	return o, err
 }
 
-// load reads the configuration files given on the command line.
 func (o *options) load() (*config.Config, []string, error) {
 	c, warnings, err := config.Load(o.paths, o.flags)
 	if err == nil && o.name == "proxy" {

@@ -16,8 +16,7 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-// debounceDelay is how long to collect changes before a restart. Without this delay, a secret that sets several variables could
-// cause several restarts.
+// debounceDelay collects changes before a restart, so that a secret that sets several variables causes only one.
 const debounceDelay = 100 * time.Millisecond
 
 // supervisor runs the process that receives secrets as environment variables.

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// agentCommand is in the table for its help, like serverCommand; what writes its configuration is a client like the others.
+// agentCommand is listed only for its help, like serverCommand. Its subcommand generate-config is an ordinary client command.
 func agentCommand() *command {
 	return &command{
 		name: "agent", synopsis: "Run an agent that supplies secrets to files and processes", program: true,
@@ -62,7 +62,6 @@ suitable only for testing.
 	}
 }
 
-// generator collects the variables of a configuration.
 type generator struct {
 	*call
 	client *api.Client
@@ -70,7 +69,7 @@ type generator struct {
 	blocks strings.Builder
 }
 
-// add adds the keys of a secret, or of all below a folder.
+// add adds a variable for each key of a secret. A path that ends in /* selects all secrets below it.
 func (g *generator) add(ctx context.Context, path string) error {
 	folder, all := strings.CutSuffix(path, "/*")
 	target, err := resolveKV(ctx, g.call, g.client, "", folder)
@@ -134,7 +133,7 @@ func (g *generator) secret(ctx context.Context, target kvTarget) error {
 	return nil
 }
 
-// write makes the file. One that is there stays.
+// write creates the configuration file. It never overwrites an existing one.
 func (g *generator) write(path string, program []string) error {
 	home := g.env("HOME")
 	var command []string

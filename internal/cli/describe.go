@@ -12,14 +12,14 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// described reports whether err stands for a request that -output-curl-string or -output-policy kept from being sent.
+// described reports whether err holds a request that -output-curl-string or -output-policy intercepted.
 func described(err error) bool {
 	var curl *api.OutputStringError
 	var policy *api.OutputPolicyError
 	return errors.As(err, &curl) || errors.As(err, &policy)
 }
 
-// describe prints the request that err stands for. It returns any other error unchanged.
+// describe prints the intercepted request in err. It returns any other error unchanged.
 func describe(ctx context.Context, c *call, err error) error {
 	var text string
 	if curl, ok := errors.AsType[*api.OutputStringError](err); ok {
@@ -36,7 +36,7 @@ func describe(ctx context.Context, c *call, err error) error {
 	return nil
 }
 
-// curlCommand is a shell line that sends the request. The client library's own leaves "&" in the URL and "$" in headers unquoted.
+// curlCommand replaces the client library's version, which does not quote "&" in the URL or "$" in headers.
 func curlCommand(c *call, r *api.OutputStringError) (string, error) {
 	body, err := r.BodyBytes()
 	if err != nil {
@@ -96,7 +96,7 @@ func alsoNeeds(c *call, path string, capabilities ...string) {
 }
 
 var (
-	// libraryRule reads the policy of the client library, which exports neither the path nor the method.
+	// libraryRule parses the client library's policy, because the library exports neither the path nor the method.
 	libraryRule = regexp.MustCompile(`(?s)^path "(.*)" \{\n  capabilities = \["(.*)"\]\n\}$`)
 	// sudoPaths need sudo on this server and are missing from the client library's list.
 	sudoPaths = regexp.MustCompile(`^sys/(access/(who|explain|review|dry-run/.+)|pprof(/.+)?|internal/audit/search|storage/export|storage/raft/(snapshot(-force|-import|-auto/(resume|run)/.+)?|cluster-ca/rotate)|rotate/.+|rekey.*|seals/(apply|update)|generate-root.*)$`)
@@ -104,7 +104,6 @@ var (
 	pkiSudoPaths = regexp.MustCompile(`/(root|root/sign-self-issued)$`)
 )
 
-// policyFor returns the policy that the command needs.
 func policyFor(ctx context.Context, c *call, request *api.OutputPolicyError) (string, error) {
 	text, err := request.HCLString()
 	match := libraryRule.FindStringSubmatch(text)

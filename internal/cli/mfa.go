@@ -83,7 +83,7 @@ func methodsToPrompt(secret *api.Secret) []*api.MFAMethodID {
 	return methods
 }
 
-// mfaFields returns the output fields that describe the MFA requirement of a login that has no token yet.
+// mfaFields returns the output fields for a login that is waiting for MFA.
 func mfaFields(requirement *api.MFARequirement) []namedField {
 	fields := []namedField{field("mfa_request_id", requirement.MFARequestID)}
 	for _, name := range sortedKeys(requirement.MFAConstraints) {

@@ -46,7 +46,6 @@ sudo on sys/storage/export.`,
 	}
 }
 
-// receiveExport requests an export and streams it to w.
 func receiveExport(ctx context.Context, client *api.Client, w io.Writer, body map[string]any) error {
 	client.SetCloneToken(true) // otherwise the clone gets only VAULT_TOKEN, and not the token that 'vault login' saved
 	client, err := client.CloneWithHeaders()

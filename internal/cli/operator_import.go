@@ -124,8 +124,7 @@ func (c *call) importFile(ctx context.Context, client *api.Client, identity, sea
 	return c.print(report, func() string { return describeImport(report) })
 }
 
-// importError describes a failed import request. If the server's response was lost, importError appends howToCheck. That text
-// explains how to find out whether the import succeeded.
+// importError describes a failed import. If the response was lost, it appends howToCheck, which explains how to find out the outcome.
 func importError(err error, howToCheck string) error {
 	_, outcomeUnknown := errors.AsType[*url.Error](err)
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "dial" {

@@ -10,8 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// openDataDir opens name if it is Vault's data directory, a tar archive of that directory, or a vault.db file. Otherwise
-// openDataDir returns nil.
+// openDataDir opens Vault's data directory, a tar archive of it, or a vault.db file. It returns nil for anything else.
 func (c *call) openDataDir(name string) (*importFile, error) {
 	dir, err := readDataDir(name)
 	if dir == nil && err == nil {

@@ -82,7 +82,6 @@ func (f *importFile) setUpDecryption(identity string) error {
 	return err
 }
 
-// isExport reports whether the file is an export rather than a snapshot.
 func (f *importFile) isExport() bool {
 	return f.identities != nil || bytes.HasPrefix(f.head, []byte("{"))
 }
@@ -95,7 +94,6 @@ func (f *importFile) readSealing() (foreign.Sealing, error) {
 	return foreign.ReadSeal(f)
 }
 
-// Close closes the file.
 func (f *importFile) Close() error {
 	if f.closer == nil {
 		return nil
@@ -122,7 +120,6 @@ func (p *oneShotReader) Seek(int64, int) (int64, error) {
 	return 0, nil
 }
 
-// ageReader reads the plaintext of an age-encrypted file.
 type ageReader struct {
 	source     io.ReadSeeker
 	identities []age.Identity

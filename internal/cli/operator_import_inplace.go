@@ -21,7 +21,6 @@ func (o *inPlaceOptions) declare(f *flag.FlagSet) {
 	f.Var(&o.lostNodes, "lost-node", "With -in-place: `ID` of a Vault node that is permanently lost. May be repeated.")
 }
 
-// given reports whether the user has set -in-place or -lost-node.
 func (o *inPlaceOptions) given() bool { return o.enabled || len(o.lostNodes) > 0 }
 
 // importInPlace asks the server to create a cluster from the data that Vault left in the server's storage directory.
@@ -57,7 +56,6 @@ func (c *call) importInPlace(ctx context.Context, client *api.Client, o *inPlace
 	return c.print(report, func() string { return describeImport(report) + inPlaceNextSteps(report, status) })
 }
 
-// readVaultKeys reads Vault's unseal or recovery keys from the user. status gives the number of keys needed.
 func (c *call) readVaultKeys(ctx context.Context, status *sealStatus) ([]string, error) {
 	label := "Unseal Key"
 	if status.RecoverySeal {

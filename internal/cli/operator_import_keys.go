@@ -54,8 +54,7 @@ func (c *call) unwrapOldSealKey(ctx context.Context, sealConfig string, root for
 	return key, nil
 }
 
-// readShares prompts for key shares, or reads them from stdin. threshold is the number of shares needed. label is "Unseal Key" or
-// "Recovery Key".
+// readShares prompts for threshold key shares, or reads them from stdin. label is "Unseal Key" or "Recovery Key".
 func (c *call) readShares(ctx context.Context, label string, threshold int) ([]string, error) {
 	if c.ReadPassword == nil {
 		text, err := c.pipedSecret(label)
@@ -67,8 +66,7 @@ func (c *call) readShares(ctx context.Context, label string, threshold int) ([]s
 	return promptShares(ctx, c, "Old cluster's "+label+" %d of %d", threshold)
 }
 
-// promptShares prompts on the terminal for key shares. threshold is the number of shares needed. label is a format string that
-// takes the share's number and the threshold.
+// promptShares prompts for threshold key shares. label is a format string that takes the share's number and the threshold.
 func promptShares(ctx context.Context, c *call, label string, threshold int) ([]string, error) {
 	var keys []string
 	for n := range threshold {
@@ -81,7 +79,6 @@ func promptShares(ctx context.Context, c *call, label string, threshold int) ([]
 	return keys, nil
 }
 
-// parsePipedKeys returns the keys in text, which was read from stdin.
 func parsePipedKeys(text string) ([]string, error) { return parseKeys(text, "on stdin") }
 
 // parseKeys extracts unseal keys from text. The text has one key per line, or is the output of "operator init" or "operator rekey"
@@ -97,8 +94,8 @@ func parseKeys(text, location string) ([]string, error) {
 			}
 		}
 	}
-	// The pattern below skips labels, comments and Vault tokens. It does match a key that is a few characters too short. Such a key
-	// then causes an error instead of being skipped.
+	// The pattern skips labels, comments and Vault tokens. It does match a slightly truncated key, so that the key causes an error instead
+	// of being skipped.
 	var keys []string
 	for _, match := range regexp.MustCompile(`(?:^|[^\w+/.-])([A-Za-z0-9+/]{36,}={0,2})`).FindAllStringSubmatch(text, -1) {
 		keys = append(keys, match[1])

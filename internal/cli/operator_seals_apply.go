@@ -15,7 +15,7 @@ const (
 	sealsUpdatePath = "sys/seals/update"
 )
 
-// sealsApply has the flags of `operator seals apply`.
+// sealsApply holds the flags of `operator seals apply`.
 type sealsApply struct {
 	start, status, cancel bool
 	nonce                 string
@@ -107,7 +107,7 @@ func (a *sealsApply) run(ctx context.Context, c *call, client *api.Client) error
 // approve shows the plan and submits one key for it. It starts a change if none is in progress.
 func (a *sealsApply) approve(ctx context.Context, c *call, client *api.Client, st sealChange) error {
 	if !st.Started && a.nonce == "" {
-		st.warn(c) // why an earlier plan was discarded
+		st.warn(c) // explains why an earlier plan was discarded
 		st = sealChange{}
 		if err := requestJSON(ctx, client, http.MethodPut, sealsApplyPath, nil, &st); err != nil {
 			return apiError("Error starting the change of seals", err)

@@ -9,7 +9,7 @@ import (
 
 const snapshotAutoPath = "sys/storage/raft/snapshot-auto/"
 
-// backupResult is an element of the JSON of `operator raft snapshot backup`.
+// backupResult is one entry in the JSON output of `operator raft snapshot backup`.
 type backupResult struct {
 	Name  string `json:"name"`
 	URL   string `json:"url,omitempty"`
@@ -79,7 +79,6 @@ func runBackup(ctx context.Context, c *call, client *api.Client) (err error) {
 	return nil
 }
 
-// listSchedules returns the names of the cluster's snapshot schedules.
 func listSchedules(ctx context.Context, client *api.Client) ([]string, error) {
 	secret, err := client.Logical().ListWithContext(ctx, snapshotAutoPath+"config")
 	if err != nil || secret == nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
-// snapshotBucket is the bucket or directory that a command's argument names, with the selection of its flags.
+// snapshotBucket is the bucket or directory in a command's argument, with the query from its flags.
 type snapshotBucket struct {
 	*offsite.Catalog
 	query         offsite.Query
@@ -55,7 +55,7 @@ func openBucket(c *call, selection *snapshotSelection) (*snapshotBucket, error) 
 	return b, nil
 }
 
-// query parses the flags, and says how it understood -at. An empty flag is refused: it is usually an unset shell variable.
+// query parses the flags, and prints how it interpreted -at. It rejects an empty flag, which is usually an unset shell variable.
 func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error) {
 	q := offsite.Query{ClusterID: strings.TrimSpace(s.clusterID)}
 	if c.given("cluster-id") && q.ClusterID == "" {
@@ -72,7 +72,7 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 	if assumed {
 		understood += fmt.Sprintf(" (%s, assuming this machine's time zone)", at.Format("2006-01-02 15:04:05 MST"))
 	}
-	// A wrong zone would otherwise select the newest snapshot, which has the very damage that the user wants to undo.
+	// A wrong time zone would otherwise select the newest snapshot, which has the damage that the user wants to undo.
 	if at.After(now.Add(time.Minute)) {
 		return q, usagef("-at is in the future: %s. It is %s now. Add your time zone, such as +01:00, or leave out -at to use the newest snapshot", understood, formatTime(now))
 	}
@@ -84,7 +84,7 @@ func (s *snapshotSelection) query(c *call, now time.Time) (offsite.Query, error)
 	return q, nil
 }
 
-// failure describes an error of the bucket. It does not wrap err, because the hints about VAULT_ADDR do not apply.
+// failure describes a bucket error. It does not wrap err, because the hints about VAULT_ADDR do not apply.
 func (b *snapshotBucket) failure(attempt string, err error) error {
 	text := printable(err.Error())
 	pathErr, local := errors.AsType[*fs.PathError](err)
@@ -108,7 +108,7 @@ func warnSkipped(c *call, url string) {
 	}
 }
 
-// downloadSnapshot selects a snapshot and downloads it. Only a complete and checked download is returned.
+// downloadSnapshot selects and downloads a snapshot. It returns only a complete, verified download.
 func downloadSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (_ *snapshotSource, err error) {
 	b, err := openBucket(c, selection)
 	if err != nil {

@@ -53,14 +53,14 @@ func snapshotListCommand() *command {
 	}
 }
 
-// snapshotList is the JSON of `operator raft snapshot list`.
+// snapshotList is the JSON output of `operator raft snapshot list`.
 type snapshotList struct {
 	Snapshots  []listedSnapshot `json:"snapshots"`
 	Expired    []listedSnapshot `json:"expired,omitempty"` // older snapshots behind delete markers
 	Unverified []listedSnapshot `json:"unverified"`        // uploads without a receipt
 	Missing    []listedSnapshot `json:"missing"`           // receipts without their snapshot
-	Selected   string           `json:"selected"`          // the URL that a restore takes; "" if it refuses
-	Problem    string           `json:"problem"`           // why it refuses
+	Selected   string           `json:"selected"`          // URL that a restore would use; empty if it would fail
+	Problem    string           `json:"problem"`           // why a restore would fail
 
 	skipped string // see offsite.Snapshot
 }
@@ -97,7 +97,7 @@ func (b *snapshotBucket) list(ctx context.Context) (*snapshotList, error) {
 	return list, nil
 }
 
-// describe returns those of the snapshots that -cluster-id admits.
+// describe converts the snapshots that match -cluster-id to their output form.
 func (b *snapshotBucket) describe(snapshots []offsite.Snapshot) []listedSnapshot {
 	listed := []listedSnapshot{}
 	for _, s := range snapshots {
@@ -150,7 +150,7 @@ func (l *snapshotList) table() string {
 		rows = append(rows, row(mark, formatTime(s.Created), formatAge(time.Since(s.Created)), byteSize(s.Size), printable(s.ClusterID), name))
 	}
 	if len(rows) > 1 {
-		parts = append(parts, strings.Replace(table(rows), "\n-", "\n ", 1)) // the marks have no heading to underline
+		parts = append(parts, strings.Replace(table(rows), "\n-", "\n ", 1)) // the marker column has no heading to underline
 	}
 	if l.Selected != "" {
 		parts = append(parts, "* A restore would use "+printable(l.Selected))

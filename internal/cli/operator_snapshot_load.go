@@ -62,7 +62,7 @@ func snapshotLoadCommand() *command {
 }
 
 func loadSnapshot(ctx context.Context, c *call, client *api.Client, selection *snapshotSelection) (*api.Secret, error) {
-	// The server would refuse only after the download, and amid the upload. A token that may not list gets that refusal.
+	// Fail early: the server would refuse only during the upload, after the download. A token that cannot list gets that late error.
 	if loaded, _ := client.Logical().ListWithContext(ctx, snapshotLoadPath); loaded != nil {
 		if ids, _ := loaded.Data["keys"].([]any); len(ids) > 0 {
 			return nil, fmt.Errorf(`only one snapshot can be loaded at a time: run "vault operator raft snapshot unload %v" first`, ids[0])
@@ -84,7 +84,7 @@ func loadSnapshot(ctx context.Context, c *call, client *api.Client, selection *s
 	return api.ParseSecret(resp.Body)
 }
 
-// loadScheduled has the server load url from a schedule's storage, and waits until it is ready.
+// loadScheduled asks the server to load url from a schedule's storage, and waits until the snapshot is ready.
 func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, url string) (status *api.Secret, err error) {
 	alsoNeeds(c, snapshotLoadPath+"/*", "read")
 	if url == "" {
@@ -102,7 +102,7 @@ func loadScheduled(ctx context.Context, c *call, client *api.Client, schedule, u
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	// An interrupt must wait for this response, which has the ID to unload.
+	// Ignore an interrupt during this request: its response has the ID that is needed to unload the snapshot.
 	status, err = client.Logical().WriteWithContext(context.WithoutCancel(ctx), snapshotAutoPath+"snapshot-load/"+schedule, map[string]any{"url": url})
 	if err == nil && status != nil {
 		id := fmt.Sprint(status.Data["snapshot_id"])

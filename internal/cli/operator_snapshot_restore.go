@@ -53,7 +53,7 @@ func snapshotRestoreCommand() *command {
 	}
 }
 
-// describeRestore stands in for the streaming request, which the client library cannot describe.
+// describeRestore substitutes a plain write for the streaming request, which the client library cannot describe.
 func describeRestore(ctx context.Context, c *call, client *api.Client, path string, selection *snapshotSelection) error {
 	if !isCatalogURL(c.args[0]) {
 		if err := selection.refuse(c); err != nil {
@@ -85,7 +85,7 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 	if source.downloaded { // a restore from a file prints nothing on stdout, as in Vault
 		c.success("Restored %s\n", printable(source.name))
 	}
-	status, err := fetchStatus(ctx, client) // the restore is done, whatever this returns
+	status, err := fetchStatus(ctx, client) // the restore has succeeded, even if this fails
 	for _, warning := range warnings {
 		fmt.Fprintf(c.Stderr, "%s\n\n", wrap(warning, 100))
 	}
@@ -99,7 +99,7 @@ func restoreSnapshot(ctx context.Context, c *call, client *api.Client, path stri
 	return nil
 }
 
-// stepsAfterRestore says how to open a server that a restore has left sealed.
+// stepsAfterRestore explains how to unseal a server after a restore.
 func stepsAfterRestore(status *sealStatus) string {
 	const sealed = "The snapshot is restored, and the server is sealed now."
 	kind, where := "unseal", "every node"
@@ -126,7 +126,7 @@ func stepsAfterRestore(status *sealStatus) string {
 	return fmt.Sprintf("%s Next, unseal %s\nwith %s of the cluster that took the snapshot. Then log in with a token from that cluster.\n\n    vault operator unseal", sealed, where, keys)
 }
 
-// postSnapshot streams the snapshot to the server, without a timeout and without retries. complete reports whether all of it was sent.
+// postSnapshot streams the snapshot to the server, without a timeout or retries. complete reports whether all of it was sent.
 func postSnapshot(ctx context.Context, c *call, client *api.Client, path string, source *snapshotSource) (resp *api.Response, complete bool, err error) {
 	body := &uploadBody{from: source.file, progress: newProgress(c.IO, "Uploading", source.size, !source.downloaded)}
 	if !source.seekable {
@@ -159,7 +159,7 @@ func uploadSnapshot(ctx context.Context, c *call, client *api.Client, path strin
 	return response.Warnings, nil
 }
 
-// uploadError says whether the failed request may have restored the snapshot.
+// uploadError explains whether the failed request may have restored the snapshot.
 func uploadError(err error, complete bool) error {
 	resp, responded := errors.AsType[*api.ResponseError](err)
 	if errors.Is(err, context.Canceled) {
@@ -181,7 +181,7 @@ func uploadError(err error, complete bool) error {
 	return apiError("Error installing the snapshot", fmt.Errorf("%w%s", err, advice))
 }
 
-// uploadBody reports the progress of a request's body. The client library buffers a body in memory unless it can seek.
+// uploadBody reports upload progress. It implements Seek, or the client library would buffer the whole body in memory.
 type uploadBody struct {
 	from     io.ReadSeeker
 	progress *transferProgress
@@ -198,7 +198,7 @@ func (u *uploadBody) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Seek goes back to the start, whatever is asked.
+// Seek ignores its arguments and rewinds to the start.
 func (u *uploadBody) Seek(int64, int) (int64, error) {
 	u.complete.Store(false)
 	u.progress.restart()

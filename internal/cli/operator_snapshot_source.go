@@ -22,7 +22,7 @@ type snapshotSource struct {
 	downloaded bool
 }
 
-// Close closes the file. That frees the space of a download.
+// Close also frees the disk space of a download.
 func (s *snapshotSource) Close() error { return s.file.Close() }
 
 // snapshotSelection holds the flags that choose among the snapshots in a bucket.
@@ -45,7 +45,7 @@ func (*snapshotSelection) refuse(c *call) error {
 	return nil
 }
 
-// isBucketURL also accepts near misses, so that they get an error about the URL and are not taken for files.
+// isBucketURL also accepts near misses, so that they get an error about the URL instead of being opened as files.
 func isBucketURL(name string) bool { return strings.HasPrefix(strings.ToLower(name), "s3:/") }
 
 // isCatalogURL reports whether name is a bucket's URL, or the file:// URL of a directory.
@@ -53,7 +53,6 @@ func isCatalogURL(name string) bool {
 	return isBucketURL(name) || strings.HasPrefix(name, offsite.FileScheme+"/") && !strings.HasSuffix(name, ".snap")
 }
 
-// openSnapshot opens the snapshot that the command's argument names.
 func openSnapshot(ctx context.Context, c *call, selection *snapshotSelection) (*snapshotSource, error) {
 	name := c.args[0]
 	if isCatalogURL(name) {
@@ -98,7 +97,7 @@ func (s *snapshotSource) makeSeekable(ctx context.Context) error {
 	return nil
 }
 
-// unnamedTempFile creates a file for an encrypted snapshot. It has no name, so it disappears however the process exits.
+// unnamedTempFile creates an unlinked file for an encrypted snapshot, so that even a crash leaves nothing behind.
 func unnamedTempFile() (*os.File, error) {
 	file, err := os.CreateTemp("", "snapshot-")
 	if err != nil {
@@ -108,7 +107,7 @@ func unnamedTempFile() (*os.File, error) {
 	return file, nil
 }
 
-// printable quotes text from a bucket or an unverified file if it has characters that a terminal would act on.
+// printable quotes untrusted text, such as an object name, if it has characters that a terminal would interpret.
 func printable(text string) string {
 	if strings.ContainsFunc(text, func(r rune) bool { return !strconv.IsPrint(r) }) {
 		return strconv.Quote(text)

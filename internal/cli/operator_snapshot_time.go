@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// parseAt reads the value of -at. A time without a zone is in the zone of now, and assumed says so.
+// parseAt parses the value of -at. A time without a zone gets the zone of now, and sets assumed.
 func parseAt(text string, now time.Time) (at time.Time, assumed bool, err error) {
 	text = strings.ToUpper(strings.Join(strings.Fields(text), " "))
 	if age, ok := parseAgo(text); ok {
@@ -45,7 +45,7 @@ func parseAt(text string, now time.Time) (at time.Time, assumed bool, err error)
 	return at, utc == "" && offset == "", nil
 }
 
-// parseAgo reads "2H", "-1H30M", "90 MINUTES AGO" and the like.
+// parseAgo parses ages such as "2H", "-1H30M" and "90 MINUTES AGO".
 func parseAgo(text string) (age time.Duration, ok bool) {
 	units := map[string]time.Duration{
 		"S": time.Second, "SEC": time.Second, "SECOND": time.Second, "M": time.Minute, "MIN": time.Minute, "MINUTE": time.Minute,
@@ -72,10 +72,10 @@ func parseAgo(text string) (age time.Duration, ok bool) {
 	return age, ok
 }
 
-// formatTime includes milliseconds, as object names do, so that a printed time in -at selects that very snapshot.
+// formatTime includes milliseconds, as object names do, so that passing a printed time to -at selects the same snapshot.
 func formatTime(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
 
-// formatAge gives a duration in its two largest units: "45s", "3h12m", "9d4h".
+// formatAge keeps the two largest units: "45s", "3h12m", "9d4h".
 func formatAge(age time.Duration) string {
 	const day = 24 * time.Hour
 	switch {

@@ -36,7 +36,7 @@ the key shares alone can decrypt the snapshot.
 
 The exit code is 2 if the snapshot is damaged or the keys cannot decrypt it.`
 
-// snapshotKeys are the flags that say how to open a snapshot.
+// snapshotKeys holds the flags that supply the keys to a snapshot.
 type snapshotKeys struct {
 	file, config string
 	fromFile     []string // the keys in file
@@ -100,11 +100,11 @@ func (k *snapshotKeys) readFile(c *call) error {
 	return err
 }
 
-// verification is the JSON of `operator raft snapshot verify`.
+// verification is the JSON output of `operator raft snapshot verify`.
 type verification struct {
 	Snapshot string `json:"snapshot"`
 	*verify.Report
-	RejectedKeys []int `json:"rejected_keys"` // positions, from 1, of the given keys that do not match
+	RejectedKeys []int `json:"rejected_keys"` // 1-based positions of the given keys that do not match
 }
 
 func verifySnapshot(ctx context.Context, c *call, source *snapshotSource, keys snapshotKeys) error {
@@ -224,7 +224,7 @@ func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, conf
 		if p.Name != "" {
 			name = fmt.Sprintf("seal %q", p.Name)
 		}
-		// Not wrapped: the hints about VAULT_ADDR do not apply to a transit server.
+		// Do not wrap err: the hints about VAULT_ADDR do not apply to a transit server.
 		failures = append(failures, fmt.Sprintf("the snapshot's %s: %v", name, err))
 	}
 	shares := "leave out -config, and give " + keysNeeded(snap, "unseal")
@@ -238,7 +238,7 @@ func unsealWithAnySeal(ctx context.Context, c *call, snap *verify.Snapshot, conf
 	return answerf("%s", text)
 }
 
-// keysNeeded is, for example, "3 of the 5 unseal keys that vault-cluster-1 had at TIME".
+// keysNeeded returns a phrase such as "3 of the 5 unseal keys that vault-cluster-1 had at TIME".
 func keysNeeded(snap *verify.Snapshot, kind string) string {
 	keys := fmt.Sprintf("%d of the %d %s keys", snap.Seal.Threshold, snap.Seal.Shares, kind)
 	if snap.Seal.Shares == 1 {
@@ -271,7 +271,7 @@ func keysError(snap *verify.Snapshot, kind string, err error) error {
 	return answerf("%s", text)
 }
 
-// keyPositions is "key 2" or "keys 2, 4". It names at most ten.
+// keyPositions returns "key 2" or "keys 2, 4". It lists at most ten.
 func keyPositions(positions []int) string {
 	if len(positions) == 1 {
 		return fmt.Sprintf("key %d", positions[0])
@@ -339,7 +339,7 @@ func snapshotMountRows(namespace string, mounts []verify.Mount) []string {
 	return rows
 }
 
-// countOf is "1 secret" or "2 secrets".
+// countOf returns "1 secret" or "2 secrets".
 func countOf(n int, noun string) string {
 	if n != 1 {
 		noun += "s"
@@ -347,7 +347,7 @@ func countOf(n int, noun string) string {
 	return fmt.Sprintf("%d %s", n, noun)
 }
 
-// declareLocalFormat declares -format for a command that needs no server. The result applies the flag.
+// declareLocalFormat declares -format for a command that needs no server. The returned function applies the flag.
 func declareLocalFormat(f *flag.FlagSet) func(*call) error {
 	format := f.String("format", "", "Output format: \"table\", \"json\" or \"yaml\" (VAULT_FORMAT).")
 	return func(c *call) error {

@@ -54,8 +54,7 @@ func (c *call) promptPasskey(ctx context.Context, client *api.Client, requestID 
 	return awaitPasskey(ctx, listener, state)
 }
 
-// passkeyOrigin returns the origin at which the browser opens the web UI. That is the server's address if origins is empty or
-// contains the address. Otherwise it is the first of origins.
+// passkeyOrigin returns the origin of the web UI: the server's address if origins is empty or contains it, or else the first origin.
 func passkeyOrigin(address string, origins any) string {
 	address = strings.TrimRight(address, "/")
 	list, _ := origins.([]any)

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// pkiGroup has the commands for CAs. As in Vault, they exit with 1 on every error, because health-check uses 2 to 6 for its findings.
+// pkiGroup returns the CA commands. As in Vault, they exit with 1 on every error, because health-check uses 2 to 6 for its findings.
 func pkiGroup() *command {
 	return &command{
 		name: "pki", synopsis: "Check and create certificate authorities",
@@ -20,14 +20,14 @@ func pkiGroup() *command {
 	}
 }
 
-// pkiCertificate is a certificate on the server, with the chain that the server shows for it.
+// pkiCertificate is a certificate on the server, with its CA chain.
 type pkiCertificate struct {
 	*x509.Certificate
 	chain []*x509.Certificate
-	name  string // of an issuer
+	name  string // set only for an issuer
 }
 
-// issuerPath returns MOUNT/issuer/REF for that path or one of its public forms, and "" for any other path.
+// issuerPath returns MOUNT/issuer/REF, without any /json, /pem or /der suffix. It returns "" for any other path.
 func issuerPath(path string) string {
 	at := strings.LastIndex(path, "/issuer/")
 	if at < 0 {

@@ -52,7 +52,7 @@ and sign-intermediate.
 	}
 }
 
-// check finds what would fail halfway, before anything is created. It returns the parent's certificate.
+// check catches errors that would leave a half-created CA. It returns the parent's certificate.
 func (i *intermediate) check(ctx context.Context, client *api.Client) (*pkiCertificate, error) {
 	if !slices.Contains([]string{"internal", "existing", "kms"}, i.keySource) {
 		return nil, usagef("-type must be internal, existing or kms. This command cannot export the private key; for that, write to %s/intermediate/generate/exported", i.mount)
@@ -74,7 +74,7 @@ func (i *intermediate) check(ctx context.Context, client *api.Client) (*pkiCerti
 	return readPKICertificate(ctx, client, i.parent)
 }
 
-// split divides the parameters between the CSR and its signing. Signing gets all unknown ones, so the server warns of a typo once.
+// split divides the parameters between the generate and sign requests. Only sign gets unknown ones, so a typo causes one warning.
 func (i *intermediate) split() (generate, sign map[string]any) {
 	keyOnly := strings.Fields("key_type key_bits key_name key_ref managed_key_name managed_key_id add_basic_constraints")
 	both := strings.Fields(`common_name alt_names ip_sans uri_sans other_sans exclude_cn_from_sans serial_number key_usage
@@ -136,7 +136,7 @@ func writeForData(ctx context.Context, client *api.Client, path string, data map
 	return secret, err
 }
 
-// importIssuer imports one certificate, and returns the ID of its issuer if that is new.
+// importIssuer imports one certificate, and returns the issuer's ID, or "" if the issuer already existed.
 func (i *intermediate) importIssuer(ctx context.Context, client *api.Client, cert string) (string, error) {
 	secret, err := writeForData(ctx, client, i.mount+"/issuers/import/cert", map[string]any{"pem_bundle": cert})
 	if err != nil {

@@ -76,7 +76,7 @@ func (i *intermediate) copyTemplate(ctx context.Context, c *call, client *api.Cl
 	return nil
 }
 
-// notCopied names the limits and subject attributes of cert that certificateParameters leaves out.
+// notCopied lists the constraints and subject attributes of cert that certificateParameters omits.
 func notCopied(cert *x509.Certificate) (lost []string) {
 	if len(cert.ExtKeyUsage)+len(cert.UnknownExtKeyUsage) > 0 {
 		lost = append(lost, "extended key usages")
@@ -113,7 +113,7 @@ func hasOtherConstraints(e pkix.Extension) bool {
 	})
 }
 
-// certificateParameters returns the parameters of sign-intermediate that give a certificate like cert.
+// certificateParameters returns the sign-intermediate parameters that reproduce cert.
 func certificateParameters(cert *x509.Certificate) map[string]any {
 	subject, names := cert.Subject, slices.Concat(cert.DNSNames, cert.EmailAddresses)
 	data := map[string]any{

@@ -44,7 +44,7 @@ fails.
 	}
 }
 
-// compareIssuer returns the ways in which parent may be the issuer of child.
+// compareIssuer runs each check of whether parent issued child.
 func compareIssuer(parent, child *pkiCertificate) map[string]bool {
 	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}}
 	options.Roots.AddCert(parent.Certificate)

@@ -34,7 +34,7 @@ that is already running uses the new registration after "{program} plugin reload
 				if in.SHA256 == "" {
 					return usagef("-sha256 is missing: pass the checksum that sha256sum prints for the binary")
 				}
-				if in.Name = c.args[len(c.args)-1]; len(c.args) == 2 { // as in Vault, the type may be left to the server
+				if in.Name = c.args[len(c.args)-1]; len(c.args) == 2 { // as in Vault, the type is optional
 					if in.Type, err = pluginTypeArgument(c.args[0]); err != nil {
 						return err
 					}
@@ -54,7 +54,7 @@ that is already running uses the new registration after "{program} plugin reload
 	}
 }
 
-// pluginTypeArgument parses the TYPE of register and deregister, which exit with 2 for an invalid one, as Vault's do.
+// pluginTypeArgument parses TYPE for register and deregister. As in Vault, an invalid type exits with 2.
 func pluginTypeArgument(text string) (api.PluginType, error) {
 	kind, err := api.ParsePluginType(text)
 	if err != nil {
@@ -80,7 +80,7 @@ Removes one version of a plugin from the catalog. The command succeeds even if t
 					return err
 				}
 				name := c.args[1]
-				// The read only improves the message, so a token that may only delete goes on.
+				// The read only improves the message, so continue if the token may only delete.
 				found, err := client.Sys().GetPluginWithContext(ctx, &api.GetPluginInput{Name: name, Type: kind, Version: version})
 				if resp, ok := errors.AsType[*api.ResponseError](err); ok && resp.StatusCode == http.StatusNotFound {
 					c.printf("Nothing to remove: the catalog has no %s plugin %q with version %q", kind, name, version)

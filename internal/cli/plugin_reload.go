@@ -54,7 +54,7 @@ affects only that namespace.
 	}
 }
 
-// checkReloadFlags returns the plugin type that the flags select.
+// checkReloadFlags validates the flags, and returns the plugin type.
 func checkReloadFlags(in *api.ReloadPluginInput, typeName string) (kind api.PluginType, err error) {
 	switch {
 	case (in.Plugin == "") == (len(in.Mounts) == 0):

@@ -17,7 +17,7 @@ const exitDenied = 3
 // reportCapabilities is policy.Operations, which this package may not import.
 const reportCapabilities = "create, read, update, delete, list, patch, subscribe, recover, scan"
 
-// accessQuery has the flags that describe the request that a report is about.
+// accessQuery holds the flags that describe the request to report on.
 type accessQuery struct {
 	mount, capability string
 	apiPath           bool
@@ -30,7 +30,7 @@ func (q *accessQuery) declare(f *flag.FlagSet) {
 	f.BoolVar(&q.apiPath, "api", false, "Treat PATH as an API path, and do not add data/ or metadata/ for KV version 2.")
 }
 
-// parameters leaves it to the server to find the mount, because the caller may have no access to it.
+// parameters lets the server find the mount, because the caller may have no access to it.
 func (q *accessQuery) parameters(arg string) map[string]string {
 	params := map[string]string{"path": cleanPath(cleanPath(q.mount) + "/" + cleanPath(arg))}
 	if strings.HasSuffix(arg, "/") {
@@ -76,12 +76,12 @@ func printAccessReport[T any](ctx context.Context, c *call, client *api.Client, 
 		return nil, c.printSecret(secret)
 	}
 	var report T
-	raw, _ := json.Marshal(secret.Data) // it was decoded from JSON
+	raw, _ := json.Marshal(secret.Data) // cannot fail: it was decoded from JSON
 	if err := json.Unmarshal(raw, &report); err != nil {
 		return nil, answerf("Error decoding the response of %s: %w", path, err)
 	}
 	err = c.print(secret, func() string { return text(report) })
-	c.warnings(secret.Warnings) // even those among the limits: a script may keep only stdout, or watch only stderr
+	c.warnings(secret.Warnings) // even if the report lists them: a script may read only stdout or only stderr
 	return &report, err
 }
 
@@ -164,7 +164,7 @@ unused policies. The command changes nothing.`,
 	}
 }
 
-// previewPolicy has its own route, so that a server without dry runs cannot mistake it for a write.
+// previewPolicy uses a separate route, so that a server without dry runs cannot mistake it for a write.
 func previewPolicy(ctx context.Context, c *call, client *api.Client, name, rules string, limit int) error {
 	if name != cleanPath(name) { // the client would resolve ".." and reach another route
 		return usagef("Invalid policy name %q: remove any path segment that is empty, \".\" or \"..\"", name)

@@ -11,7 +11,6 @@ import (
 	"github.com/strongroom/strongroom/internal/accessreport"
 )
 
-// reportLines builds the text of a report.
 type reportLines []string
 
 // add appends one line. It escapes control characters, since users and identity providers choose the names in a report.
@@ -29,10 +28,10 @@ func (l *reportLines) add(format string, args ...any) {
 
 func (l reportLines) String() string { return strings.TrimSpace(strings.Join(l, "\n")) }
 
-// addHolder appends a blank line, the holder's name, and who is behind it.
+// addHolder appends a blank line, the holder's name, and its subjects.
 func (l *reportLines) addHolder(h accessreport.Holder) {
 	title := h.Kind
-	if h.Kind != accessreport.Token || h.Name != "token" { // the display name of a token that was given none
+	if h.Kind != accessreport.Token || h.Name != "token" { // "token" is the default display name
 		title += " " + h.Name
 	}
 	switch {
@@ -65,7 +64,7 @@ func (l *reportLines) addRules(rules []accessreport.Rule) {
 	}
 }
 
-// withOmissions returns the text, followed by what the report leaves out.
+// withOmissions returns the text, followed by the limits of the report.
 func (l reportLines) withOmissions(omissions []string) string {
 	if len(omissions) > 0 {
 		l = append(l, "", "Limits of this report:")
@@ -76,7 +75,7 @@ func (l reportLines) withOmissions(omissions []string) string {
 	return l.String()
 }
 
-// withinLimits ends a sentence that says that a report found nothing.
+// withinLimits returns the ending for a "nothing found" sentence.
 func withinLimits(omissions []string) string {
 	if len(omissions) > 0 {
 		return ", within the limits below."

@@ -9,20 +9,20 @@ import (
 const (
 	terminalProgressInterval = 200 * time.Millisecond
 	logProgressInterval      = 5 * time.Second
-	logProgressLines         = 10 // at most, before the last one
+	logProgressLines         = 10 // maximum, not counting the final line
 )
 
 // transferProgress reports a transfer on stderr: one updating line on a terminal, and a few lines in a log.
 // It is an io.Writer that counts bytes, and is safe for concurrent use.
 type transferProgress struct {
 	sys   IO
-	label string // "Downloading"
+	label string // such as "Downloading"
 	total int64  // 0 if unknown
 	quiet bool   // print nothing if the transfer ends before the first update
 
 	mu          sync.Mutex
 	done        int64
-	shown       int64 // done, as last printed
+	shown       int64 // value of done when it was last printed
 	last        time.Time
 	open, ended bool // open: the terminal's line has no newline yet
 }
@@ -31,7 +31,6 @@ func newProgress(sys IO, label string, total int64, quiet bool) *transferProgres
 	return &transferProgress{sys: sys, label: label, total: total, quiet: quiet, last: time.Now()}
 }
 
-// Write implements io.Writer.
 func (p *transferProgress) Write(b []byte) (int, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -50,7 +49,7 @@ func (p *transferProgress) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// restart begins the count again, as after a redirect.
+// restart resets the count, for example after a redirect.
 func (p *transferProgress) restart() {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -33,7 +33,6 @@ secret, the snapshot's value replaces the live value.
 that have a live value do not change, unless you add -overwrite. If an older snapshot has more missing paths, the
 command lists them and exits with status 2. It does not recover them, because they may have been deleted on purpose.`
 
-// recoverOptions are the flags of recover.
 type recoverOptions struct {
 	snapshotID, schedule, mount, from string
 	version, cas                      int
@@ -104,8 +103,8 @@ func (o *recoverOptions) recoverLoaded(ctx context.Context, c *call, client *api
 	return o.recoverPath(ctx, c, client, source, target)
 }
 
-// checkServer fails unless the server knows snapshots. An older one ignores recover_snapshot_id, and would store the request's body as the secret.
-// The check names the snapshot on a path that needs no policy, where a server that knows snapshots refuses it.
+// checkServer fails unless the server supports recovery. An older server ignores recover_snapshot_id, and would store the request body as
+// the secret. The probe sends the snapshot ID to a path that needs no policy, where only a newer server rejects it.
 func (o *recoverOptions) checkServer(ctx context.Context, c *call, client *api.Client) error {
 	if c.options.curl {
 		return nil
@@ -143,7 +142,7 @@ func (o *recoverOptions) recoverPath(ctx context.Context, c *call, client *api.C
 	return nil
 }
 
-// recoverWarnings returns the warnings of a recover, and adds one if "updated" does not mean that the value was different.
+// recoverWarnings adds a warning if the server reports "updated" without having compared the values.
 func recoverWarnings(secret *api.Secret) []string {
 	if secret.Data["outcome"] == "updated" && secret.Data["not_compared"] == true {
 		return append(secret.Warnings, "The values were not compared, because your token cannot read the path.")
@@ -151,10 +150,10 @@ func recoverWarnings(secret *api.Secret) []string {
 	return secret.Warnings
 }
 
-// resolve splits arg at its mount. Without -mount, a KV version 2 path may be in the form of the API or of "vault kv".
+// resolve splits arg at its mount. Without -mount, a KV version 2 path may include data/ or metadata/.
 func (o *recoverOptions) resolve(ctx context.Context, c *call, client *api.Client, arg string) (kvTarget, error) {
 	target, err := resolveKV(ctx, c, client, o.mount, arg)
-	if o.mount == "" && isStatus(err, http.StatusForbidden, http.StatusBadRequest) { // such as a disabled mount: the recover gets a better error
+	if o.mount == "" && isStatus(err, http.StatusForbidden, http.StatusBadRequest) { // e.g. a disabled mount: send reports it better
 		return kvTarget{key: cleanPath(arg)}, nil
 	}
 	if section, key, _ := strings.Cut(target.key, "/"); target.v2 && o.mount == "" && (section == "data" || section == "metadata") {
@@ -230,14 +229,14 @@ func (o *recoverOptions) policy(namespace string, source, target kvTarget) strin
 	return strings.Join(texts, "\n")
 }
 
-// snapshotID is the flag -snapshot-id of a command that reads. If it is empty, the command reads the live data.
+// snapshotID is the -snapshot-id flag of a read command. Empty selects the live data.
 type snapshotID string
 
 func (id *snapshotID) declare(f *flag.FlagSet) {
 	f.StringVar((*string)(id), "snapshot-id", "", "Read from the loaded snapshot that has this `ID`. With this flag, your token also needs the recover capability.")
 }
 
-// addTo returns query, which may be nil, with the parameter that names the snapshot.
+// addTo adds the snapshot's ID to query, which may be nil.
 func (id snapshotID) addTo(query map[string][]string, c *call, path string) map[string][]string {
 	if id == "" {
 		return query

@@ -13,7 +13,7 @@ import (
 // nothingToRecover is engine.NothingToRecover, which this package may not import.
 const nothingToRecover = "nothing to recover: "
 
-// recoveredPath is a line of the report of recover -recursive.
+// recoveredPath is one line in the report of recover -recursive.
 type recoveredPath struct {
 	Path     string   `json:"path"`
 	Outcome  string   `json:"outcome"` // the server's, or "deleted" (in the snapshot too), or "failed"
@@ -26,7 +26,7 @@ func (t kvTarget) child(name string) kvTarget {
 	return t
 }
 
-// recoverFolder recovers every path below source, each in its own request. A path that is refused does not stop the others.
+// recoverFolder sends one request for each path below source. A rejected path does not stop the others.
 func (o *recoverOptions) recoverFolder(ctx context.Context, c *call, client *api.Client, source, target kvTarget) error {
 	client.SetWrappingLookupFunc(func(_, _ string) string { return "" }) // the responses have no secrets, and this command reads them
 	names, err := o.listBelow(ctx, c, client, source, "")
@@ -60,7 +60,7 @@ func (o *recoverOptions) recoverFolder(ctx context.Context, c *call, client *api
 	return nil
 }
 
-// record notes the result of a recover. It returns an error that is not about this path.
+// record stores the result of one request. It returns only errors that are not specific to this path.
 func (p *recoveredPath) record(secret *api.Secret, err error) error {
 	refused, _ := errors.AsType[*api.ResponseError](err)
 	switch {
@@ -95,7 +95,7 @@ func (o *recoverOptions) summary(counts map[string]int) string {
 	return strings.Join(parts, ", ")
 }
 
-// listBelow returns the paths that the snapshot has below the subfolder of root, relative to root.
+// listBelow recursively lists a subfolder of root in the snapshot. The paths are relative to root.
 func (o *recoverOptions) listBelow(ctx context.Context, c *call, client *api.Client, root kvTarget, subfolder string) ([]string, error) {
 	path := root.child(subfolder).path("metadata")
 	secret, err := (&page{snapshot: snapshotID(o.snapshotID)}).list(ctx, c, client, path)

@@ -57,7 +57,7 @@ func (o *recoverOptions) searchAndRecover(ctx context.Context, c *call, client *
 		countOf(len(snapshots), "snapshot"), source.path("data"))
 }
 
-// list returns this cluster's snapshots, newest first. Those that the schedules did not write themselves come last.
+// list returns this cluster's snapshots, newest first. Those that no schedule is known to have written come last.
 func (s snapshotSearch) list(ctx context.Context) ([]scheduledSnapshot, error) {
 	names := []string{s.options.schedule}
 	if s.options.schedule == "" {
@@ -124,7 +124,7 @@ func listScheduled(ctx context.Context, client *api.Client, schedule string) (sn
 	return snapshots, err
 }
 
-// mergeNewestFirst keeps the order within each list, because the server can order snapshots better than their clocks do.
+// mergeNewestFirst keeps the order within each list, because the server's order is more reliable than the timestamps.
 func mergeNewestFirst(a, b []scheduledSnapshot) (merged []scheduledSnapshot) {
 	for len(a) > 0 && len(b) > 0 {
 		if b[0].Created.After(a[0].Created) {
@@ -135,9 +135,8 @@ func mergeNewestFirst(a, b []scheduledSnapshot) (merged []scheduledSnapshot) {
 	return slices.Concat(merged, a, b)
 }
 
-// try loads a snapshot, and returns the paths that a recovery from it would write. If there are any, it calls use, which
-// may be nil, before it unloads the snapshot. A snapshot that cannot be checked stops the search, because skipping it
-// could recover an older value than the user expects.
+// try loads a snapshot, and returns the paths that a recovery would write. If there are any, it calls use (if not nil) before unloading. A
+// snapshot that cannot be checked stops the search: skipping it could recover an older value than the user expects.
 func (s snapshotSearch) try(ctx context.Context, snapshot scheduledSnapshot, use func(snapshotSearch, context.Context, scheduledSnapshot) error) ([]string, error) {
 	status, err := loadScheduled(ctx, s.call, s.root, snapshot.schedule, snapshot.URL)
 	if err != nil {
@@ -161,7 +160,7 @@ func (s snapshotSearch) try(ctx context.Context, snapshot scheduledSnapshot, use
 	return paths, err
 }
 
-// recoverFrom recovers from snapshot, which is loaded.
+// recoverFrom requires snapshot to be loaded.
 func (s snapshotSearch) recoverFrom(ctx context.Context, snapshot scheduledSnapshot) error {
 	s.describe(ctx, snapshot)
 	if !snapshot.Own && !s.options.dryRun {
@@ -190,8 +189,8 @@ func (s snapshotSearch) checkOlder(ctx context.Context, older []scheduledSnapsho
 	return nil
 }
 
-// plan returns the paths that a recovery from the loaded snapshot would write, and one of them whose live value came
-// from an earlier recovery, if there is one.
+// plan returns the paths that a recovery from the loaded snapshot would write. If an earlier recovery wrote the live value of one of them,
+// recovered is that path.
 func (s snapshotSearch) plan(ctx context.Context) (paths []string, recovered string, err error) {
 	dry := s.options
 	dry.dryRun = true
@@ -211,7 +210,7 @@ func (s snapshotSearch) plan(ctx context.Context) (paths []string, recovered str
 		secret, err := dry.send(ctx, s.client, pair[0], pair[1])
 		switch {
 		case snapshotLacksPath(err):
-		case dry.recursive && isStatus(err, http.StatusBadRequest, http.StatusForbidden): // the folder's report shows a refused path
+		case dry.recursive && isStatus(err, http.StatusBadRequest, http.StatusForbidden): // the folder's report will show the rejection
 			paths = append(paths, path)
 		case err != nil:
 			return nil, "", err
@@ -235,7 +234,7 @@ func snapshotLacksPath(err error) bool {
 		return false
 	}
 	text := strings.Join(refused.Errors, " ")
-	return strings.HasPrefix(text, nothingToRecover) || strings.HasPrefix(text, "the snapshot has no ") // the error of a list
+	return strings.HasPrefix(text, nothingToRecover) || strings.HasPrefix(text, "the snapshot has no ") // returned by a list request
 }
 
 // describe prints the chosen snapshot. With -format, it prints to stderr, so that stdout stays parsable.
@@ -251,7 +250,7 @@ func (s snapshotSearch) describe(ctx context.Context, snapshot scheduledSnapshot
 	}
 }
 
-// fieldChanges names the fields of a KV secret that the recovery changes, without their values. It returns nothing if the token cannot read them.
+// fieldChanges lists the fields of a KV secret that the recovery changes, without values. It returns nil if they are unreadable.
 func (s snapshotSearch) fieldChanges(ctx context.Context) (changes []string) {
 	if s.options.recursive || s.options.version > 0 || mountType(ctx, s.client, s.target.path("data")) != "kv" {
 		return nil
@@ -276,7 +275,7 @@ func (s snapshotSearch) fieldChanges(ctx context.Context) (changes []string) {
 	return changes
 }
 
-// sameJSON compares two secret values that were decoded from JSON, so encoding them cannot fail.
+// sameJSON ignores encoding errors, because both values were decoded from JSON.
 func sameJSON(a, b any) bool {
 	x, _ := json.Marshal(a)
 	y, _ := json.Marshal(b)
@@ -295,7 +294,7 @@ func readFields(ctx context.Context, client *api.Client, t kvTarget, query map[s
 	return fields, nil
 }
 
-// searchRules are what the search needs in the root namespace, for -output-policy.
+// searchRules returns the rules that the search needs in the root namespace, for -output-policy.
 func (o *recoverOptions) searchRules() []policyRule {
 	name := cmp.Or(o.schedule, "*")
 	rules := []policyRule{

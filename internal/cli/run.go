@@ -72,7 +72,6 @@ type runner struct {
 // variableName matches the environment variable names that every shell and program accepts.
 var variableName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_]*$`)
 
-// addVariables parses the value of one -env flag, reads its secret, and sets the variables.
 func (r *runner) addVariables(ctx context.Context, text string) error {
 	name, source, hasName := strings.Cut(text, "=")
 	if !hasName || !variableName.MatchString(name) {
@@ -256,8 +255,7 @@ func leaseTerms(secret *api.Secret) (ttl time.Duration, renewable bool) {
 	return throttle.Seconds(secret.LeaseDuration), secret.Renewable
 }
 
-// revokeLeases revokes the leases of all secrets that were read. It sends the requests concurrently, because one for a
-// hung database could use up the time of the others.
+// revokeLeases revokes all leases concurrently, so that a hung database cannot starve the other requests.
 func (r *runner) revokeLeases() {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()

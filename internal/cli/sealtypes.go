@@ -1,6 +1,6 @@
 package cli
 
-// Types of seals, as the API names them.
+// Seal types, as the API names them.
 const (
 	shamirSeal = "shamir"
 	multiSeal  = "multiseal"

@@ -50,7 +50,6 @@ Log in with a one-time password. If sshpass is installed, it enters the password
 	}
 }
 
-// sshLogin holds the options of the ssh command.
 type sshLogin struct {
 	mode, role, mount             string
 	noExec                        bool

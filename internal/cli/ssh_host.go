@@ -41,10 +41,10 @@ func (s *sshLogin) hostKeyOptions(ctx context.Context, client *api.Client, confi
 	if err := s.writeKnownHosts(ctx, client, knownHosts, revoked); err != nil {
 		return nil, err
 	}
-	// Turn off every other way in which ssh accepts a host. A shared connection (ControlPath) skips the check altogether.
+	// Disable every other way for ssh to accept a host. A shared connection (ControlPath) skips the check altogether.
 	set("StrictHostKeyChecking=yes", "UserKnownHostsFile="+quoteSSHPath(knownHosts), "GlobalKnownHostsFile="+os.DevNull,
 		"VerifyHostKeyDNS=no", "NoHostAuthenticationForLocalhost=no", "ControlPath=none")
-	// Not every ssh knows these two options, and ssh rejects an unknown option.
+	// Not every ssh supports these two options, and ssh rejects an unknown option.
 	if config["knownhostscommand"] != "" {
 		set("KnownHostsCommand=none")
 	}
@@ -95,7 +95,7 @@ func expandSSHTilde(path string) string {
 	return owner.HomeDir + "/" + rest
 }
 
-// writeKnownHosts writes a known_hosts file that trusts only the CA of the engine at -host-key-mount-point, and has the revoked lines.
+// writeKnownHosts writes a known_hosts file that trusts only the CA at -host-key-mount-point. It appends the @revoked lines.
 func (s *sshLogin) writeKnownHosts(ctx context.Context, client *api.Client, path, revoked string) error {
 	var hosts list
 	if err := hosts.Set(s.hostNames); err != nil || strings.ContainsAny(hosts.String(), " \t\r\n") {

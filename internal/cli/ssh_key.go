@@ -15,7 +15,6 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// loginWithCertificate requests a certificate for the user's key, and logs in with it.
 func (s *sshLogin) loginWithCertificate(ctx context.Context, c *call, client *api.Client, target sshTarget) error {
 	if err := s.findKeys(); err != nil {
 		return err

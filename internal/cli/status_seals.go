@@ -20,14 +20,13 @@ type sealHealth struct {
 	Pending        string `json:"pending,omitempty"`
 }
 
-// showsSeals reports whether the output lists the seals. With one working seal it is Vault's output, which scripts parse.
+// showsSeals reports whether to list the seals. With one healthy seal, the output must match Vault's, because scripts parse it.
 func (s *sealStatus) showsSeals() bool {
 	return s.Type == "multiseal" || slices.ContainsFunc(s.Seals, func(h sealHealth) bool {
 		return h.Pending != "" || h.UnhealthySince != "" || !h.Configured && !h.Healthy
 	})
 }
 
-// sealRows has a row for each seal.
 func sealRows(seals []sealHealth) (rows []string) {
 	for _, s := range seals {
 		key, value := "Seal "+s.Name, "healthy"

@@ -2,8 +2,8 @@ package cli
 
 import "flag"
 
-// refusedFlag is a flag of Vault for a feature that this program lacks. Ignoring it would do something else than the user
-// asked for, so a command that gets it fails with the reason. The help does not list it.
+// refusedFlag is a Vault flag for a feature that Strongroom lacks. Ignoring it would not do what the user asked, so the command fails with
+// the reason. The help does not list it.
 type refusedFlag struct {
 	reason string // the cause and the next step
 	isBool bool
@@ -40,7 +40,7 @@ func checkRefused(flags *flag.FlagSet) (err error) {
 	return err
 }
 
-// drTokenFlag is accepted and unused: the request is authorized by the usual token.
+// drTokenFlag declares -dr-token, which is ignored: the usual token authorizes the request.
 func drTokenFlag(f *flag.FlagSet) {
 	f.String("dr-token", "", "Ignored. This flag applies only to Vault Enterprise DR secondaries.")
 }

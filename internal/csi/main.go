@@ -28,7 +28,7 @@ import (
 
 // Process holds the version and output streams of the running binary.
 type Process struct {
-	Version        string // version of this binary
+	Version        string
 	Stdout, Stderr io.Writer
 }
 

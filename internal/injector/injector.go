@@ -94,7 +94,6 @@ func newInjector(o *options, logger hclog.Logger) (*Injector, error) {
 	}, nil
 }
 
-// run serves requests until ctx is done.
 func (i *Injector) run(ctx context.Context) error {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", i.options.listen)
 	if err != nil {

@@ -29,7 +29,6 @@ Options:
 
 `
 
-// options holds the settings from the command line and the environment.
 type options struct {
 	listen            string
 	kubeconfig        string
@@ -64,7 +63,6 @@ func (o *options) annotationOption(name, variable, annotation, usage string) opt
 	}}
 }
 
-// annotationBoolOption is like annotationOption, for a boolean annotation.
 func (o *options) annotationBoolOption(name, variable, annotation, usage string) option {
 	opt := o.annotationOption(name, variable, annotation, usage)
 	opt.isBool, opt.allowEmpty = true, false
@@ -180,7 +178,6 @@ func (o *options) check(rest []string) error {
 	return nil
 }
 
-// cluster returns the settings that apply to all pods.
 func (o *options) cluster() (patch.Cluster, error) {
 	c := patch.Cluster{Defaults: o.annotations, CA: []byte(o.ca), Native: o.native == "true", SkipImageCheck: o.skipImageCheck}
 	if decoded, err := base64.StdEncoding.DecodeString(o.ca); err == nil { // plain PEM never decodes as base64, so this value was base64-encoded

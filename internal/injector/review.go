@@ -98,8 +98,7 @@ func (i *Injector) warn(ctx context.Context, object kube.Object, reason, message
 	})
 }
 
-// owner returns the pod's controller. If the pod has no controller, owner returns the pod itself. The pod has no UID yet, because
-// it has not been created.
+// owner returns the pod's controller, or else the pod itself, which has no UID yet.
 func owner(r *request) kube.Object {
 	var pod struct {
 		Metadata struct {

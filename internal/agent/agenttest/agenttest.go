@@ -115,7 +115,7 @@ func Faults() []Fault {
 	}
 }
 
-// Server is a fake server that misbehaves as its Fault describes. It also counts requests.
+// Server misbehaves as its Fault describes, and counts requests.
 type Server struct {
 	Fault
 
@@ -172,7 +172,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_ = json.NewEncoder(w).Encode(body)
 }
 
-// Counts returns the number of requests of each kind that the server has received.
+// Counts returns the number of requests received so far.
 func (s *Server) Counts() (logins, secrets, renewals int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -35,7 +35,6 @@ const (
 	shutdownTimeout   = 5 * time.Second  // how long requests in flight may take at shutdown
 )
 
-// TokenSource provides the auto-auth token.
 type TokenSource interface {
 	Token() (token string, next <-chan struct{})
 	RecheckToken() // tells the source that its token may have been revoked
@@ -205,9 +204,8 @@ func (s *Server) namespace(requested string) string {
 	return cmp.Or(requested, configured)
 }
 
-// checkToken handles a response that says that the request's token is invalid, for example after a restore. It has the auto-auth
-// token or a cached token checked. A request that a policy denied triggers no check, because each check counts against the token's
-// use limit.
+// checkToken rechecks the auto-auth token or a cached token that the server calls invalid, for example after a restore. A policy denial
+// triggers no check, because each check counts against the token's use limit.
 func (s *Server) checkToken(r *http.Response) {
 	token := requestToken(r.Request)
 	if r.StatusCode != http.StatusForbidden || token == "" {

@@ -29,8 +29,7 @@ const (
 	maxEntries  = 10_000  // when the cache is full, the oldest entry is evicted
 )
 
-// cache caches responses that contain a token or a leased secret, and renews those tokens and leases. Requests without a cached
-// response are forwarded to the server.
+// cache stores responses that contain a token or a leased secret, and renews them. It forwards a miss to the server.
 type cache struct {
 	next       http.Handler
 	client     *api.Client
@@ -41,8 +40,8 @@ type cache struct {
 	hit        *metrics.Counter
 	miss       *metrics.Counter
 	diskCache  *diskcache.File // may be nil
-	// restoring has one channel for each response that was cached before a restart. The map's keys are cache keys. Each channel is
-	// closed after the first attempt to validate the corresponding response.
+	// restoring has a channel for each response cached before a restart, by cache key. The channel is closed after the first attempt to
+	// validate that response.
 	restoring map[string]chan struct{}
 
 	mu      sync.Mutex
@@ -103,7 +102,7 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Cache", "MISS")
 	recorded := &recorder{ResponseWriter: w, status: http.StatusOK}
 	c.next.ServeHTTP(recorded, r)
-	// A lease has expired even if its revocation fails, and the server may revoke it at any time.
+	// Evict a lease even if its revocation failed: the server may still revoke it at any time.
 	if recorded.status < 300 || recorded.status != http.StatusForbidden && strings.HasPrefix(r.URL.Path, "/v1/sys/") {
 		c.evictRevoked(r, body)
 	}
@@ -123,7 +122,7 @@ func targetsSnapshot(r *http.Request) bool {
 	return r.Header.Get(api.SnapshotHeaderName) != "" || r.Header.Get(api.RecoverSourcePathHeaderName) != ""
 }
 
-// cacheKey returns the cache key of a request. The key is a hash of the parts of the request that can affect the response.
+// cacheKey hashes the parts of a request that can affect the response.
 func cacheKey(r *http.Request, body []byte) string {
 	sum := sha256.New()
 	for _, part := range []string{
@@ -206,7 +205,6 @@ func requestToken(r *http.Request) string {
 	return strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
 }
 
-// find returns an entry that matches, or nil.
 func (c *cache) find(matches func(*entry) bool) *entry {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// listen opens the listener that l configures.
 func listen(l config.Listener) (listener net.Listener, err error) {
 	if l.Network == "unix" {
 		listener, err = socket.Listen(l.Address, l.Socket)

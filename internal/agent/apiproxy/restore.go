@@ -16,7 +16,6 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/remote"
 )
 
-// recordPrefix is the name prefix of disk cache records that hold responses.
 const recordPrefix = "answer/"
 
 func (e *entry) recordName() string { return recordName(e.key) }
@@ -31,8 +30,8 @@ func (e *entry) owningToken() string {
 	return e.Token
 }
 
-// attachDiskCache sets the disk cache. It also marks each response from before the restart as being restored, so that c.lookup
-// waits for that response. attachDiskCache must be called before the first request.
+// attachDiskCache marks the responses from before the restart as being restored, so that lookup waits for them. It must be called before
+// the first request.
 func (c *cache) attachDiskCache(file *diskcache.File) {
 	c.diskCache, c.restoring = file, map[string]chan struct{}{}
 	for _, name := range file.InheritedNames(recordPrefix) {
@@ -57,7 +56,6 @@ func (c *cache) lookup(ctx context.Context, key string) *entry {
 	return c.entries[key]
 }
 
-// restore starts restoring the responses that were cached before a restart.
 func (c *cache) restore() {
 	for key, checked := range c.restoring {
 		var a cachedResponse

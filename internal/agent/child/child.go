@@ -1,4 +1,4 @@
-// Package child runs a child process. Signals are forwarded to the child, and its exit code becomes ours.
+// Package child runs a child process, forwards signals to it, and stops it together with its descendants.
 package child
 
 import (
@@ -41,7 +41,7 @@ type Options struct {
 	Stdout, Stderr *os.File // if nil, the child inherits this process's stream
 }
 
-// Start runs command with this process's standard streams and environment. It adds the given variables to that environment.
+// Start runs command with this process's standard streams, and with variables added to its environment.
 func Start(command []string, variables map[string]string) (*Process, error) {
 	return StartWith(command, variables, Options{})
 }
@@ -63,8 +63,7 @@ func StartWith(command []string, variables map[string]string, o Options) (*Proce
 	return p, nil
 }
 
-// Environment returns this process's environment with variables added. The added variables replace existing variables of
-// the same name.
+// Environment returns this process's environment, with variables added or replaced.
 func Environment(variables map[string]string) []string {
 	env := slices.DeleteFunc(os.Environ(), func(entry string) bool {
 		name, _, _ := strings.Cut(entry, "=")

@@ -79,7 +79,7 @@ func (t tree) running() bool {
 
 type procStat struct{ pid, parent, group int }
 
-// processes lists the processes in /proc, without zombies.
+// processes lists /proc, without zombies.
 func processes() []procStat {
 	entries, _ := os.ReadDir("/proc")
 	var all []procStat

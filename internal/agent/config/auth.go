@@ -19,9 +19,9 @@ type Auth struct {
 	ReauthOnChange bool // enable_reauth_on_new_credentials
 }
 
-// Method is the method block of auto_auth. The Way field holds the settings that depend on the method's type: a *JWT, *AppRole,
-// *Cert, *Password or *TokenFile. Way can also be a *SuppliedJWT, but a configuration file cannot select that type. The field
-// names of Method and these types are part of [Config.LoginFingerprint], so renaming a field invalidates disk caches.
+// Method is the method block of auto_auth. Way is a *JWT, *AppRole, *Cert, *Password or *TokenFile, or a *SuppliedJWT, which a
+// configuration file cannot select. The field names of all these types are part of [Config.LoginFingerprint], so renaming a field
+// invalidates disk caches.
 type Method struct {
 	Type, Mount, Namespace string
 	WrapTTL                time.Duration // 0 disables response wrapping
@@ -190,8 +190,7 @@ func (d *decoder) methodConfig(m *Method) (setters settings.Setters, check func(
 	return nil, nil
 }
 
-// credentialFileSetters returns the setters for c's fields. The other arguments are the names of the settings, which differ
-// between auth methods.
+// credentialFileSetters takes the names of the settings, because they differ between auth methods.
 func credentialFileSetters(c *CredentialFile, path, remove, links, period string) settings.Setters {
 	return settings.Setters{
 		path: settings.Text(&c.Path), remove: settings.Boolean(&c.Remove), links: settings.Boolean(&c.FollowLinks), period: positiveDuration(&c.Every),
@@ -209,8 +208,7 @@ func (c CredentialFile) Period() time.Duration {
 	return 500 * time.Millisecond
 }
 
-// requireFields takes pairs of a name and a *string. The returned function checks that no string is empty. It reports the
-// first missing setting by name.
+// requireFields takes pairs of a name and a *string. The returned function reports the first empty string by name.
 func requireFields(pairs ...any) func() error {
 	return func() error {
 		for pair := range slices.Chunk(pairs, 2) {

@@ -99,7 +99,6 @@ const (
 	defaultInterval = 5 * time.Minute
 )
 
-// decoder decodes the configuration of an agent.
 type decoder struct {
 	settings.Decoder
 	config *Config
@@ -149,7 +148,6 @@ func Check(name string, text []byte) error {
 	return err
 }
 
-// applyEnvironment lets the documented environment variables override the settings from the files.
 func (d *decoder) applyEnvironment() error {
 	return d.override("environment", os.Getenv, map[string]string{
 		"VAULT_ADDR": "address", "VAULT_CACERT": "ca_cert", "VAULT_CAPATH": "ca_path", "VAULT_CLIENT_CERT": "client_cert",
@@ -168,8 +166,7 @@ func (d *decoder) applyFlags(flags map[string]string) error {
 	return d.override("command line", func(name string) string { return flags[name] }, names)
 }
 
-// override overrides settings. The names argument maps environment variables or flags to setting names. The value function reads
-// a variable or flag. Empty values are ignored.
+// override applies environment variables or flags. names maps them to settings, and value reads them. Empty values are ignored.
 func (d *decoder) override(origin string, value func(string) string, names map[string]string) error {
 	setters := d.server()
 	for name, set := range d.log() {

@@ -137,7 +137,7 @@ func (d *decoder) persist(f settings.Field) error {
 	return nil
 }
 
-// checkListeners rejects a listener that would forward requests to itself, and also rejects use_auto_auth_token without auto_auth.
+// checkListeners rejects a listener that would forward to itself, and use_auto_auth_token without auto_auth.
 func (c *Config) checkListeners() error {
 	if c.Auth == nil && c.UseAutoAuthToken != "" && c.UseAutoAuthToken != ClientToken {
 		return errors.New("use_auto_auth_token needs an auto_auth block: without one, there is no token to add to requests")

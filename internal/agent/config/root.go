@@ -156,7 +156,6 @@ func command(to *[]string) settings.Setter {
 	}
 }
 
-// rejectDuplicate returns an error if a block that may appear only once, such as method, is already set.
 func rejectDuplicate(f settings.Field, set bool) error {
 	if set {
 		return f.Errorf("only one %s block is allowed", f.Name)

@@ -116,7 +116,6 @@ func (d *decoder) wait(t *Template) settings.Setter {
 	}
 }
 
-// positiveDuration parses a duration that must be greater than zero.
 func positiveDuration(to *time.Duration) settings.Setter {
 	return func(f settings.Field) error {
 		err := settings.Duration(to)(f)

@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	fileName          = "agent-cache" // name of the cache file in the configured directory
+	fileName          = "agent-cache"
 	minSaveDelay      = 200 * time.Millisecond
 	tokenPollInterval = 5 * time.Second // how often to check whether Kubernetes has rotated the service account token
 	claimWindow       = time.Minute     // how long a restarted agent keeps the previous agent's records
@@ -52,9 +52,8 @@ type content struct {
 	Records map[string]json.RawMessage `json:"records"`
 }
 
-// Open reads the records of the previous agent. The login argument is the current login fingerprint, and records with a different
-// fingerprint are ignored. The previous argument is the File that was in use before a reload, or nil. If o is nil, the records
-// stay in memory, so they survive a reload but not a restart.
+// Open reads the previous agent's records, and ignores them if their fingerprint differs from login. previous is the File from before a
+// reload, or nil. If o is nil, the records stay in memory: they survive a reload but not a restart.
 func Open(o *config.Persist, login string, previous *File, logger hclog.Logger) (*File, error) {
 	if o == nil {
 		o = &config.Persist{}
@@ -187,7 +186,7 @@ func (f *File) GetInherited(name string, into any) bool {
 	return decoder.Decode(into) == nil
 }
 
-// InheritedNames returns the names of the previous agent's records. It omits names that do not start with prefix.
+// InheritedNames returns the names of the previous agent's records that start with prefix.
 func (f *File) InheritedNames(prefix string) (names []string) {
 	if f == nil {
 		return nil
@@ -236,8 +235,7 @@ func (f *File) Save() {
 	}
 }
 
-// records returns the current records. If the file was opened less than claimWindow ago, the result includes the previous agent's
-// records. The caller must hold f.mu.
+// records returns the current records, plus the inherited ones for claimWindow after Open. The caller must hold f.mu.
 func (f *File) records() map[string]json.RawMessage {
 	records := map[string]json.RawMessage{}
 	if time.Since(f.opened) < claimWindow {

@@ -15,7 +15,7 @@ const (
 	header          = "strongroom agent cache 1\n"
 	saltSize        = 32
 	keySize         = 32
-	fingerprintSize = 16 // size of the key's fingerprint
+	fingerprintSize = 16
 	preambleSize    = len(header) + saltSize + fingerprintSize
 )
 

@@ -124,7 +124,6 @@ func Writable(path string) error {
 	return errors.Join(temp.Close(), os.Remove(temp.Name()))
 }
 
-// fill writes content to f and sets its owner and group.
 func fill(f *os.File, content []byte, owner, group int) error {
 	if _, err := f.Write(content); err != nil {
 		return err
@@ -145,7 +144,6 @@ func backup(path string) error {
 	return os.Rename(temp, path+".bak")
 }
 
-// owners returns the user and group IDs of a file.
 func owners(info fs.FileInfo) (uid, gid int) {
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		return int(stat.Uid), int(stat.Gid)

@@ -32,7 +32,6 @@ type options struct {
 
 func (o *options) has(letter rune) bool { return strings.ContainsRune(o.switches, letter) }
 
-// parse reads the arguments of pkill, or of pgrep.
 func parse(kill bool, args []string) (*options, error) {
 	o := &options{signal: syscall.SIGTERM, parent: -1, user: -1}
 	var patterns []string

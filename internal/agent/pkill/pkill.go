@@ -1,6 +1,5 @@
-// Package pkill implements the container image's pkill and pgrep commands. Templates use these commands to signal an
-// application, and Debian's busybox has neither command. The two commands select processes in the same way as Alpine's pkill and
-// pgrep in Vault's image.
+// Package pkill implements pkill and pgrep for the container image, because Debian's busybox has neither. Templates use them to signal an
+// application. They select processes like Alpine's versions in Vault's image.
 package pkill
 
 import (
@@ -64,7 +63,6 @@ func (c command) run(args []string) int {
 	return code
 }
 
-// choose returns the processes that the options select.
 func (o *options) choose(all []process) []process {
 	chosen := slices.DeleteFunc(all, func(p process) bool { return o.matches(p) == o.has('v') })
 	byAge := func(a, b process) int { return cmp.Or(cmp.Compare(a.started, b.started), cmp.Compare(a.pid, b.pid)) }

@@ -17,7 +17,7 @@ type process struct {
 	args        []string // never empty
 }
 
-// readProcesses lists the live processes in pid order, and omits the process whose pid is self.
+// readProcesses lists the live processes in pid order, except self.
 func readProcesses(proc fs.FS, self int) (all []process) {
 	entries, _ := fs.ReadDir(proc, ".") // without /proc, nothing matches
 	for _, entry := range entries {

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/agent/trust"
 )
 
-// requestTimeout is the time limit for one request. If the server hangs, the request times out and can be retried.
+// requestTimeout lets a request to a hung server fail, so that it can be retried.
 const requestTimeout = 30 * time.Second
 
 // sharedConnections is the connection limit of a shared transport. The clients that share the transport are idle most of the
@@ -65,7 +65,6 @@ func New(s config.Server, feature string) (*api.Client, error) {
 	return CloneWith(client, s.Namespace, "")
 }
 
-// configureTLS applies the CA and client certificate settings of s to c.
 func configureTLS(c *api.Config, s config.Server) error {
 	return trust.ConfigureTLS(c, api.TLSConfig{
 		CACert: s.CACert, CAPath: s.CAPath, ClientCert: s.ClientCert, ClientKey: s.ClientKey, TLSServerName: s.ServerName, Insecure: s.SkipVerify,
@@ -106,8 +105,8 @@ func CloneWith(client *api.Client, namespace, token string) (*api.Client, error)
 	return client, nil
 }
 
-// IsRejected reports whether the server rejected the request. If so, sending the same request again would also fail. Other errors
-// mean that the server is unreachable, sealed, busy or electing a leader.
+// IsRejected reports whether the server rejected the request, so that a retry would fail too. Other errors mean that the server is
+// unreachable, sealed, busy or electing a leader.
 func IsRejected(err error) bool {
 	var respErr *api.ResponseError
 	return errors.As(err, &respErr) && respErr.StatusCode >= 400 && respErr.StatusCode < 500 &&

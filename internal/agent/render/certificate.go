@@ -111,7 +111,6 @@ func isRevoked(ctx context.Context, client *api.Client, path string, pems depend
 // issuePath matches the path of a PKI issue endpoint. The match excludes the mount path.
 var issuePath = regexp.MustCompile(`(/issuer/[^/]+)?/issue/[^/]+$`)
 
-// pemBundle concatenates all PEM fields of a response.
 func pemBundle(secret *api.Secret) []byte {
 	var text []byte
 	add := func(value any) {

@@ -41,8 +41,8 @@ func (r *Renderer) addCommand(p *templateState, server config.Server) {
 	p.command.timeout = max(p.command.timeout, p.CommandTimeout)
 }
 
-// Inherit takes over the previous renderer's pending commands after a reload. The templates of these commands are already
-// rendered, so no file change would trigger the commands.
+// Inherit takes over the previous renderer's pending commands after a reload. Their templates are already rendered, so no file change
+// would trigger them.
 func (r *Renderer) Inherit(previous *Renderer) {
 	for _, c := range r.commands {
 		c.inherited = slices.ContainsFunc(previous.commands, func(old *command) bool { return (old.due || old.inherited) && slices.Equal(old.args, c.args) })
@@ -78,8 +78,8 @@ func (r *Renderer) runCommands(ctx context.Context) {
 	}
 }
 
-// awaitedBy returns a template that must be written before c may run. It returns nil if there is none. Such a template has an
-// outdated file: its wait period has not ended, or a write failed. It also belongs to c or shares a secret with one of c's templates.
+// awaitedBy returns a template that must be written before c may run, or nil. Such a template belongs to c or shares a secret with one
+// that does. Its file is outdated, because its wait period has not ended or a write failed.
 func (r *Renderer) awaitedBy(c *command) *templateState {
 	for _, p := range r.templates {
 		if (p.stale || p.pending != nil) && slices.ContainsFunc(c.templates, func(own *templateState) bool { return own == p || own.sharesSecret(p) }) {

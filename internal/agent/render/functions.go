@@ -22,8 +22,7 @@ func (p *templateState) fail(err error) error {
 	return errAbort
 }
 
-// functions returns our versions of the template functions that read data. Ours read from p.store. All other functions
-// come from Consul Template.
+// functions returns our versions of the template functions that read data. All others come from Consul Template.
 func (p *templateState) functions() template.FuncMap {
 	secret := func(args []string, adjust func(*query)) (any, error) {
 		if len(args) == 0 {

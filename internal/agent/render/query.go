@@ -65,7 +65,6 @@ func parseQuery(args []string) (query, error) {
 	return q, nil
 }
 
-// notFoundError means that there is no secret at path.
 type notFoundError struct{ path string }
 
 func (a notFoundError) Error() string { return "there is no secret at " + a.path }
@@ -111,15 +110,13 @@ func (m *mountCache) lookup(ctx context.Context, client *api.Client, path string
 	return mount, nil
 }
 
-// reset empties the cache.
 func (m *mountCache) reset() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.byPath = map[string]mountPoint{}
 }
 
-// apiPath returns the API path for path. For a KV version 2 mount, it inserts the section argument ("data" or "metadata") after
-// the mount path.
+// apiPath inserts section ("data" or "metadata") after the mount path of a KV version 2 secret.
 func (m mountPoint) apiPath(path, section string) string {
 	if !m.versioned {
 		return path

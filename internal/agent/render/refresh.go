@@ -65,7 +65,6 @@ func (s *Store) refresh(client *api.Client, src *source, tokenChanged <-chan str
 	return nil
 }
 
-// recordName returns the name of a leased secret in the disk cache.
 func recordName(src *source) string { return "secret/" + src.key() }
 
 // resume returns the leased secret that the previous agent cached for src. It returns nil if there is none or its lease has

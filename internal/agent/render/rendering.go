@@ -23,7 +23,7 @@ type output struct {
 	files.Options
 }
 
-// write writes all files, and reports whether any file has changed. If write replaces a file and then fails, changed is still true.
+// write reports whether any file has changed, even if a later file fails.
 func (r *rendering) write(t *config.Template) (changed bool, err error) {
 	outputs := r.extra
 	if t.Destination != "" {

@@ -2,8 +2,7 @@ package render
 
 import "maps"
 
-// snapshot makes the latest values visible to templates. Templates see those same values until snapshot is called again. The
-// result is the set of templates and subscriptions that use a changed value.
+// snapshot makes the latest values visible to templates, until the next snapshot. It returns the readers of the values that changed.
 func (s *sourceSet) snapshot() map[*reader]bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package render reads the secrets that templates use, keeps them up to date, and renders the templates to files and environment
-// variables. A template's old output stays in place until the new output is complete.
+// Package render keeps secrets up to date, and renders templates to files and environment variables. The Store has a goroutine per query,
+// and the Renderer works on snapshots of it. Old output stays in place until the new output is complete.
 package render
 
 import (
@@ -26,7 +26,6 @@ import (
 	"github.com/strongroom/strongroom/operator/throttle"
 )
 
-// TokenSource provides the auto-auth token.
 type TokenSource interface {
 	Token() (token string, next <-chan struct{})
 	RecheckToken()
@@ -69,7 +68,7 @@ type source struct {
 
 	value       any  // nil until the first successful read
 	visible     any  // the value in the current snapshot
-	changed     bool // the value field has changed since the current snapshot was taken
+	changed     bool // value has changed since the last snapshot
 	fetching    bool
 	issued      issued // set if value was created by a write and has no lease
 	lastErr     error  // error of the last attempt, or nil
@@ -111,8 +110,7 @@ func NewStore(ctx context.Context, c *config.Config, login TokenSource, logger h
 	return s, nil
 }
 
-// SetDiskCache makes the store save its leases in f, so that they outlive the agent. It must be called before the first template
-// is parsed.
+// SetDiskCache saves the store's leases in f, so that they outlive the agent. Call it before the first template is parsed.
 func (s *Store) SetDiskCache(f *diskcache.File) { s.diskCache = f }
 
 // get subscribes r to q and returns q's value from the current snapshot. It returns nil if q has no value yet.
@@ -158,8 +156,8 @@ func (s *sourceSet) recordAttempt(src *source, lastErr error) {
 	notify(s.updated)
 }
 
-// recordFailure records a failed attempt. If a secret has just been deleted, recordFailure triggers a reread of all lists.
-// After that, templates that range over a list stop requesting the deleted secret. The result reports whether a reread was triggered.
+// recordFailure records a failed attempt, and reports whether it triggered a reread of all lists. It does so when a secret has just been
+// deleted, so that templates that range over a list stop requesting that secret.
 func (s *sourceSet) recordFailure(src *source, err error) (relisting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -292,8 +290,7 @@ func metadataPath(eventPath string) string {
 	return strings.Replace(eventPath, "/data/", "/metadata/", 1)
 }
 
-// Revoke revokes the leases of all templates. It sends the requests concurrently, because one for a hung database
-// could use up the time of the others.
+// Revoke revokes the leases of all templates. It does so concurrently, so that a hung database cannot starve the other requests.
 func (s *Store) Revoke(ctx context.Context) error {
 	s.mu.Lock()
 	var leases []string

@@ -13,7 +13,6 @@ type Request struct {
 	Body  map[string]any
 }
 
-// ReadError is the error for a secret that could not be read.
 type ReadError struct {
 	Path string
 	Err  error
@@ -84,7 +83,6 @@ func (r *Subscription) Refresh(ctx context.Context) error {
 	}
 }
 
-// attemptCounts returns the number of read attempts for each secret without a lease.
 func (r *Subscription) attemptCounts() map[string]int {
 	r.store.mu.Lock()
 	defer r.store.mu.Unlock()

@@ -46,7 +46,6 @@ type execution struct {
 	extra   []output
 }
 
-// newTemplateState parses a template.
 func newTemplateState(t config.Template, store *Store) (*templateState, error) {
 	p := &templateState{Template: t, store: store, reader: &reader{}, stale: true, backoff: remote.Backoff{Min: time.Second, Max: maxRetryDelay}}
 	var err error
@@ -99,7 +98,6 @@ func (p *templateState) markStale(now time.Time) {
 	}
 }
 
-// sharesSecret reports whether the two templates have at least one query in common.
 func (p *templateState) sharesSecret(other *templateState) bool {
 	for key := range p.last.used {
 		if other.last.used[key] {
@@ -124,7 +122,6 @@ func Check(c *config.Config) error {
 	return err
 }
 
-// noLogin is a TokenSource that never has a token.
 type noLogin struct{}
 
 func (noLogin) Token() (string, <-chan struct{}) { return "", nil }

@@ -44,7 +44,6 @@ func (s *templateSecret) consulForm() *dependency.Secret {
 	return secret
 }
 
-// deepCopy copies decoded JSON.
 func deepCopy(value any) any {
 	switch value := value.(type) {
 	case map[string]any:

@@ -68,8 +68,7 @@ func markCredentialsSeen(m authMethod) {
 	}
 }
 
-// inheritCredentials copies the cached credentials from the previous auth method to m. The two methods must have the same
-// configuration.
+// inheritCredentials copies the cached credentials of previous, which must have the same configuration as m.
 func inheritCredentials(m, previous authMethod) {
 	switch m := m.(type) {
 	case *fileLogin:
@@ -148,7 +147,6 @@ func requireToken(secret *api.Secret, err error) (*api.Secret, error) {
 	return secret, nil
 }
 
-// sendLogin sends a login request to a path under the method's mount.
 func sendLogin(ctx context.Context, client *api.Client, m *config.Method, path string, body map[string]any) (*api.Secret, error) {
 	client, err := remote.CloneWith(client, m.Namespace, "")
 	if err != nil {
@@ -202,7 +200,6 @@ func (m *fileLogin) login(ctx context.Context, client *api.Client) (*api.Secret,
 func (m *fileLogin) changed() bool               { return m.file.changed() }
 func (m *fileLogin) pollInterval() time.Duration { return m.file.Period() }
 
-// suppliedJWT calls a function to get a JWT, and logs in with that JWT.
 type suppliedJWT struct {
 	method *config.Method
 	*config.SuppliedJWT
@@ -287,7 +284,6 @@ func (m *appRole) unwrap(ctx context.Context, client *api.Client, token string) 
 func (m *appRole) changed() bool               { return m.role.changed() }
 func (m *appRole) pollInterval() time.Duration { return 0 }
 
-// cert logs in with a TLS client certificate.
 type cert struct {
 	method *config.Method
 	config.Cert
@@ -338,7 +334,6 @@ func (m *cert) changed() bool {
 
 func (m *cert) pollInterval() time.Duration { return m.Every }
 
-// tokenFile uses an existing token from a file.
 type tokenFile struct {
 	method *config.Method
 	file   credential

@@ -118,7 +118,7 @@ func (s *Session) SinksWritten() <-chan struct{} { return s.sinksWritten }
 // OnLoginError sets a function to call with the error of each failed login. Call OnLoginError before Run.
 func (s *Session) OnLoginError(failed func(error)) { s.onLoginError = failed }
 
-// SetDiskCache makes the session save its token in f, so that the token outlives the agent. SetDiskCache must be called before Run.
+// SetDiskCache saves the session's token in f, so that it outlives the agent. Call it before Run.
 func (s *Session) SetDiskCache(f *diskcache.File) { s.diskCache = f }
 
 // RecheckToken makes the session check whether its token is still valid. Call it when the server has rejected a request.
@@ -169,7 +169,6 @@ func (s *Session) Run(ctx context.Context) error {
 	return nil
 }
 
-// setLogin sets the current login response. secret may be nil.
 func (s *Session) setLogin(secret *api.Secret) {
 	s.current = secret
 	if secret != nil && secret.Auth != nil {
@@ -324,15 +323,14 @@ func (s *Session) keepRenewed(ctx context.Context, login *api.Secret) {
 	}
 }
 
-// wakeReason is the reason why awaitCredentials returned.
 type wakeReason int
 
 const (
-	wakeCanceled       wakeReason = iota // the context is done
-	wakeDue                              // the timer fired
-	wakeNewCredentials                   // the credentials have changed
-	wakeRecheck                          // the server rejected a request
-	wakeCheck                            // the periodic lookup is due
+	wakeCanceled wakeReason = iota
+	wakeDue
+	wakeNewCredentials
+	wakeRecheck // the server rejected a request
+	wakeCheck   // the periodic lookup is due
 )
 
 // awaitCredentials waits for one of the timers to fire, or for a request to recheck the token. With
@@ -366,8 +364,7 @@ func (s *Session) awaitCredentials(ctx context.Context, due, check <-chan time.T
 	}
 }
 
-// Revoke revokes the token and its leases, unless the token came from a file or was written to a sink. It reports whether it sent
-// the request.
+// Revoke revokes the token and its leases, unless the token came from a file or was written to a sink. It reports whether it tried.
 func (s *Session) Revoke(ctx context.Context) (bool, error) {
 	token, _ := s.Token()
 	if _, external := s.method.(*tokenFile); external || token == "" || s.shared {

@@ -1,5 +1,5 @@
-// Package trust extends the configuration of Vault's Go client library. The package reads certificates and keys in all common file
-// encodings, whereas the library reads only plain PEM. The package also closes connections to servers that have stopped responding.
+// Package trust extends the configuration of Vault's Go client library. It reads certificates and keys in all common encodings, whereas
+// the library reads only plain PEM. It also closes connections to servers that have stopped responding.
 package trust
 
 import (

@@ -13,7 +13,6 @@ import (
 	"github.com/hashicorp/vault/api"
 )
 
-// list returns the names listed at a path.
 func list(ctx context.Context, client *api.Client, apiPath string) ([]string, error) {
 	secret, err := client.Logical().ListWithContext(ctx, apiPath)
 	if err != nil || secret == nil {
@@ -43,8 +42,7 @@ func summarizeError(err error) string {
 	return strings.Join(strings.Fields(fmt.Sprintf("HTTP %d %s", respErr.StatusCode, strings.Join(respErr.Errors, "; "))), " ")
 }
 
-// isFatal reports whether err stops the sync. Connection failures, 5xx responses and 429 responses stop the sync. Other error
-// responses do not.
+// isFatal reports whether err stops the sync: a connection failure, a 5xx or a 429.
 func isFatal(err error) bool {
 	var respErr *api.ResponseError
 	return err != nil && (!errors.As(err, &respErr) || respErr.StatusCode >= http.StatusInternalServerError || respErr.StatusCode == http.StatusTooManyRequests)
@@ -103,27 +101,23 @@ func containsFields(existing, want map[string]any) bool {
 	return true
 }
 
-// equalJSON reports whether two values have the same JSON encoding.
 func equalJSON(a, b any) bool {
 	encodedA, err1 := json.Marshal(a)
 	encodedB, err2 := json.Marshal(b)
 	return err1 == nil && err2 == nil && string(encodedA) == string(encodedB)
 }
 
-// withoutNils returns a copy of data without its nil values.
 func withoutNils(data map[string]any) map[string]any {
 	out := maps.Clone(data)
 	maps.DeleteFunc(out, func(_ string, v any) bool { return v == nil })
 	return out
 }
 
-// asBool returns a response value as a bool, or false if the value has another type.
 func asBool(v any) bool { typed, _ := v.(bool); return typed }
 
-// asString returns a response value as a string, or "" if the value has another type.
 func asString(v any) string { typed, _ := v.(string); return typed }
 
-// asInt returns a response value as an integer, or 0 if the value is not an integer.
+// asInt returns 0 if v is not an integer.
 func asInt(v any) int64 {
 	typed, ok := v.(json.Number)
 	if !ok {
@@ -136,10 +130,8 @@ func asInt(v any) int64 {
 	return n
 }
 
-// asMap returns a response value as a JSON object, or nil if the value has another type.
 func asMap(v any) map[string]any { typed, _ := v.(map[string]any); return typed }
 
-// asStrings converts a JSON array to strings.
 func asStrings(v any) (all []string) {
 	items, _ := v.([]any)
 	for _, item := range items {
@@ -148,7 +140,7 @@ func asStrings(v any) (all []string) {
 	return all
 }
 
-// isZero reports whether a response value means that a parameter is unset. Examples are null, 0 and "".
+// isZero reports whether a response value means "unset", such as null, 0 or "".
 func isZero(v any) bool {
 	encoded, _ := json.Marshal(v) // cannot fail, because v was decoded from JSON
 	return slices.Contains([]string{"null", "false", "0", `""`, `"0s"`, "[]", "{}"}, string(encoded))

@@ -58,7 +58,7 @@ var mountLayouts = map[string]mountLayout{
 	"transit": {restrictions: []string{"config/keys"}, objects: []string{"cache-config", "keys/"}},
 }
 
-// copy copies the mount's content.
+// copy copies the mount's restrictions first, so that its content is never usable without them.
 func (m *mount) copy(ctx context.Context) error {
 	c := mountLayouts[m.qualifiedType()]
 	if m.v2 {
@@ -116,8 +116,8 @@ func (m *mount) reportIfUnreadable(ctx context.Context, name string) bool {
 	return true
 }
 
-// withholdContent raises an alert that the mount's content is not copied. If the mount is an auth method, withholdContent also
-// deletes previously copied roles and users from the new server.
+// withholdContent raises an alert that the mount's content is not copied. For an auth method, it also deletes earlier copies of roles and
+// users from the new server.
 func (m *mount) withholdContent(ctx context.Context, c mountLayout, cause string) error {
 	m.alert(m.path, "the mount's content is not copied, because "+cause)
 	if m.qualifiedType() == m.mountType { // a secrets engine
@@ -195,7 +195,6 @@ func (m *mount) copier(list string) func(ctx context.Context, apiPath string) (b
 	return m.copyObject
 }
 
-// copyObject copies a role or similar object that needs no special handling.
 func (m *mount) copyObject(ctx context.Context, apiPath string) (bool, error) {
 	data, err := m.readSource(ctx, apiPath)
 	if data == nil {
@@ -292,7 +291,6 @@ func (m *mount) copyGitHubMapping(ctx context.Context, apiPath string) (bool, er
 	return m.putRestricted(ctx, apiPath, data)
 }
 
-// fatalOnly returns err if the sync cannot continue after it, and nil otherwise.
 func fatalOnly(err error) error {
 	if isFatal(err) {
 		return err

@@ -48,9 +48,8 @@ func (n *eventQueue) setSubscribed(subscribed bool) (was bool) {
 	return was
 }
 
-// subscribe subscribes to the old server's events, unless it is already subscribed. Run calls it before each full sync, so that
-// changes made during the sync are not missed. If the server does not support events or the token cannot subscribe, only the full
-// syncs find changes.
+// subscribe opens the old server's event stream, unless it is open. Run calls it before each full sync, so that changes during the sync
+// are not missed. Without event support or permission, only the full syncs find changes.
 func (m *Mirror) subscribe(ctx context.Context) {
 	if m.events.setSubscribed(true) {
 		return
@@ -118,7 +117,7 @@ func (m *Mirror) handleEvent(ctx context.Context, apiPath string) {
 	}
 }
 
-// syncSecret copies a secret to the new server. If the old server no longer has the secret, syncSecret deletes the copy.
+// syncSecret copies a secret, or deletes the copy if the old server no longer has the secret.
 func (m *mount) syncSecret(ctx context.Context, relPath string) error {
 	copySecret, apiPath, name := m.copySecretV1, m.path+relPath, relPath
 	if m.v2 {

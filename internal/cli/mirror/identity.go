@@ -41,9 +41,8 @@ func (r identityCopy) copyIdentities(ctx context.Context) error {
 	return nil
 }
 
-// eachIdentity calls fn for each entity or group on the old server. It also deletes copies whose originals no longer exist. If
-// any read fails, logins are prevented by not copying the auth methods' content. This is because the unread entity or group
-// might be disabled or have a deny policy.
+// eachIdentity calls fn for each entity or group on the old server, and deletes copies whose originals are gone. An unreadable entity or
+// group might be disabled or have a deny policy. So a failed read withholds the auth methods' content, to prevent logins.
 func (r identityCopy) eachIdentity(ctx context.Context, kind string, fn func(id string, data map[string]any) error) error {
 	ids, listedAll, err := r.listSource(ctx, "identity/"+kind+"/id")
 	if err != nil {
@@ -96,9 +95,8 @@ func (r identityCopy) lookup(ctx context.Context, kind, name string) (map[string
 	return secret.Data, nil
 }
 
-// restrictGroup records that an access control on a group was not copied. It records the same for each member of the group. If the
-// group is external, restrictGroup also prevents copying the content of the auth method that the group's alias names. Any user who
-// logs in through that method might become a member of the group.
+// restrictGroup records that an access control on a group, and thus on its members, was not copied. For an external group, it also
+// withholds the content of the alias's auth method, because any user of that method might become a member.
 func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause string) {
 	if cause == "" || r.missing.identities[id] != "" {
 		return
@@ -110,14 +108,13 @@ func (r identityCopy) restrictGroup(groups map[string]map[string]any, id, cause 
 	}
 }
 
-// restrictMethod marks the alias's auth method so that the method's content, such as roles and users, is not copied.
+// restrictMethod withholds the content of the alias's auth method, such as its roles and users.
 func (r identityCopy) restrictMethod(alias map[string]any, cause string) {
 	if accessor := asString(alias["mount_accessor"]); accessor != "" {
 		r.missing.methods[accessor] = cause
 	}
 }
 
-// copyEntity copies an entity with its aliases.
 func (r identityCopy) copyEntity(ctx context.Context, id string, data map[string]any) error {
 	apiPath := "identity/entity/name/" + asString(data["name"])
 	want := withoutNils(map[string]any{"metadata": data["metadata"], "policies": append([]string{}, asStrings(data["policies"])...), "disabled": data["disabled"]})
@@ -141,8 +138,7 @@ func (r identityCopy) copyEntity(ctx context.Context, id string, data map[string
 	return nil
 }
 
-// putIdentity writes an entity or a group, and reads it back from the new server. It returns a nil map if the write or the read
-// fails.
+// putIdentity writes an entity or group and reads it back. It returns a nil map if either step fails.
 func (r identityCopy) putIdentity(ctx context.Context, kind, name, id string, want map[string]any) (map[string]any, error) {
 	if err := r.writeIdentity(ctx, kind, name, want); err != nil {
 		r.reportLoss("identity/"+kind+"/name/"+name, "the new server rejected it: "+summarizeError(err))
@@ -237,7 +233,7 @@ func (r identityCopy) copyGroup(ctx context.Context, groups map[string]map[strin
 	return nil
 }
 
-// translateIDs maps old entity or group IDs to their IDs on the new server. It skips the entities and groups that were not copied.
+// translateIDs maps old entity or group IDs to new ones, and skips those that were not copied.
 func (r *namespaceCopy) translateIDs(ids any) []string {
 	all, _ := ids.([]any)
 	found := []string{}

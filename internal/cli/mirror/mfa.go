@@ -11,10 +11,9 @@ type mfaCopy struct {
 	mounts []*mount
 }
 
-// checkEnforcements reports each login MFA enforcement that the new server lacks. It records each such enforcement's auth methods,
-// entities and groups in r.mfa, so that later steps block the affected logins. Enforcements cannot be copied, because the API does
-// not return the users' second factors. If an enforcement were copied without the second factors, a user's password would be enough
-// to enrol a new factor.
+// checkEnforcements reports each login MFA enforcement that the new server lacks. It records the affected auth methods, entities and
+// groups in r.mfa, so that later steps block their logins. Enforcements cannot be copied, because the API does not return second factors.
+// Without them, a user's password would be enough to enrol a new factor.
 func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 	const apiPath = "identity/mfa/login-enforcement"
 	names, listedAll, err := r.listSource(ctx, apiPath)
@@ -49,8 +48,8 @@ func (r mfaCopy) checkEnforcements(ctx context.Context) error {
 	return nil
 }
 
-// restrictUncovered compares an MFA enforcement on both servers. It records in r.mfa each auth method, entity or group that is
-// covered on the old server but not on the new one. The result is true if anything was recorded.
+// restrictUncovered records in r.mfa each auth method, entity or group that an MFA enforcement covers only on the old server. It reports
+// whether it found any.
 func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]any, cause string) (found bool) {
 	has := func(field, value string) bool {
 		return value != "" && slices.Contains(asStrings(dstData[field]), value)
@@ -77,8 +76,8 @@ func (r mfaCopy) restrictUncovered(ctx context.Context, old, dstData map[string]
 	return found
 }
 
-// newID returns the ID that an entity or a group has on the new server. If the entity or group cannot be read, newID returns "".
-// The caller then treats the entity or group as not covered by the new server's enforcement.
+// newID returns the ID of an entity or group on the new server. If it cannot be read, newID returns "", which counts as not covered by the
+// enforcement.
 func (r mfaCopy) newID(ctx context.Context, kind, id string) string {
 	old, _ := read(ctx, r.from, "identity/"+kind+"/id/"+id)
 	if old == nil {

@@ -53,7 +53,6 @@ type syncState struct {
 	version int64
 }
 
-// maxParallel is the number of secrets that are copied concurrently.
 const maxParallel = 8
 
 // New returns a Mirror for c.
@@ -92,7 +91,6 @@ func (m *Mirror) Run(ctx context.Context) (*takeover.Report, error) {
 	}
 }
 
-// summarizeSync returns a progress message for the last full sync.
 func (m *Mirror) summarizeSync(first bool) string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -167,7 +165,7 @@ func (r *namespaceCopy) syncChildNamespaces(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// clientInNamespace returns a client for the namespace at nsPath, relative to the given client's namespace.
+// clientInNamespace treats nsPath as relative to the client's namespace.
 func clientInNamespace(client *api.Client, nsPath string) *api.Client {
 	if nsPath == "" {
 		return client
@@ -175,7 +173,6 @@ func clientInNamespace(client *api.Client, nsPath string) *api.Client {
 	return client.WithNamespace(path.Join(client.Namespace(), nsPath))
 }
 
-// namespaceCopy holds the state for copying one namespace from the old server to the new server.
 type namespaceCopy struct {
 	*Mirror
 	path        string // relative to the namespace of Config.From; ends in a slash unless it is empty
@@ -209,7 +206,6 @@ func (r *namespaceCopy) note(apiPath, text string) {
 	r.reportOnce((*takeover.Report).Note, r.path+apiPath, text)
 }
 
-// countWrite counts a write to the new server.
 func (m *Mirror) countWrite() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -235,14 +231,13 @@ func (r *namespaceCopy) updateState(apiPath string, current syncState) (changed 
 	return previous.sum != current.sum, previous
 }
 
-// lastState returns the state that the last sync saved for a path. It returns the zero value if no state was saved.
+// lastState returns the state that the last sync saved for a path, or the zero value.
 func (r *namespaceCopy) lastState(apiPath string) syncState {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.states[r.path+apiPath]
 }
 
-// saveState saves the state of a path for the next sync.
 func (r *namespaceCopy) saveState(apiPath string, current syncState) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -263,8 +258,7 @@ func (r *namespaceCopy) clearState(apiPath string) {
 // slashNames matches the path prefixes of objects whose names may contain a slash.
 var slashNames = regexp.MustCompile(`^(identity/(entity|group)/name|auth/.+/(groups|users))/$`)
 
-// takeDeleted finds the objects below prefix that were copied earlier but are not in the old server's current list (names). It
-// removes those objects from r.states, and returns their states, keyed by path.
+// takeDeleted removes and returns the states of copied objects below prefix that are missing from names, the old server's current list.
 func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]syncState {
 	exists := make(map[string]bool, len(names))
 	for _, name := range names {
@@ -285,7 +279,6 @@ func (r *namespaceCopy) takeDeleted(prefix string, names []string) map[string]sy
 	return found
 }
 
-// forEachParallel calls fn for each name, with at most maxParallel concurrent calls.
 func forEachParallel(ctx context.Context, names []string, fn func(context.Context, string) error) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(maxParallel)

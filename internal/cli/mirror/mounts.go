@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 )
 
-// mount is a mount that is copied from the old server to the new server.
 type mount struct {
 	*namespaceCopy
 	path       string // ends in a slash, and starts with "auth/" for an auth method
@@ -62,7 +61,6 @@ func enableMounts(ctx context.Context, r *namespaceCopy) (mounts []*mount, err e
 	return mounts, nil
 }
 
-// tuneBuiltin copies the tuning of a built-in mount.
 func (m *mount) tuneBuiltin(ctx context.Context, apiPath string, entry, existing map[string]any) {
 	if existing == nil {
 		return
@@ -139,7 +137,7 @@ func (m *mount) qualifiedType() string {
 	return m.mountType
 }
 
-// withholdReason returns the reason not to copy the mount's content. It returns "" if the content can be copied.
+// withholdReason returns the reason not to copy the mount's content, or "".
 func (m *mount) withholdReason() string {
 	switch {
 	case m.tuneFailed:

@@ -43,7 +43,7 @@ func (r oidcCopy) copyOIDC(ctx context.Context) error {
 	return r.reportAll(ctx, prefix+"client", "not copied, because the API cannot set a client ID or client secret; create the client again, or import a snapshot")
 }
 
-// translateOIDC adapts the data map to the new server, in place. It translates the entity and group IDs, the mount accessors and the issuer.
+// translateOIDC rewrites the entity and group IDs, mount accessors and issuer in data for the new server.
 func (r oidcCopy) translateOIDC(kind, apiPath string, data map[string]any) {
 	switch kind {
 	case "role":

@@ -8,8 +8,7 @@ import (
 	"strings"
 )
 
-// isInformational reports whether a response field can be left out of the copy without a warning. It returns true for fields that
-// are not settings, and for settings that the new server does not need.
+// isInformational reports whether a field can be dropped without a warning: it is not a setting, or the new server does not need it.
 func isInformational(name string, value any) bool {
 	return name == "schema" && value == "openldap" || name == "not_after_bound" && value == "permit" || slices.Contains([]string{
 		"name", "status", "token_reviewer_jwt_set", "running_plugin_version", "next_vault_rotation", "last_vault_rotation",
@@ -30,9 +29,8 @@ func isSafeToDrop(name string) bool {
 // helpParameter matches a parameter in the help text of a path.
 var helpParameter = regexp.MustCompile(`(?m)^    (\w+) \(`)
 
-// supportedParameters returns the parameters that the new server accepts at a path. The caller must check its data against this
-// list before a write, because the server does not reject unknown parameters. Instead, it stores the object without them
-// and only returns a warning.
+// supportedParameters returns the parameters that the new server accepts at a path. Check data against them before a write: the server
+// ignores unknown parameters with only a warning.
 func (r *namespaceCopy) supportedParameters(ctx context.Context, apiPath string) ([]string, error) {
 	if names, ok := r.parameterCache.Load(r.path + apiPath); ok {
 		return names.([]string), nil

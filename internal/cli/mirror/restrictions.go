@@ -11,9 +11,8 @@ import (
 	"github.com/ryanuber/go-glob"
 )
 
-// restrictions records access controls, such as policies, that could not be copied to the new server. The objects that these
-// controls apply to are withheld, which means that they are not copied. Each string value is the reason for withholding.
-// Messages print that reason after the word "because".
+// restrictions records access controls, such as policies, that could not be copied. The objects that they apply to are withheld, that is,
+// not copied. Each string is a reason, which messages print after "because".
 type restrictions struct {
 	all        string            // set if a missing restriction affects every login in the namespace
 	policies   map[string]string // keyed by policy name
@@ -25,9 +24,8 @@ func newRestrictions() *restrictions {
 	return &restrictions{policies: map[string]string{}, methods: map[string]string{}, identities: map[string]string{}}
 }
 
-// policyCause checks whether the object in data assigns a policy that was not copied. If so, it returns the reason not to copy
-// the object. Otherwise it returns "". Even a policy without deny rules can restrict access, because an exact path in one policy overrides a
-// wildcard in another policy.
+// policyCause returns a reason to withhold the object in data if it assigns a policy that was not copied, or "". Even a policy without
+// deny rules can restrict access, because an exact path in one policy overrides a wildcard in another.
 func (s *restrictions) policyCause(data map[string]any) string {
 	for _, field := range []string{"policies", "token_policies", "allowed_policies"} {
 		for _, name := range asStrings(data[field]) {
@@ -49,8 +47,8 @@ func (s *restrictions) policyCause(data map[string]any) string {
 // accessCopy copies the policies of a namespace, and finds the restrictions that cannot be copied.
 type accessCopy struct{ *namespaceCopy }
 
-// checkSentinel looks for Sentinel policies, which only Vault Enterprise supports. If the old server has any, the mirror
-// prevents logins on the new server by not copying the auth methods' roles, users and other content.
+// checkSentinel looks for Sentinel policies, which only Vault Enterprise supports. If there are any, it withholds the auth methods'
+// content, to prevent logins on the new server.
 func (r accessCopy) checkSentinel(ctx context.Context) error {
 	for _, apiPath := range []string{"sys/policies/egp", "sys/policies/rgp"} {
 		names, err := list(ctx, r.from, apiPath)
@@ -101,7 +99,7 @@ func (r accessCopy) copyPolicies(ctx context.Context) error {
 	return r.copyListed(ctx, "sys/policies/password", "password policies", "policy")
 }
 
-// copyPolicy copies a policy. In the policy's templates, it replaces each old mount accessor with the new server's accessor.
+// copyPolicy copies a policy, and translates the mount accessors in its templates.
 func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool, err error) {
 	data, err := r.readSource(ctx, apiPath)
 	if data == nil {
@@ -140,8 +138,8 @@ func (r accessCopy) copyPolicy(ctx context.Context, apiPath string) (copied bool
 // if that policy changes.
 const defaultPolicySum = "3aa14cfb795be566ee38c6b845f2285412a33997353ab35b13824d1b5346cae2"
 
-// replacesOtherPolicy reports whether the new server has a policy at apiPath whose text differs from the rules argument. It returns
-// false if this process wrote the existing policy, or if the existing policy is the unmodified default policy.
+// replacesOtherPolicy reports whether writing rules would overwrite a different policy on the new server. A policy that this process wrote
+// does not count, nor does the unmodified default policy.
 func (r accessCopy) replacesOtherPolicy(ctx context.Context, apiPath, rules string) bool {
 	written := r.lastState(apiPath)
 	if written == stateOf(map[string]any{"policy": rules}) {
@@ -165,9 +163,8 @@ func (r *namespaceCopy) translateAccessors(template string) string {
 	return template
 }
 
-// withhold raises an alert that the object at apiPath is not copied. It also deletes any earlier copy from the new server. The
-// data argument is the old server's object. The new server's object is treated as a copy if it matches the old server's object, or
-// was written by this process. If neither is true, withhold keeps the object, because someone else created it.
+// withhold raises an alert that data, the old server's object at apiPath, is not copied, and deletes any earlier copy. The new server's
+// object counts as a copy if it matches data, or if this process wrote it. Otherwise someone else created it, so it is kept.
 func (r *namespaceCopy) withhold(ctx context.Context, apiPath string, data map[string]any, cause string) {
 	reason := "not copied, because " + cause
 	if !r.deleteEarlierCopy(ctx, apiPath, data) {

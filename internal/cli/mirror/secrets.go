@@ -9,7 +9,6 @@ import (
 	"time"
 )
 
-// copySecrets copies the secrets of a KV mount.
 func (m *mount) copySecrets(ctx context.Context) error {
 	prefix, copySecret := "", m.copySecretV1
 	if m.v2 {
@@ -25,8 +24,7 @@ func (m *mount) copySecrets(ctx context.Context) error {
 	return nil
 }
 
-// removeSecret deletes a secret on the new server, after the original was deleted on the old server. If someone has modified the
-// copy, the copy is kept.
+// removeSecret deletes the copy of a deleted secret, unless someone has modified the copy.
 func (m *mount) removeSecret(ctx context.Context, apiPath string, copied syncState) {
 	dstData, err := read(ctx, m.to, apiPath)
 	switch {
@@ -79,7 +77,6 @@ func (m *mount) walk(ctx context.Context, prefix, folder string, copySecret func
 	return all, listedAll, err
 }
 
-// copySecretV1 copies a KV v1 secret.
 func (m *mount) copySecretV1(ctx context.Context, name string) error {
 	data, err := read(ctx, m.from, m.path+name)
 	if isFatal(err) {
@@ -244,8 +241,8 @@ func (s *versionedSecret) copyDeletions(ctx context.Context) error {
 	return nil
 }
 
-// wasUndeleted reports whether a version is deleted on the new server but not on the old server. This happens when someone
-// undeletes the version on the old server after a sync. The new server may then lack that version's data.
+// wasUndeleted reports whether someone undeleted a version on the old server after a sync. The new server may then lack that version's
+// data.
 func (s *versionedSecret) wasUndeleted() bool {
 	for n, v := range asMap(s.dstData["versions"]) {
 		if other := asMap(asMap(s.srcData["versions"])[n]); other != nil && isDeleted(asMap(v)) && !isDeleted(other) {

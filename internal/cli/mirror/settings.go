@@ -47,8 +47,7 @@ func (r *namespaceCopy) copyListed(ctx context.Context, apiPath, countKey string
 	return nil
 }
 
-// maxListedLosses is the maximum number of uncopied objects that the report names for one path. A PKI mount can have very many
-// certificates.
+// maxListedLosses limits how many objects the report names for one path, because a PKI mount can have very many certificates.
 const maxListedLosses = 100
 
 // reportAll lists a path on the old server, and reports each object as not copied.
@@ -75,7 +74,7 @@ func (r *namespaceCopy) prune(ctx context.Context, listedAll bool, prefix string
 	}
 }
 
-// remove deletes an object on the new server, after the original was deleted on the old server.
+// remove deletes the copy of an object that was deleted on the old server.
 func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
 	if _, err := r.to.Logical().DeleteWithContext(ctx, apiPath); err != nil {
 		r.reportLoss(apiPath, "deleted on the old server, but cannot be deleted on the new server: "+summarizeError(err))
@@ -84,7 +83,6 @@ func (r *namespaceCopy) remove(ctx context.Context, apiPath string) {
 	r.countWrite()
 }
 
-// reportMFAMethods reports the login MFA methods as not copied.
 func (r accessCopy) reportMFAMethods(ctx context.Context) error {
 	return r.reportAll(ctx, "identity/mfa/method", "not copied, because the users' second factors cannot be read; create the MFA method again, or import a snapshot")
 }
@@ -124,7 +122,6 @@ func (r clusterCopy) copyClusterSettings(ctx context.Context) error {
 	return r.copyAuditSettings(ctx)
 }
 
-// reportClusterSettings reports that the old server's cluster-wide settings cannot be copied into a namespace.
 func (r clusterCopy) reportClusterSettings(ctx context.Context) error {
 	const reason = "not copied, because this setting applies to the whole cluster and the target is a namespace; set it in the root namespace if you need it"
 	for _, apiPath := range []string{"sys/quotas/rate-limit", "sys/quotas/lease-count", "sys/config/ui/headers"} {

@@ -10,10 +10,9 @@ import (
 // can combine these alerts into one line.
 const onlyOnTarget = "exists only on the new server, and may grant access. If this object was deleted on the old server, delete it on the new server too"
 
-// reportTargetOnly lists the objects below prefix on the new server, and raises an alert for each one that the old server lacks.
-// It does nothing if listedAll is false, because names may then be incomplete. It never deletes the objects that it reports.
-// Deleting would be unsafe: after a restart, the mirror cannot distinguish its earlier copies from objects that someone created on
-// the new server.
+// reportTargetOnly raises an alert for each object below prefix that only the new server has. It does nothing unless listedAll, because
+// names may be incomplete. It deletes nothing: after a restart, the mirror cannot distinguish its earlier copies from objects that someone
+// created on the new server.
 func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, prefix string, names []string) {
 	if !listedAll {
 		return
@@ -36,8 +35,7 @@ func reportTargetOnly(ctx context.Context, r *namespaceCopy, listedAll bool, pre
 // generatedEntity matches the path of an entity that the server created automatically at a user's first login.
 var generatedEntity = regexp.MustCompile(`^identity/entity/name/entity[_-][0-9a-f]{8}`)
 
-// isLoginEntity reports whether apiPath names an entity that the new server created automatically at a login. It returns false if
-// the entity has policies.
+// isLoginEntity reports whether apiPath is an entity that the new server generated at a login, and that has no policies.
 func isLoginEntity(ctx context.Context, r *namespaceCopy, apiPath string) bool {
 	if !generatedEntity.MatchString(apiPath) {
 		return false

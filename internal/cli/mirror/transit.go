@@ -78,8 +78,7 @@ func (m transitCopy) restoreKey(ctx context.Context, apiPath string, data, dstDa
 	return true, nil
 }
 
-// extendsBackup reports whether backup contains all the key versions in the earlier backup. As an exception, backup may lack the
-// oldest versions, because a key can be trimmed.
+// extendsBackup reports whether backup contains all key versions of the earlier backup, except old versions that were trimmed.
 func extendsBackup(backup, earlier string) bool {
 	versions, _, err := keyMaterial(backup)
 	earlierVersions, latest, ownErr := keyMaterial(earlier)

@@ -11,10 +11,10 @@ import (
 	"github.com/hashicorp/go-secure-stdlib/parseutil"
 )
 
-// Config has the settings of all checks, by name, in the form of a -health-config file.
+// Config holds the settings of each check by name, like a -health-config file.
 type Config map[string]settings
 
-// settings are those of one check. The type of a default decides how a user's value is parsed.
+// settings configures one check. The type of a default determines how a user's value is parsed.
 type settings map[string]any
 
 type (
@@ -104,6 +104,6 @@ func grade[T any](s settings, prefix string, crossed func(threshold T) bool) Sta
 }
 
 func (d duration) value() time.Duration {
-	value, _ := parseutil.ParseDurationSecond(string(d)) // set has checked it
+	value, _ := parseutil.ParseDurationSecond(string(d)) // set has validated it
 	return value
 }

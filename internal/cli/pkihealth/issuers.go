@@ -27,7 +27,7 @@ func checkIssuerExpiry(_ context.Context, r *run) {
 }
 
 func checkCRLExpiry(ctx context.Context, r *run) {
-	config, _ := r.read(ctx, r.at("config/crl")) // the CRLs are public, so go on without it
+	config, _ := r.read(ctx, r.at("config/crl")) // the CRLs are public, so continue without the config
 	for _, i := range r.issuers {
 		if i.keyID == "" {
 			continue
@@ -37,10 +37,10 @@ func checkCRLExpiry(ctx context.Context, r *run) {
 	}
 }
 
-// checkCRL checks how much of a CRL's validity has passed. A stale CRL that is turned off is only worth a note.
+// checkCRL checks how much of a CRL's validity period has passed. A stale CRL is only informational if it is disabled.
 func (r *run) checkCRL(ctx context.Context, path, setting string, off bool) {
 	data, _ := r.get(ctx, path, false)
-	if data.text("crl") == "" { // the issuer may not sign CRLs
+	if data.text("crl") == "" { // not every issuer signs CRLs
 		return
 	}
 	lists, err := usertext.CRLs(data.text("crl"))
@@ -49,7 +49,7 @@ func (r *run) checkCRL(ctx context.Context, path, setting string, off bool) {
 		return
 	}
 	from, until := lists[0].ThisUpdate, lists[0].NextUpdate
-	limit, _ := strconv.Atoi(fmt.Sprint(r.settings[setting])) // set has checked it
+	limit, _ := strconv.Atoi(fmt.Sprint(r.settings[setting])) // set has validated it
 	switch expiry := until.Format(time.RFC3339); {
 	case time.Since(from) < until.Sub(from)/100*time.Duration(limit):
 		r.report(OK, path, "The CRL is valid until %s.", expiry)
@@ -88,7 +88,7 @@ func checkRootLeaves(ctx context.Context, r *run) {
 			return
 		}
 		certs, err := usertext.Certificates(data.text("certificate"), usertext.AnyPurpose)
-		if err != nil || certs[0].IsCA { // tidy may have removed it since
+		if err != nil || certs[0].IsCA { // tidy may have removed it since the list request
 			continue
 		}
 		for _, i := range r.issuers {

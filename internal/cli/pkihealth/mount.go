@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// mount is the engine under test. It sends each request once, however many checks need the response.
+// mount is the engine being checked. It caches responses, so that checks share requests.
 type mount struct {
 	client    *api.Client
 	path      string
@@ -50,14 +50,13 @@ func (o object) hasHeader(list, header string) bool {
 
 type issuer struct {
 	path, name string
-	keyID      string // empty: the key is elsewhere
+	keyID      string // empty if the mount lacks the private key
 	cert       *x509.Certificate
 	root       bool
 }
 
 func (m *mount) at(path string) string { return m.path + "/" + path }
 
-// tunePath is the path of the mount's settings.
 func (m *mount) tunePath() string { return "sys/mounts/" + m.path + "/tune" }
 
 func (m *mount) fetch(ctx context.Context, path string, list bool) (object, error) {
@@ -107,7 +106,7 @@ func (m *mount) loadIssuers(ctx context.Context) error {
 	return nil
 }
 
-// whyNoIssuers asks again without the client library's parsing, which hides the error of a 404, such as a missing mount.
+// whyNoIssuers repeats the request raw, because the client library hides the error in a 404, such as a missing mount.
 func (m *mount) whyNoIssuers(ctx context.Context) error {
 	resp, err := m.client.Logical().ReadRawWithDataWithContext(ctx, m.at("issuers"), map[string][]string{"list": {"true"}})
 	if resp != nil {
@@ -135,7 +134,7 @@ func (r *run) report(status Status, path, format string, args ...any) {
 	r.findings = append(r.findings, Finding{status, status.String(), "/" + path, fmt.Sprintf(format, args...)})
 }
 
-// get reads or lists a path that may not exist. If the request fails, it records why and returns false.
+// get reads or lists a path that may not exist. If the request fails, it records the error and returns false.
 func (r *run) get(ctx context.Context, path string, list bool) (object, bool) {
 	data, err := r.fetch(ctx, path, list)
 	refusal, refused := errors.AsType[*api.ResponseError](err)

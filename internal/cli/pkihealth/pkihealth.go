@@ -1,5 +1,5 @@
-// Package pkihealth owns the checks of `vault pki health-check`: their names, settings and findings. It only reads, and only
-// through the public API, so it works against Vault too.
+// Package pkihealth implements the checks of `vault pki health-check`. It only reads, and only through the public API,
+// so it works against Vault too.
 //
 // https://developer.hashicorp.com/vault/docs/commands/pki/health-check
 package pkihealth
@@ -63,7 +63,6 @@ func (c Config) Run(ctx context.Context, client *api.Client, path string) ([]Res
 	return results, nil
 }
 
-// check is a named check with the defaults of its settings.
 type check struct {
 	name     string
 	run      func(context.Context, *run)

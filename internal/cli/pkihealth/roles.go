@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// eachRole calls check for every role, and reports allFine if there are roles and nothing was found.
+// eachRole calls check for every role. It reports allFine if there are roles but no findings.
 func (r *run) eachRole(ctx context.Context, allFine string, check func(name, path string, role object)) {
 	names, _ := r.keys(ctx, r.at("roles"))
 	for _, name := range names {

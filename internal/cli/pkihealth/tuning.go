@@ -68,7 +68,7 @@ func checkACMEHeaders(ctx context.Context, r *run) {
 	}
 }
 
-// checkACME never connects to the address in config/cluster: a mount's setting should not direct the operator's machine.
+// checkACME never connects to the address in config/cluster: a mount's setting must not choose where the operator's machine connects.
 func checkACME(ctx context.Context, r *run) {
 	path := r.at("config/acme")
 	switch config, ok := r.read(ctx, path); {

@@ -32,7 +32,6 @@ func mount(path string) (isMounted bool, err error) {
 	return false, nil
 }
 
-// mounted reports whether path is a mount point.
 func mounted(path string) (bool, error) {
 	var parent, self unix.Stat_t
 	err := unix.Lstat(path, &self)

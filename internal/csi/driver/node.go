@@ -99,7 +99,6 @@ func (d *Driver) lockPath(path string) (done func(), err error) {
 	}, nil
 }
 
-// prepare parses and validates the request.
 func (d *Driver) prepare(r *csi.NodePublishVolumeRequest) (*publishedVolume, volume.Spec, error) {
 	attributes := r.GetVolumeContext()
 	boundPod, err := pod.FromAttributes(attributes)
@@ -162,7 +161,6 @@ func (d *Driver) publish(ctx context.Context, v *publishedVolume, spec volume.Sp
 	return nil
 }
 
-// writeInitialFiles waits for the secrets and writes the files for the first time.
 func (v *publishedVolume) writeInitialFiles(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, mountTimeout)
 	defer cancel()
@@ -214,13 +212,12 @@ func (v *publishedVolume) watch() {
 	}
 }
 
-// stopWatching stops updating the files.
 func (v *publishedVolume) stopWatching() {
 	close(v.stop)
 	v.running.Wait()
 }
 
-// release closes the volume. If revoke is true, release also revokes the volume's token.
+// release closes the volume, and optionally revokes its token.
 func (v *publishedVolume) release(revoke bool) {
 	if err := v.Close(revoke); err != nil {
 		v.logger.Warn("failed to revoke a token: it stays valid until it expires", "error", err)

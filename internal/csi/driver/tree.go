@@ -61,8 +61,8 @@ func write(to string, f volume.File, group int) error {
 	return os.Chmod(to, f.Mode)
 }
 
-// syncLinks creates a symbolic link in dir for each entry of names. Each link points to the same name under dataLink. syncLinks
-// removes everything else from dir, except dataLink and the current data directory.
+// syncLinks links each of names in dir to the same name under dataLink. It removes everything else from dir, except dataLink and the
+// current data directory.
 func syncLinks(dir string, names map[string]bool, current string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {

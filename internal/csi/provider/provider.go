@@ -31,8 +31,7 @@ const (
 	eventTimeout = 5 * time.Second
 	// sweepInterval is how often to check for deleted pods.
 	sweepInterval = 30 * time.Second
-	// never is an interval so long that it disables periodic reads. Instead, the provider rereads the secrets on each request from
-	// the driver.
+	// never disables periodic reads. The provider rereads the secrets on each request from the driver instead.
 	never = 24 * 365 * time.Hour
 )
 
@@ -118,7 +117,6 @@ func (p *Provider) warn(ctx context.Context, boundPod kube.BoundPod, message str
 	}
 }
 
-// request is a parsed mount request.
 type request struct {
 	path   string // path of the volume on the node
 	pod    kube.BoundPod
@@ -126,8 +124,7 @@ type request struct {
 	spec   volume.Spec
 }
 
-// tokenSource returns a function that gets a service account token for the pod. That function reuses the token from the latest
-// mount request, or asks Kubernetes for a new token.
+// tokenSource gets the pod's service account token from the latest mount request, or else from Kubernetes.
 func (p *Provider) tokenSource(r request, tokenStore *pod.TokenStore) volume.TokenFunc {
 	return func(ctx context.Context) (string, error) {
 		token, fresh := tokenStore.Get(r.spec.Audience)
@@ -141,7 +138,6 @@ func (p *Provider) tokenSource(r request, tokenStore *pod.TokenStore) volume.Tok
 	}
 }
 
-// loadFiles returns the files of a volume.
 func (p *Provider) loadFiles(ctx context.Context, r request, logger hclog.Logger) ([]volume.File, error) {
 	if err := p.pool.Join(&r.spec); err != nil {
 		return nil, err
@@ -177,7 +173,6 @@ func (p *Provider) loadFiles(ctx context.Context, r request, logger hclog.Logger
 	return files, nil
 }
 
-// refresh rereads the secrets and returns the current files.
 func (v *cachedVolume) refresh(ctx context.Context, tokens string) ([]volume.File, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -250,8 +245,7 @@ func (p *Provider) sweep() {
 	}
 }
 
-// mountResponse builds the response that delivers files to the driver. Each file has a version that reveals nothing about the
-// file's content.
+// mountResponse gives each file a version that reveals nothing about its content.
 func (p *Provider) mountResponse(ctx context.Context, files []volume.File) *v1alpha1.MountResponse {
 	r := &v1alpha1.MountResponse{}
 	for _, f := range files {

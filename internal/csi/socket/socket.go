@@ -1,4 +1,4 @@
-// Package socket serves the CSI gRPC services on Unix sockets. It also serves an HTTP health endpoint.
+// Package socket serves the CSI gRPC services on Unix sockets, and an HTTP health endpoint.
 package socket
 
 import (

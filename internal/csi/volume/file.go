@@ -56,7 +56,6 @@ func files(list []Object, secrets []*api.Secret) ([]File, error) {
 	return all, nil
 }
 
-// files converts one secret to files.
 func (o *Object) files(secret *api.Secret) ([]File, error) {
 	mode := cmp.Or(os.FileMode(o.Mode), DefaultMode)
 	data := secretData(secret)

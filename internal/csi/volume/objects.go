@@ -11,7 +11,6 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// objectFields returns the field names of an Object.
 func objectFields() []string {
 	return []string{"objectName", "secretPath", "secretKey", "method", "secretArgs", "encoding", "filePermission"}
 }

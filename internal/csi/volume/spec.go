@@ -31,9 +31,9 @@ type Spec struct {
 
 // Object is one secret of a volume. Its JSON field names match the fields in a SecretProviderClass's objects parameter.
 type Object struct {
-	Name     string         `json:"objectName"` // file name; if empty, each key of the secret becomes a file
+	Name     string         `json:"objectName"` // file name; defaults to Key; if both are empty, each key becomes a file
 	Path     string         `json:"secretPath"`
-	Key      string         `json:"secretKey"` // if empty, the file holds the whole response as JSON
+	Key      string         `json:"secretKey"` // if only Name is set, the file holds the whole response as JSON
 	Method   string         `json:"method"`
 	Args     map[string]any `json:"secretArgs"`
 	Encoding string         `json:"encoding"`
@@ -169,7 +169,6 @@ func (s *Spec) parseCommon(parameters map[string]string) (warnings []string, err
 	return warnings, s.checkObjects()
 }
 
-// parseLogin parses the parameters for the pod's login.
 func (s *Spec) parseLogin(parameters map[string]string) error {
 	if parameters[authMount] != "" && parameters[kubeMount] != "" {
 		return fmt.Errorf("%s and %s are the same setting: remove one", authMount, kubeMount)
@@ -186,7 +185,6 @@ func (s *Spec) parseLogin(parameters map[string]string) error {
 	return nil
 }
 
-// checkObjects validates the objects, and fills in their defaults.
 func (s *Spec) checkObjects() error {
 	if len(s.Objects) == 0 {
 		return fmt.Errorf("%s is missing: this parameter must list the volume's secrets", objects)
@@ -205,7 +203,7 @@ func (s *Spec) checkObjects() error {
 	return nil
 }
 
-// check validates the object and fills in its defaults.
+// check also fills in defaults.
 func (o *Object) check() error {
 	if o.Path = strings.Trim(o.Path, "/"); o.Path == "" {
 		return errors.New("secretPath is missing")
@@ -231,5 +229,4 @@ func (o *Object) check() error {
 	return nil
 }
 
-// isWrite reports whether the secret is fetched with a write request (PUT or POST).
 func (o *Object) isWrite() bool { return o.Method == "PUT" || o.Method == "POST" }

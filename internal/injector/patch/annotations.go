@@ -44,7 +44,6 @@ func newAnnotationSet(annotations, defaults map[string]string) *annotationSet {
 	return n
 }
 
-// fail records an error for the named annotation.
 func (n *annotationSet) fail(name, format string, args ...any) {
 	n.errs = append(n.errs, fmt.Errorf("%s%s: %w", Prefix, name, fmt.Errorf(format, args...)))
 }
@@ -82,7 +81,6 @@ func (n *annotationSet) getBool(name string) bool {
 	return parseAnnotation(n, name, strconv.ParseBool, "true or false")
 }
 
-// getList returns the items of a comma-separated annotation.
 func (n *annotationSet) getList(name string) (values []string) {
 	for value := range strings.SplitSeq(n.get(name), ",") {
 		if value = strings.TrimSpace(value); value != "" {

@@ -78,7 +78,6 @@ func (d *builder) cache() object {
 	return nil
 }
 
-// method returns the method block of auto_auth.
 func (d *builder) method() object {
 	n := d.annotations
 	kind, mount := n.get("auth-type"), n.get("auth-path")

@@ -83,7 +83,7 @@ func (d *builder) commands() (initContainer, sidecar object) {
 	return run(withConfigMap+"config-init.hcl", string(defaults)), run(withConfigMap+"config.hcl", string(defaults))
 }
 
-// warnOfConfigMapConflicts warns about annotations that have no effect because the agent's configuration comes from a ConfigMap.
+// warnOfConfigMapConflicts warns about annotations that the ConfigMap overrides. It rejects secret and template annotations.
 func (d *builder) warnOfConfigMapConflicts() {
 	n, files := d.annotations, d.files
 	before, errs, warnings := map[string]bool{}, n.errs, n.warnings
@@ -104,8 +104,7 @@ func (d *builder) warnOfConfigMapConflicts() {
 	}
 }
 
-// container completes c with the fields that both agent containers share. It then applies the user's JSON patch. The patch
-// argument names the annotation that contains that JSON patch.
+// container adds the fields that both agent containers share to c. It then applies the JSON patch in the annotation named patch.
 func (d *builder) container(name string, c object, patch string) any {
 	n := d.annotations
 	c["name"], c["image"], c["volumeMounts"] = name, n.get("agent-image"), d.mounts

@@ -2,8 +2,8 @@ package patch
 
 import "regexp"
 
-// foreignImage matches the images of Vault and OpenBao. The Helm chart checks images in the same way. A private repository named
-// "vault" may hold Strongroom's image, so such a repository matches only if the tag looks like a Vault version.
+// foreignImage matches the images of Vault and OpenBao, as the Helm chart does. A private repository named "vault" may hold Strongroom's
+// image, so it matches only if the tag looks like a Vault version.
 var foreignImage = regexp.MustCompile(`^(` +
 	`(.*/)?[^/:]*(openbao|vault-(enterprise|k8s|csi-provider))[^/:@]*(:[^/@]*)?` + // matches by image name
 	`|(.*[-_/])?(hashicorp|bitnami|chainguard)[a-z]*[-_/]vault(-fips)?(:[^/@]*)?` + // matches by vendor
@@ -11,7 +11,7 @@ var foreignImage = regexp.MustCompile(`^(` +
 	`|(docker\.io/)?(library/)?vault(:latest)?` + // Docker Hub's former official image
 	`)(@.*)?$`)
 
-// IsForeignImage reports whether an image contains an agent other than Strongroom's.
+// IsForeignImage reports whether an image's name suggests Vault or OpenBao.
 func IsForeignImage(image string) bool { return foreignImage.MatchString(image) }
 
 // checkImage rejects an image whose agent cannot read the generated configuration. Any image is allowed if the user

@@ -144,7 +144,7 @@ func shareProcesses(n *annotationSet, p *pod) []operation {
 	return []operation{{"add", "/spec/shareProcessNamespace", share}}
 }
 
-// addInitContainers adds init containers after the pod's existing ones. With agent-init-first, it adds them before the existing ones.
+// addInitContainers adds init containers after the pod's own, or before them with agent-init-first.
 func (d *builder) addInitContainers(containers []any) (steps []operation) {
 	existing := len(d.pod.Spec.InitContainers)
 	if !d.annotations.getBool("agent-init-first") || existing == 0 {

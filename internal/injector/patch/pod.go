@@ -44,12 +44,11 @@ func parsePod(text []byte) (*pod, error) {
 	return p, nil
 }
 
-// allContainers returns the init containers of p, followed by its regular containers.
 func (p *pod) allContainers() []container {
 	return append(append([]container(nil), p.Spec.InitContainers...), p.Spec.Containers...)
 }
 
-// findMount searches all of the pod's containers, and returns the first volume mount m for which m[key] == value, or nil.
+// findMount returns the first volume mount m in any container with m[key] == value, or nil.
 func (p *pod) findMount(key, value string) object {
 	for _, c := range p.allContainers() {
 		for _, m := range c.VolumeMounts {

@@ -5,9 +5,8 @@ import (
 	"strings"
 )
 
-// Mount paths of service account tokens. serviceAccountDir is Kubernetes' default. The annotation
-// agent-service-account-token-volume-name names a volume. If no container of the pod mounts that volume, the agent's containers
-// mount it at vaultTokenDir.
+// serviceAccountDir is where Kubernetes mounts the service account token. The agent mounts the volume named in
+// agent-service-account-token-volume-name at vaultTokenDir, unless a container already mounts it.
 const (
 	serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 	vaultTokenDir     = "/var/run/secrets/vault.hashicorp.com/serviceaccount"
