@@ -6,14 +6,14 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Handler serves an operation of one of the server's own mounts. Unlike an engine.Handler it gets the call.
+// Handler is an engine.Handler for a system mount. It also receives the Call.
 type Handler func(ctx context.Context, c *Call, req *engine.Request) (*engine.Response, error)
 
-// Handle adapts a Handler, or a function of the same form for Exists, to an engine.Route. It works in the server's own
-// mounts alone: only there does the gateway set engine.Request.Server.
+// Handle adapts a Handler, or an Exists function with the same parameters, to an engine.Route.
+// It works only in system mounts, where the gateway puts the Call in engine.Request.Server.
 func Handle[T any](h func(context.Context, *Call, *engine.Request) (T, error)) func(context.Context, *engine.Request) (T, error) {
 	return func(ctx context.Context, req *engine.Request) (T, error) { return h(ctx, Of(req), req) }
 }
 
-// Of returns the call of a request to one of the server's own mounts.
+// Of returns the Call of a request to a system mount.
 func Of(req *engine.Request) *Call { return req.Server.(*Call) }

@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/policy"
 )
 
-// PassesFilters reports whether the caller may read each filter's path for a key of folder, or list it if the key is a folder.
+// PassesFilters reports whether the caller may read each filter's path for key, or list that path if key is a folder.
 func (c *Call) PassesFilters(ctx context.Context, filters []policy.ListFilter, folder, key string) (bool, error) {
 	op := engine.Read
 	if strings.HasSuffix(key, "/") {

@@ -2,8 +2,8 @@ package call
 
 import "regexp"
 
-// A bound inside the expression would take every start of the program a millisecond to compile.
+// The length limit is not in the expression, because compiling it would add a millisecond to every process start.
 var name = regexp.MustCompile(`^\w([\w.-]*\w)?$`)
 
-// ValidName tells whether a resource may have this name: 1 to 128 letters, digits, '_', '-' and '.', with neither '-' nor '.' at its ends.
+// ValidName reports whether s has 1 to 128 letters, digits, '_', '-' or '.', and neither starts nor ends with '-' or '.'.
 func ValidName(s string) bool { return len(s) <= 128 && name.MatchString(s) }

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/token"
 )
 
-// Realm is what one namespace has for itself. Safe for concurrent use.
+// Realm holds the stores of one namespace. Safe for concurrent use.
 type Realm struct {
 	Tokens     *token.Store
 	ACLs       *acl.Store
@@ -24,21 +24,19 @@ type Place struct {
 	*Realm
 	Here    *namespace.Namespace
 	Routing *mount.Routing
-	// Issuers are the mounts whose tokens are valid: its own, and those of the
-	// namespaces above, for a token may have been made with one of theirs.
+	// Issuers are the mounts whose tokens are valid here: those of this namespace and of its ancestors.
 	Issuers token.Mounts
 }
 
 // Places finds namespaces for a Call.
 type Places interface {
-	// Below is the namespace of c with that id, or one below it; nil for all
-	// others, which a request can neither see nor name.
+	// Below returns the namespace id if it is c's namespace or a descendant. Otherwise it returns nil: c must not see it.
 	Below(ctx context.Context, c *Call, id string) (*Place, error)
 	// Target routes a request in a namespace, without serving it.
 	Target(ctx context.Context, in *Place, op engine.Operation, path string) (Target, error)
 }
 
-// Line are the IDs of the request's namespace and of those above it, the root first.
+// Line returns the IDs of the namespaces from the root down to the request's.
 func (c *Call) Line() []string {
 	var ids []string
 	for _, n := range c.Tree.Line(c.Here) {
@@ -47,12 +45,12 @@ func (c *Call) Line() []string {
 	return ids
 }
 
-// Person returns the second factors of e, an entity of the request's namespace or of one above it.
+// Person returns the MFA state of e, an entity of the request's namespace or of an ancestor.
 func (c *Call) Person(e *identity.Entity) mfa.Person {
 	return mfa.Person{Tx: c.Tx, Namespaces: c.Line(), Entity: e}
 }
 
-// Reach returns the namespace with that id if the request may name it: its own or one below it. For any other it returns nil.
+// Reach returns the namespace id if it is the request's namespace or a descendant, and otherwise nil.
 func (c *Call) Reach(ctx context.Context, id string) (*Place, error) {
 	if id == c.Namespace {
 		return &c.Place, nil

@@ -8,7 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/policy"
 )
 
-// Target is a routed request, as far as policies see it. The gateway and the access reports both decide through it.
+// Target is a routed request as policies see it. The gateway and the access reports share it, so that they agree.
 type Target struct {
 	Operation engine.Operation
 	Path      string        // in the request's namespace
@@ -22,14 +22,14 @@ func (t Target) Open() bool {
 	return t.Route != nil && (t.Route.Public || t.Route.Self) && t.Operation != engine.Recover
 }
 
-// Routes below sys/ that no deny rule closes, as in Vault, besides Preflight. Clients call them to find a mount, and they
-// show only what the token's other rules grant.
+// As in Vault, deny rules do not apply to these routes below sys/, or to Preflight. Clients call them to find a mount,
+// and they show only what the token's other rules grant.
 const (
 	UIMounts     = "internal/ui/mounts"
 	UINamespaces = "internal/ui/namespaces"
 )
 
-// Deniable reports whether the request is open to every token, unless a rule denies it. OIDC's authorize checks the policies itself.
+// Deniable reports whether every token may send the request unless a rule denies it. OIDC's authorize checks policies itself.
 func (t Target) Deniable() bool {
 	if !t.Open() || !t.Route.Self {
 		return false
@@ -40,12 +40,11 @@ func (t Target) Deniable() bool {
 	return t.Route.Path != OIDCAuthorize
 }
 
-// DeniedBy reports whether a rule of acl closes a Deniable request. prefix is as for Decide.
+// DeniedBy reports whether acl denies a Deniable request. prefix is as for Decide.
 func (t Target) DeniedBy(acl *policy.ACL, prefix string) bool {
 	return t.Deniable() && (acl.Denies(t.Operation, prefix+t.Path) || t.canonicalACL(acl).Denies(t.Operation, prefix+t.Canonical))
 }
 
-// NeedsSudo reports whether the request also needs the capability sudo.
 func (t Target) NeedsSudo() bool { return t.Route != nil && t.Route.Sudo }
 
 // Decide checks the request against acl. prefix is the path from the namespace of acl to that of the request.
@@ -78,7 +77,6 @@ func (t Target) ListFilters(acl *policy.ACL, prefix string) []policy.ListFilter 
 	return filters
 }
 
-// canonicalACL returns the ACL that t.Canonical is checked against.
 func (t Target) canonicalACL(acl *policy.ACL) *policy.ACL {
 	if lower := acl.Lowercased(); lower != acl && t.Route != nil && slices.ContainsFunc(t.Route.Fields, func(f engine.Field) bool {
 		return f.Type == engine.Name && (strings.Contains(t.Route.Path, "{"+f.Name+"}") || strings.Contains(t.Route.Path, "{"+f.Name+"...}"))

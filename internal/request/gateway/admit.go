@@ -11,16 +11,16 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// admission decides which requests may be served.
+// admission routes, authenticates and authorizes requests.
 type admission struct {
 	places   *places
-	limits   *rateLimits       // nil: requests are not counted
-	listings *storage.Listings // of all mounts
+	limits   *rateLimits       // nil: no rate limits
+	listings *storage.Listings // shared by all mounts
 	snapshot *loaded.Slot
 }
 
-// admit finds who asks for what and whether they may. It only reads.
-// With an error, the visit is what is known of the request; nil: nothing is.
+// admit only reads storage. Rate limits precede authentication, so that invalid tokens count too. Authorization precedes
+// "not found" errors, which would reveal mounts. On error, the visit holds what is known so far, and may be nil.
 func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 	v, err := a.places.locate(ctx, req)
 	if err != nil {
@@ -44,7 +44,7 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 	v.engReq = prepare(v, rest)
 	v.engReq.Listings = a.listings
 	if err := v.decode(params); err != nil {
-		// The parameters decide no more than Exists: an outsider learns nothing.
+		// Authorize first, so that a validation error reveals nothing to an unauthorized caller.
 		if derr := v.authorize(); derr != nil {
 			return v, derr
 		}
@@ -82,8 +82,7 @@ func (a *admission) admit(ctx context.Context, req *Request) (*visit, error) {
 	return v, refuseUnsupported(v)
 }
 
-// match finds the mount and the route that v asks for, if they exist. It returns the
-// path on the mount, and its parameters.
+// match sets v's mount and route, if they exist. It returns the mount-relative path and the path parameters.
 func match(v *visit) (rest string, params map[string]string) {
 	m, rest, found := v.Routing.Find(v.path)
 	if !found {
@@ -94,12 +93,12 @@ func match(v *visit) (rest string, params map[string]string) {
 		v.path, rest = strings.TrimSuffix(v.path, "/"), strings.TrimSuffix(rest, "/") // before policies see the path
 	}
 	if v.route, params, _ = m.Router.Match(v.req.Operation, rest); v.route != nil && v.route.RootOnly && !v.Here.Root() {
-		v.route = nil // no such path here
+		v.route = nil
 	}
 	return rest, params
 }
 
-// identify finds the caller, and the rules that apply to them.
+// identify authenticates the caller and loads their ACL.
 func (a *admission) identify(ctx context.Context, v *visit) error {
 	err := a.places.enter(ctx, v)
 	if err != nil {
@@ -109,8 +108,7 @@ func (a *admission) identify(ctx context.Context, v *visit) error {
 	return err
 }
 
-// prepare is v as the mount's engine gets it, before the parameters are decoded. rest is
-// the path on the mount.
+// prepare builds the engine's request, without decoded parameters. rest is the mount-relative path.
 func prepare(v *visit, rest string) *engine.Request {
 	req := v.req
 	out := &engine.Request{Operation: req.Operation, Path: rest, Namespace: v.Namespace, Remote: req.Remote, Header: req.Header, Body: req.Body, Peer: req.Peer, Memo: &req.memo}
@@ -130,7 +128,6 @@ func prepare(v *visit, rest string) *engine.Request {
 	return out
 }
 
-// decode reads the parameters by the route's fields.
 func (v *visit) decode(params map[string]string) error {
 	if v.route == nil {
 		return nil
@@ -143,7 +140,7 @@ func (v *visit) decode(params map[string]string) error {
 	return err
 }
 
-// query is what counts of the URL's query: a write takes its parameters from the body alone, as in Vault.
+// query returns the URL's query, or nil for a write: as in Vault, a write takes parameters only from the body.
 func (v *visit) query() map[string][]string {
 	switch v.req.Operation {
 	case engine.Read, engine.List, engine.Scan, engine.Delete:
@@ -152,7 +149,7 @@ func (v *visit) query() map[string][]string {
 	return nil
 }
 
-// settle tells Create from Update.
+// settle turns an Update into a Create if the resource does not exist.
 func (v *visit) settle(ctx context.Context) error {
 	if v.route == nil || v.route.Exists == nil || v.engReq.Operation != engine.Update || !mayCheckExistence(v) {
 		return nil
@@ -167,8 +164,7 @@ func (v *visit) settle(ctx context.Context) error {
 	return nil
 }
 
-// ErrForbidden: the caller's policies do not allow it, in Vault's words to the
-// letter.
+// ErrForbidden reports a denial by policy. Its text matches Vault's exactly.
 var ErrForbidden error = &engine.Error{Kind: engine.Denied, Text: "1 error occurred:\n\t* permission denied\n\n"}
 
 // authorize checks the request against the caller's policies. A route that is open to every token
@@ -198,7 +194,6 @@ func (v *visit) authorize() error {
 	return nil
 }
 
-// checkPolicies returns an error unless the caller's policies grant op on the request's path.
 func (v *visit) checkPolicies(op engine.Operation) error {
 	d := targetOf(v, op).Decide(v.ACL, v.Prefix, v.parameters)
 	v.decided, v.allowed, v.sudo = true, d.Allowed, d.Sudo
@@ -208,8 +203,8 @@ func (v *visit) checkPolicies(op engine.Operation) error {
 	return v.mayWrap(d)
 }
 
-// canonical is the path as the handler will understand it: names in lower case, and no trailing slash where the server's own handlers drop it. The
-// rules must allow that spelling too, or "role/ADMIN" would be a way round the rule that denies "role/admin".
+// canonical returns the path as the handler interprets it: names in lower case, and no trailing slash where a system handler
+// drops it. Policies must allow this form too, or "role/ADMIN" would bypass a rule that denies "role/admin".
 func (v *visit) canonical() string {
 	if v.route == nil {
 		return v.path

@@ -15,13 +15,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 )
 
-// Recorder knows the audit devices that record at the moment of r; nil: none
-// is enabled. *audit.Journal is one.
+// Recorder returns the audit devices that are enabled in r, or nil if there are none. *audit.Journal implements it.
 type Recorder interface {
 	Devices(ctx context.Context, r storage.VersionReader) (*audit.Devices, error)
 }
 
-// auditor has the enabled audit devices record requests.
 type auditor struct {
 	recorder Recorder // nil: nothing is recorded
 	store    storage.Store
@@ -30,27 +28,25 @@ type auditor struct {
 	standby  bool
 }
 
-// What a client is told when no device can record (status 500, as Vault's).
+// Errors for the client when every audit device fails. The status is 500, as in Vault.
 const (
 	unrecordedText = "no audit device could record the request, so the request was not served: fix one of the enabled devices; the server's log has each device's error"
 	withheldText   = "no audit device could record the response, so the response was withheld. The request may have taken effect. Fix one of the enabled devices; the server's log has each device's error"
 )
 
-// recording is the audit of one request. It writes one record before the request acts,
-// however often that runs again, and one before the answer leaves. For a request that
-// changes nothing, such as a read, it writes both before the answer leaves.
+// recording audits one request. It writes one entry before the request takes effect, however often it is retried, and one
+// before the response is sent. For a request that changes nothing, it writes both just before the response.
 type recording struct {
 	*auditor
 	last    *visit // the last attempt
-	v       *visit // the same, if it is to be recorded
+	v       *visit // the last attempt that is audited
 	x       *audit.Exchange
-	devices *audit.Devices // that have the request; nil: none was enabled
-	here    bool           // no other node may serve it instead
+	devices *audit.Devices // the devices that received the request; nil: none was enabled
+	here    bool           // the request must not be forwarded
 }
 
-// request records what v asks, and with which refusal it ends if that is known
-// already. After an error of it the request must not act. The attempt depends
-// on the devices from here on: it conflicts if one is enabled meanwhile.
+// request audits v, with its refusal if that is already known. After an error, the request must not proceed.
+// The attempt's transaction now conflicts if a device is enabled concurrently.
 func (r *recording) request(ctx context.Context, v *visit, refusal error) error {
 	if r.recorder == nil || v == nil || v.unrecorded || r.notAnswered(refusal) {
 		return nil
@@ -63,7 +59,7 @@ func (r *recording) request(ctx context.Context, v *visit, refusal error) error 
 	}
 	x := v.exchange()
 	if refusal != nil || v.harmless() {
-		x.Defer(fault(refusal)) // one write for both records: half the cost of a read
+		x.Defer(fault(refusal)) // one write for both entries halves the cost of a read
 	} else {
 		err = r.meter.logs(false, func() error { return devices.Request(ctx, x, "") })
 	}
@@ -71,12 +67,12 @@ func (r *recording) request(ctx context.Context, v *visit, refusal error) error 
 	return r.before(err)
 }
 
-// before is err, of recording a request, as its caller has to know it.
+// before translates an error from auditing a request.
 func (r *recording) before(err error) error {
 	switch {
 	case audit.Closed(err):
 		r.devices, r.x = nil, nil
-		return storage.ErrConflict // with the disabling of a device
+		return storage.ErrConflict // a device was disabled concurrently
 	case err != nil:
 		r.devices, r.x = nil, nil
 		return r.unrecorded(err, unrecordedText)
@@ -84,12 +80,12 @@ func (r *recording) before(err error) error {
 	return nil
 }
 
-// harmless says whether v will change nothing, wherever it ends.
+// harmless reports whether v changes nothing, whatever its outcome.
 func (v *visit) harmless() bool {
 	return v.handler != nil && v.engReq.Operation.Reads() && !v.route.External && (v.Token == nil || v.Token.Uses == 0)
 }
 
-// flush records the request, if that has waited, before tx is committed.
+// flush writes a deferred request entry before tx commits any change.
 func (r *recording) flush(ctx context.Context, tx *storage.Tx) error {
 	if r.devices == nil || r.x == nil || !tx.Dirty() {
 		return nil
@@ -97,8 +93,7 @@ func (r *recording) flush(ctx context.Context, tx *storage.Tx) error {
 	return r.before(r.devices.Flush(ctx, r.x))
 }
 
-// notAnswered says whether a client never hears of err: another attempt or
-// another node answers.
+// notAnswered reports whether the request will be retried or forwarded, so that the client never sees err.
 func (a *auditor) notAnswered(err error) bool {
 	if _, ok := errors.AsType[*engine.Error](err); a.standby && err != nil && !ok {
 		return true
@@ -106,8 +101,7 @@ func (a *auditor) notAnswered(err error) bool {
 	return errors.Is(err, storage.ErrNotLeader) || errors.Is(err, storage.ErrConflict)
 }
 
-// unrecorded is what becomes of a request that cannot be recorded. A standby
-// has only read: the active node may be able to serve and record it.
+// unrecorded returns the error for a request that cannot be audited. A standby has changed nothing, so it forwards instead.
 func (r *recording) unrecorded(err error, text string) error {
 	if r.standby && !r.here {
 		r.logger.Warn("forwarding a read to the active node, because this node could not write it to the audit log", "error", err)
@@ -117,20 +111,20 @@ func (r *recording) unrecorded(err error, text string) error {
 	return &engine.Error{Kind: engine.Internal, Text: text}
 }
 
-// response records the answer, and returns it if it may leave.
+// response audits the response, and withholds it if that fails.
 func (r *recording) response(ctx context.Context, resp *Response, failure error) (*Response, error) {
-	wrote := r.v != nil && r.v.Tx.Dirty() && failure == nil // and may have enabled or disabled a device
+	wrote := r.v != nil && r.v.Tx.Dirty() && failure == nil // the write may have enabled or disabled a device
 	if r.devices == nil && !wrote {
 		return resp, failure
 	}
-	// The client may be gone; what happened is recorded all the same.
+	// Audit the outcome even if the client has disconnected.
 	ctx = context.WithoutCancel(ctx)
 	devices, answer := r.devices, (*audit.Response)(nil)
 	for fresh := wrote; ; fresh = true {
 		if fresh && r.recorder != nil {
 			if now, err := r.recorder.Devices(ctx, storage.Begin(r.store)); err == nil {
 				devices = now
-			} // else the server was sealed by this very request
+			} // otherwise this request sealed the server
 		}
 		if devices == nil {
 			return resp, failure
@@ -156,10 +150,9 @@ func (r *recording) response(ctx context.Context, resp *Response, failure error)
 	}
 }
 
-// Record has act serve a request that is not the gateway's: key shares or a
-// proof in its body stand for a token, or come on top of it where req is Guarded
-// (its path is then one of a route of sys). act runs only if that is recorded, and
-// what it answers, as JSON, may leave only if Record returns no error.
+// Record audits a request that act serves outside the gateway, authenticated by key shares or a proof in its body.
+// If req is Guarded, it also needs a token, and its path must be a sys route. act runs only after the request is audited.
+// The caller may send act's JSON result only if Record returns nil.
 func (g *Gateway) Record(ctx context.Context, req *Request, act func() (json.RawMessage, error)) error {
 	rec := &recording{auditor: g.auditor, here: true}
 	err := retry(ctx, func() error {

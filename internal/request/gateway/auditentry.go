@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// answer is resp as it is recorded. Its data is encoded here once for all.
+// answer converts resp for the audit log. It stores the encoded data in resp, to avoid encoding it twice.
 func (r *recording) answer(resp *Response, failure error) (*audit.Response, error) {
 	out := &audit.Response{}
 	if m := r.v.Mount; m != nil {
@@ -50,8 +50,8 @@ func (r *recording) answer(resp *Response, failure error) (*audit.Response, erro
 	return out, err
 }
 
-// describesResponse reports whether the route declares the members of its response.
-// A route that does not may return what a user stored, where a number can be a secret.
+// describesResponse reports whether the route declares the fields of its response.
+// Other routes may return user data, in which a number can be a secret.
 func describesResponse(v *visit) bool {
 	if v.route == nil || v.route.FreeForm {
 		return false
@@ -64,11 +64,11 @@ func describesResponse(v *visit) bool {
 	return true
 }
 
-// exchange is v as it is recorded.
+// exchange converts v for the audit log.
 func (v *visit) exchange() *audit.Exchange {
 	q, op := v.req, v.req.Operation
 	if v.engReq != nil {
-		op = v.engReq.Operation // create and update told apart
+		op = v.engReq.Operation // distinguishes create from update
 	}
 	if q.recovers() {
 		op = engine.Recover
@@ -95,7 +95,7 @@ func (v *visit) exchange() *audit.Exchange {
 		if v.Identity != nil {
 			identified(x.Auth, v.Identity.Entity.ID, v.Identity.Policies)
 		} else {
-			identified(x.Auth, v.Token.EntityID, nil) // refused, perhaps for it
+			identified(x.Auth, v.Token.EntityID, nil) // the request was refused, perhaps because of the entity
 		}
 		x.Request.Accessor, x.Request.ClientID = v.Token.Accessor, x.Auth.EntityID
 		x.Auth.Decided, x.Auth.Allowed = v.decided, v.allowed
@@ -110,7 +110,6 @@ func class(m *mount.Mounted) string {
 	return "secret"
 }
 
-// authOf describes the token that raw is.
 func authOf(t *token.Token, raw string) *audit.Auth {
 	kind := t.Type
 	if kind == "" {
@@ -123,7 +122,7 @@ func authOf(t *token.Token, raw string) *audit.Auth {
 	}
 }
 
-// identified adds to a record's token its entity, and the policies that the entity adds.
+// identified adds an entity and its policies to a.
 func identified(a *audit.Auth, entity string, policies []string) {
 	a.EntityID, a.IdentityPolicies = entity, policies
 	if len(policies) > 0 {
@@ -133,8 +132,7 @@ func identified(a *audit.Auth, entity string, policies []string) {
 	}
 }
 
-// fault is err as the client is told it: an error that is not for clients is
-// not for the audit log either.
+// fault returns err as the client sees it. Errors that are hidden from clients stay out of the audit log too.
 func fault(err error) string {
 	switch e, ok := errors.AsType[*engine.Error](err); {
 	case err == nil:

@@ -18,12 +18,11 @@ type committer struct {
 	ns, uuid string
 }
 
-// errNoMount: the mount is disabled, or its namespace deleted.
+// errNoMount means that the mount was disabled, or its namespace deleted.
 var errNoMount = engine.Errorf(engine.NotFound, "the mount has been disabled")
 
-// Commit implements engine.Committer. The mount table is a condition of the commit, so
-// that nothing is written for a mount that no longer exists. Events that do emits are
-// published with the commit.
+// Commit implements engine.Committer. It conflicts with changes to the mount table, so nothing is written for a removed mount.
+// Events that do emits are published with the commit.
 func (d committer) Commit(ctx context.Context, do func(ctx context.Context, req *engine.Request) error) error {
 	return retry(ctx, func() error {
 		tx := storage.Begin(d.gateway.store)
@@ -42,7 +41,7 @@ func (d committer) Commit(ctx context.Context, do func(ctx context.Context, req 
 	})
 }
 
-// mount is the live mount as tx sees it, or errNoMount.
+// mount returns the enabled mount as tx sees it, or errNoMount.
 func (d committer) mount(ctx context.Context, tx *storage.Tx) (*mount.Mounted, error) {
 	routing, err := d.gateway.places.mounts.Routing(ctx, tx, d.ns)
 	if errors.Is(err, mount.ErrNoNamespace) {

@@ -12,10 +12,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// completion is what was stored of a response before its lease's Act completed it (engine.Lease.Completes).
+// completion holds what was stored for a response before its lease's Act ran (see engine.Lease.Completes).
 type completion struct {
-	asked   *engine.Lease // the engine's, whose TTL Act may lower, and whose Revoke it may replace
-	granted *engine.Lease // the response's
+	asked   *engine.Lease // from the engine; Act may lower its TTL or replace its Revoke
+	granted *engine.Lease // in the response
 	stored  []byte        // the lease's Revoke before Act
 
 	wrapped   *Response // the response behind the wrapping token; nil if it is not wrapped
@@ -23,7 +23,7 @@ type completion struct {
 	wrapperID string
 }
 
-// complete updates the stored lease and the wrapped response after Act. It writes nothing if Act has not changed the lease and the response is not wrapped.
+// complete updates the stored lease and the wrapped response after Act. It writes nothing if neither needs an update.
 func (l *lender) complete(ctx context.Context, resp *Response) error {
 	c := resp.completion
 	shortened := c.asked.TTL > 0 && c.asked.TTL < c.granted.TTL
@@ -53,7 +53,7 @@ func (l *lender) complete(ctx context.Context, resp *Response) error {
 	return nil
 }
 
-// replaced reports whether only the engine knows how to revoke the secret, until complete has stored that.
+// replaced reports whether Act changed the revocation data. Until complete stores it, only the engine can revoke the secret.
 func (c *completion) replaced() bool {
 	return subtle.ConstantTimeCompare(c.stored, c.asked.Revoke) == 0
 }

@@ -7,19 +7,19 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// cubbyholeResponse is where Vault stores a wrapped response. Some clients, such as vault-ruby, unwrap by reading it with the wrapping token.
+// cubbyholeResponse is where Vault stores a wrapped response. Clients such as vault-ruby unwrap by reading it.
 const cubbyholeResponse = "cubbyhole/response"
 
 func readsCubbyholeResponse(op engine.Operation, path string) bool {
 	return op == engine.Read && path == cubbyholeResponse
 }
 
-// unwrapsByCubbyhole reports whether v is such a read. It revokes the token, so only the active node serves it.
+// unwrapsByCubbyhole reports whether a wrapping token reads cubbyholeResponse. That revokes it, so only the active node serves v.
 func (v *visit) unwrapsByCubbyhole() bool {
 	return v.Token != nil && v.Token.Wraps && readsCubbyholeResponse(v.req.Operation, v.path)
 }
 
-// unwrapCaller returns the handler of such a read. It takes the same steps as sys/wrapping/unwrap, so only one of them can succeed.
+// unwrapCaller takes the same steps as sys/wrapping/unwrap, so only one of the two can succeed.
 func unwrapCaller(c *call.Call) engine.Handler {
 	return func(ctx context.Context, _ *engine.Request) (_ *engine.Response, err error) {
 		_, c.Wrap.Unwrapped, err = c.Home.Tokens.Unwrap(ctx, c.Tx, c.RawToken, c.Home.Issuers)

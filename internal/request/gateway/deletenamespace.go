@@ -10,24 +10,21 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// NamespaceDeleter deletes namespaces and all that is in them, in the background.
+// NamespaceDeleter deletes namespaces and their contents in the background.
 type NamespaceDeleter struct {
 	store  storage.Store
 	tokens *token.Store // of the root
 	leases *LeaseRevoker
 }
 
-// NewNamespaceDeleter makes a NamespaceDeleter over an open barrier. tokens are those of
-// the root namespace.
+// NewNamespaceDeleter takes an unsealed barrier and the root namespace's token store.
 func NewNamespaceDeleter(store storage.Store, tokens *token.Store, leases *LeaseRevoker) *NamespaceDeleter {
 	return &NamespaceDeleter{store: store, tokens: tokens, leases: leases}
 }
 
-// Sweep continues the deletion of the namespaces that are marked for it, and returns how
-// many are gone. Each step is a bounded batch that stores how far it is, so the next
-// active node continues where this one stopped. First, tokens and leases are told to end
-// and mounts are disabled. The rest is deleted when the leases have ended at their
-// systems too and the mounts' data is deleted.
+// Sweep continues to delete the marked namespaces, and returns how many it finished. Each step is a bounded batch whose
+// progress is stored, so the next active node can resume. It first revokes tokens and leases, and disables mounts.
+// It deletes the remaining keys only when the leases are revoked in their external systems and the mounts' data is gone.
 func (d *NamespaceDeleter) Sweep(ctx context.Context) (int, error) {
 	gone := 0
 	for id, err := range namespace.Doomed(ctx, d.store) {
@@ -70,9 +67,8 @@ func (d *NamespaceDeleter) delete(ctx context.Context, id string) (done bool, er
 	})
 }
 
-// endTokens ends the tokens that are left in namespace ns, a bounded batch in each
-// transaction. Tokens that never expire have no lease, and can be children of tokens
-// outside the namespace.
+// endTokens revokes the remaining tokens of ns in bounded batches. Tokens that never expire have no lease, and can be
+// children of tokens outside the namespace.
 func (d *NamespaceDeleter) endTokens(ctx context.Context, ns string) error {
 	tokens := d.tokens.At(ns)
 	for {
@@ -99,7 +95,7 @@ func (d *NamespaceDeleter) endTokens(ctx context.Context, ns string) error {
 	}
 }
 
-// deleteBelow deletes all keys below prefix, a bounded batch a transaction.
+// deleteBelow deletes all keys below prefix, in bounded batches.
 func deleteBelow(ctx context.Context, store storage.Store, prefix string) error {
 	const batch = 500
 	for {

@@ -1,6 +1,6 @@
-// Package gateway owns the path of one request, from a token and a path to a
-// committed answer: admit, perform, commit. It runs only in a Session, and
-// knows nothing of HTTP.
+// Package gateway takes a request from its token and path to a committed response: admit, audit, run the handler, commit.
+// These steps normally share one optimistic transaction, which is retried after a conflict, so external effects wait for a commit.
+// The package also revokes leases and runs engines' background tasks. It runs only in a Session, and does not serve HTTP.
 package gateway
 
 import (
@@ -26,28 +26,26 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Config is what a Gateway is built from.
+// Config holds a Gateway's dependencies.
 type Config struct {
-	Store  storage.Store // an open barrier
+	Store  storage.Store // an unsealed barrier
 	Mounts *mount.Manager
 	Root   call.Realm // of the root namespace
 	Leases *LeaseRevoker
 	Gate   *pluginmount.Gate
 	Logger hclog.Logger
 
-	Audit           Recorder          // nil: nothing is recorded
-	Metrics         *metrics.Registry // nil: nothing is measured
-	Quotas          *quota.Store      // nil: there are none
-	Lockouts        *lockout.Guard    // counts failed logins; nil: nobody is locked out
-	Factors         *mfa.Guard        // of logins; shared with who changes their enforcement
-	LockoutDefaults lockout.Defaults  // where a mount says nothing else
-	Events          *events.Bus       // nil: nobody is told what handlers emit
+	Audit           Recorder          // nil: no audit log
+	Metrics         *metrics.Registry // nil: no metrics
+	Quotas          *quota.Store      // nil: no quotas
+	Lockouts        *lockout.Guard    // nil: no user lockout
+	Factors         *mfa.Guard        // shared with the routes that change MFA enforcements
+	LockoutDefaults lockout.Defaults  // unless a mount overrides them
+	Events          *events.Bus       // nil: events are dropped
 	Snapshot        *loaded.Slot      // for requests that name a loaded snapshot
 	Reads           *stale.Recorder   // of KV secrets
 
-	// Standby is set on a node that does not lead. The gateway then answers reads from
-	// this node's state. It answers everything else with storage.ErrNotLeader, before
-	// anything has happened.
+	// Standby makes the gateway serve reads from this node's state. Other requests fail with storage.ErrNotLeader, without effect.
 	Standby bool
 }
 
@@ -67,10 +65,9 @@ type Gateway struct {
 	standby   bool
 }
 
-// listingsKept bounds the cache of listings, in bytes. One of 10,000 names takes about 200 KB.
+// listingsKept bounds the listing cache, in bytes. A listing of 10,000 names takes about 200 KB.
 const listingsKept = 8 << 20
 
-// New makes a gateway.
 func New(c Config) *Gateway {
 	g := &Gateway{store: c.Store, places: newPlaces(c.Store, c.Mounts, c.Root), bus: c.Events, locks: newPathLocks(), meter: newMeter(c.Metrics), reads: c.Reads, standby: c.Standby}
 	g.auditor = &auditor{recorder: c.Audit, store: c.Store, meter: g.meter, logger: c.Logger, standby: c.Standby}
@@ -127,7 +124,7 @@ func (g *Gateway) Serve(ctx context.Context, req *Request) (*Response, error) {
 	defer func() { g.meter.served(start, rec.last, resp) }()
 	partial, _ := errors.AsType[*PartialError](err)
 	out, err := rec.response(ctx, resp, withProgress(err, effects))
-	if partial != nil && !errors.Is(err, partial) { // the audit log withholds the text, but the next active node may still finish the request
+	if partial != nil && !errors.Is(err, partial) { // auditing withheld the error, but the next active node may still finish the request
 		err = &PartialError{Err: err, Committed: true, Failover: partial.Failover}
 	}
 	if err != nil {
@@ -146,7 +143,7 @@ func recoverPanic(logger hclog.Logger, req *Request, err *error) {
 	}
 }
 
-// once makes one attempt to serve req.
+// once makes one attempt to serve req. The audit entry precedes the commit, so that no change goes unrecorded.
 func (g *Gateway) once(ctx context.Context, req *Request, rec *recording) (*Response, error) {
 	if g.standby && req.Snapshot.ID != "" { // only the active node has it
 		return nil, storage.ErrNotLeader
@@ -193,8 +190,7 @@ func (g *Gateway) once(ctx context.Context, req *Request, rec *recording) (*Resp
 	return resp, nil
 }
 
-// spendAlone counts the use of a token whose request failed with cause. It commits
-// nothing that the handler wrote, and returns cause.
+// spendAlone spends a use of the token of a failed request, and returns cause. It discards the handler's writes.
 func (g *Gateway) spendAlone(ctx context.Context, v *visit, cause error) error {
 	if v.Token == nil || v.Token.Uses == 0 || errors.Is(cause, storage.ErrConflict) {
 		return cause
@@ -242,8 +238,8 @@ func (g *Gateway) external(ctx context.Context, v *visit) (*Response, error) {
 	return resp, nil
 }
 
-// perform runs the handler. It stores the token, the lease and the wrapping that the
-// answer asks for in the same transaction.
+// perform runs the handler, and stores any token, lease and wrapped response in the same transaction. Wrapping needs the
+// finished response, so it comes last.
 func (g *Gateway) perform(ctx context.Context, v *visit) (*Response, error) {
 	resp, err := g.logins.attempt(ctx, v)
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/token"
 )
 
-// Keep is the stored form of an answer that another server has wrapped: a whole body of its API.
+// Keep converts an API response body that another server wrapped into this server's stored form.
 func Keep(body []byte) ([]byte, error) {
 	var in struct {
 		Data      json.RawMessage
@@ -38,7 +38,7 @@ func Keep(body []byte) ([]byte, error) {
 	if string(k.Data) == "null" {
 		k.Data = nil
 	}
-	// Vault wraps a response that is not JSON, such as a PEM certificate, as these members of data.
+	// Vault wraps a non-JSON response, such as a PEM certificate, as these fields of data.
 	if raw := new(keptRaw); json.Unmarshal(in.Data, raw) == nil && raw.ContentType != "" && raw.Status >= 200 && raw.Status < 600 {
 		k.Data, k.Raw = nil, raw
 	}
@@ -51,7 +51,7 @@ func Keep(body []byte) ([]byte, error) {
 			t.Policies = a.Policies
 		}
 		if t.Expires = a.LeaseDuration; !a.Orphan {
-			t.Parent = "elsewhere" // the answer says only that there is one
+			t.Parent = "elsewhere" // the response does not identify the parent
 		}
 		if a.Type == token.Batch {
 			t.Type = token.Batch

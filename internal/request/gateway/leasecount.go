@@ -11,14 +11,14 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// leaseCounter counts tokens and leases by the quotas of the type lease-count.
+// leaseCounter enforces lease-count quotas on tokens and leases.
 type leaseCounter struct {
 	store  storage.Store
 	quotas *quota.Store
 	meter  *meter
 }
 
-// rule returns the rule that counts the leases of requests to path on mount, nil for none.
+// rule returns the quota that applies to a request, or nil.
 func (c *leaseCounter) rule(ctx context.Context, tx *storage.Tx, ns, mount, path, role string) (*quota.Rule, error) {
 	rules, err := c.quotas.Rules(ctx, tx)
 	if err != nil || !rules.Has(quota.LeaseCount) {
@@ -40,8 +40,7 @@ func (c *leaseCounter) Hold(ctx context.Context, tx *storage.Tx, ns, mount, path
 	return mark, err
 }
 
-// Room implements token.Counter. It counts in a transaction of its own, so that the
-// count is no condition of the request, which adds nothing to it.
+// Room implements token.Counter. The request adds no lease, so Room counts in a separate transaction to avoid conflicts.
 func (c *leaseCounter) Room(ctx context.Context, tx *storage.Tx, ns, mount, path, role string) error {
 	rule, err := c.rule(ctx, tx, ns, mount, path, role)
 	if err != nil || rule == nil {
@@ -62,7 +61,7 @@ func (c *leaseCounter) refuse(rule *quota.Rule, path string) error {
 // Free implements token.Counter.
 func (c *leaseCounter) Free(tx *storage.Tx, mark, id string) { c.quotas.Free(tx, mark, id) }
 
-// freeQuota tells the quota that counts rec, if there is one, that rec has ended.
+// freeQuota releases rec from its quota, if it has one.
 func freeQuota(quotas *quota.Store, tx *storage.Tx, rec *lease.Lease) {
 	if quotas != nil && rec.Quota != "" {
 		quotas.Free(tx, rec.Quota, rec.ID)

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// lender gives clients leases of the secrets that engines make for them.
+// lender issues leases for the secrets that engines create.
 type lender struct {
 	counter *leaseCounter // nil: leases are not counted
 	revoker *LeaseRevoker
@@ -23,12 +23,11 @@ type lender struct {
 	logger  hclog.Logger
 }
 
-// lend stores the lease that the handler asks for in the request's own transaction.
-// The lease's effect comes after the commit; see act.
+// lend stores the handler's lease in the request's transaction. The secret is created after the commit; see act.
 func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 	asked := out.Lease
 	if asked == nil || len(asked.Revoke) == 0 && asked.Act == nil {
-		return nil // it only informs
+		return nil // the lease only reports a TTL
 	}
 	if _, ok := v.Mount.Engine.(engine.Revoker); !ok || len(asked.Revoke) == 0 || v.Token == nil || v.route.External && pluginOf(v) == nil {
 		return engine.Errorf(engine.Internal, "the engine at %s returned a lease that it cannot revoke, so no secret was issued", v.Mount.Entry.Path)
@@ -48,7 +47,7 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 	if asked.MaxTTL > 0 {
 		limit = min(limit, asked.MaxTTL)
 	}
-	if v.Token.Type == token.Batch { // it cannot be ended, so its leases do not outlive it
+	if v.Token.Type == token.Batch { // a batch token cannot be revoked, so its leases must not outlive it
 		limit = min(limit, v.Token.Left(now).Truncate(time.Second))
 	}
 	ttl, warning := capped(asked.TTL, v.Mount.Mount.DefaultTTL, limit)
@@ -76,7 +75,7 @@ func (l *lender) lend(ctx context.Context, v *visit, out *Response) error {
 	return nil
 }
 
-// capped returns the TTL asked for, or the usual one if that is 0, but at most limit.
+// capped returns asked, or usual if asked is 0, but at most limit. It warns if it had to lower asked.
 func capped(asked, usual, limit time.Duration) (time.Duration, string) {
 	switch {
 	case asked == 0:
@@ -87,7 +86,7 @@ func capped(asked, usual, limit time.Duration) (time.Duration, string) {
 	return asked, ""
 }
 
-// seconds is d in whole seconds, rounded up: nothing lives shorter than was said.
+// seconds rounds up, so that nothing expires earlier than promised.
 func seconds(d time.Duration) int64 {
 	n := int64(d / time.Second)
 	if d%time.Second > 0 {
@@ -116,15 +115,14 @@ func (l *lender) beginAct(ctx context.Context, v *visit, resp *Response) (err er
 	return nil
 }
 
-// act carries out the effect of a lease that is durable now. After a failure half of
-// the effect may exist, so the lease ends.
+// act creates the secret once its lease is durable. A failure may leave part of the secret behind, so the lease is revoked.
 func (l *lender) act(ctx context.Context, resp *Response) error {
 	if resp.act == nil {
 		return nil
 	}
 	storage.MarkExternal(ctx)
 	err := func() error {
-		defer resp.acted() // also after a panic: the end of the lease waits for it
+		defer resp.acted() // also after a panic, because revocation waits for it
 		if err := resp.act(ctx); err != nil || resp.completion == nil {
 			return err
 		}
@@ -138,7 +136,7 @@ func (l *lender) act(ctx context.Context, resp *Response) error {
 	return err
 }
 
-// forget drops the lease of an answer that the client does not get, and of which there is nothing to revoke.
+// forget deletes the lease of a secret that was never created.
 func (l *lender) forget(ctx context.Context, resp *Response) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()
@@ -147,7 +145,7 @@ func (l *lender) forget(ctx context.Context, resp *Response) {
 	}
 }
 
-// withdraw ends the lease of an answer that the client does not get.
+// withdraw queues the revocation of a lease whose response the client will not receive.
 func (l *lender) withdraw(ctx context.Context, resp *Response) {
 	if resp == nil || resp.act == nil {
 		return

@@ -21,7 +21,7 @@ type listFilter struct {
 	limit   int // of visible keys; 0: all
 }
 
-// applyListFilters wraps the handler of an admitted request, if the caller's policies filter it. params are those of the path.
+// applyListFilters wraps the handler if the caller's policies filter its response. params are the path parameters.
 func applyListFilters(v *visit, params map[string]string) error {
 	if !v.req.Operation.Lists() {
 		return nil

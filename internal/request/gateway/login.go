@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// logins locks users out after too many failed logins, and has second factors proved.
+// logins enforces user lockout and MFA.
 type logins struct {
 	factors  *mfa.Guard
 	guard    *lockout.Guard // nil: nobody is locked out
@@ -23,9 +23,8 @@ type logins struct {
 	logger   hclog.Logger
 }
 
-// attempt runs the handler. For a login, it refuses users who are locked out, and
-// counts failures. The answer does not tell whether the name exists, nor whether the
-// lock refused.
+// attempt runs the handler. For a login, it refuses locked-out users and counts failures.
+// The response reveals neither whether the user exists, nor whether they are locked out.
 func (l *logins) attempt(ctx context.Context, v *visit) (*engine.Response, error) {
 	if v.route.Login == nil || l.guard == nil {
 		return v.handler(ctx, v.engReq)
@@ -53,7 +52,7 @@ func (l *logins) attempt(ctx context.Context, v *visit) (*engine.Response, error
 	return resp, err
 }
 
-// grant issues the token of a login, or keeps the login until its second factors are proved.
+// grant issues the token of a login, or stores the login as pending until MFA succeeds.
 func (l *logins) grant(ctx context.Context, v *visit, out *Response) error {
 	if slices.Contains(token.Policies(out.Grant.Policies, true), "root") {
 		return engine.Errorf(engine.Denied, "auth methods cannot create root tokens")
@@ -83,8 +82,7 @@ func (l *logins) grant(ctx context.Context, v *visit, out *Response) error {
 	return nil
 }
 
-// bind returns the ID of the login's entity. It uses the transaction that makes the
-// login's token. The ID is "" if the method does not say who logged in.
+// bind returns the ID of the login's entity, or "" if the auth method gave no alias. It shares the token's transaction.
 func bind(ctx context.Context, v *visit, grant *engine.Grant) (string, error) {
 	if grant.Alias == "" {
 		return "", nil
@@ -96,7 +94,7 @@ func bind(ctx context.Context, v *visit, grant *engine.Grant) (string, error) {
 	return e.ID, nil
 }
 
-// introduce adds to an answer's token the policies that its entity has.
+// introduce adds the token's entity and identity policies to the response.
 func introduce(ctx context.Context, v *visit, out *Response) error {
 	if out.Auth == nil || out.Auth.Token.EntityID == "" {
 		return nil

@@ -23,7 +23,7 @@ func (v *visit) parameters() map[string]policy.Param {
 	declaredOnly := v.req.Operation.Lists() || v.req.Operation == engine.Delete
 	out := make(map[string]policy.Param, len(body))
 	add := func(name string, value json.RawMessage) {
-		// A plugin's fields are unknown, so all but list count.
+		// A plugin's fields are unknown, so check all parameters except list.
 		if !declaredOnly || pluginOf(v) != nil && name != "list" || slices.ContainsFunc(fields, func(f engine.Field) bool { return f.Name == name }) {
 			p := typedParameter(fields, name, value)
 			p.Paging = v.req.Operation.Lists() && (name == "after" || name == "limit") || name == "read_snapshot_id" && v.req.Snapshot.ID != ""
@@ -48,7 +48,7 @@ func (v *visit) parameters() map[string]policy.Param {
 	return out
 }
 
-// typedParameter adds to a value its type and its other names, from the route's fields.
+// typedParameter looks up a parameter's type and aliases in the route's fields.
 func typedParameter(fields []engine.Field, name string, value json.RawMessage) policy.Param {
 	p := policy.Param{Value: value, Type: engine.Any}
 	for _, f := range fields {

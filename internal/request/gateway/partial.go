@@ -15,13 +15,13 @@ type PartialError struct {
 	Err error
 	// Progress tells the client what was done. It is empty if Err is a handler's own error, which explains that better.
 	Progress string
-	// Committed is set if the request has written to storage, or may have. Only the client may then repeat it, unless Failover is set.
+	// Committed is set if the request may have written to storage. Only the client may then repeat it, unless Failover is set.
 	Committed bool
 	// Failover is set if the next active node can finish the request.
 	Failover *Failover
 }
 
-// Failover describes a revocation that stopped because its node is no longer active. Revocation is idempotent, so it may be repeated.
+// Failover describes a revocation whose node is no longer active. Revocation is idempotent, so it may be repeated.
 type Failover struct {
 	Forced  bool `json:"forced"`
 	Removed int  `json:"removed"` // leases that are known to be removed without revocation
@@ -29,7 +29,6 @@ type Failover struct {
 
 func (e *PartialError) Error() string { return e.Err.Error() }
 
-// Unwrap returns the cause.
 func (e *PartialError) Unwrap() error { return e.Err }
 
 // withProgress returns err as a *PartialError if the request may have had an effect.

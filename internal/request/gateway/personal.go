@@ -8,8 +8,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// SweepPersonal deletes the data that ended tokens had on personal mounts, and returns
-// how many keys it deleted.
+// SweepPersonal deletes the cubbyhole data of expired and revoked tokens, and returns the number of keys deleted.
 func (g *Gateway) SweepPersonal(ctx context.Context) (int, error) {
 	return g.places.root.Tokens.SweepCubbyholes(ctx, g.store, func(ns string) ([]string, error) {
 		routing, err := g.places.mounts.Routing(ctx, storage.Begin(g.store), ns)

@@ -15,11 +15,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// realmsKept is the number of namespaces whose realms are cached, up to twice as many.
-// Each is a few hundred bytes, as they share their caches.
+// realmsKept sizes the realm cache, which may hold twice as many. Realms share their caches, so each takes a few hundred bytes.
 const realmsKept = 512
 
-// places finds namespaces, and what each has for itself.
+// places resolves namespaces and their stores.
 type places struct {
 	store  storage.Store
 	mounts *mount.Manager
@@ -32,8 +31,7 @@ func newPlaces(store storage.Store, mounts *mount.Manager, root call.Realm) *pla
 	return &places{store: store, mounts: mounts, forest: namespace.NewForest(), root: &root, realms: storage.NewCache[*call.Realm](realmsKept)}
 }
 
-// locate finds which namespace req is in and what its path is there. The visit is
-// what is known of the request, also with an error; nil: nothing is.
+// locate resolves req's namespace and its path there. On error, the visit holds what is known so far, and may be nil.
 func (p *places) locate(ctx context.Context, req *Request) (*visit, error) {
 	tree, version, err := p.forest.Tree(ctx, p.store)
 	if err != nil {
@@ -46,7 +44,7 @@ func (p *places) locate(ctx context.Context, req *Request) (*visit, error) {
 	if n == nil {
 		return v, engine.Errorf(engine.NotFound, "no handler for route %q: the namespace does not exist. Check X-Vault-Namespace (VAULT_NAMESPACE)", req.Namespace+"/"+req.Path)
 	}
-	if wraps(path) || itself(path) || readsCubbyholeResponse(req.Operation, path) { // a token knows where it is of; who has it need not
+	if wraps(path) || itself(path) || readsCubbyholeResponse(req.Operation, path) { // a token's ID encodes its namespace
 		if own := tree.ByID(token.Namespace(req.Token)); own != nil && n.Holds(own) {
 			n = own
 		}
@@ -55,7 +53,7 @@ func (p *places) locate(ctx context.Context, req *Request) (*visit, error) {
 	if req.Operation.Lists() && req.WrapTTL > 0 { // as in Vault, the creation path of a list ends in a slash
 		v.Wrap.Path = strings.TrimSuffix(path, "/") + "/"
 	}
-	if !n.Root() { // it must not be deleted or locked under the request
+	if !n.Root() { // conflict if the namespace is deleted or locked meanwhile
 		if err := v.Tx.Expect(namespace.Key, version); err != nil {
 			return v, err
 		}
@@ -65,12 +63,12 @@ func (p *places) locate(ctx context.Context, req *Request) (*visit, error) {
 	}
 	v.Place, err = p.place(ctx, v.Tx, tree, n)
 	if errors.Is(err, mount.ErrNoNamespace) {
-		err = storage.ErrConflict // it was deleted just now
+		err = storage.ErrConflict // deleted concurrently
 	}
 	return v, err
 }
 
-// place is the namespace n as tx sees it.
+// place returns the namespace n as tx sees it.
 func (p *places) place(ctx context.Context, tx *storage.Tx, tree *namespace.Tree, n *namespace.Namespace) (call.Place, error) {
 	out := call.Place{Here: n, Realm: p.root}
 	var err error
@@ -94,7 +92,6 @@ func (p *places) place(ctx context.Context, tx *storage.Tx, tree *namespace.Tree
 	return out, err
 }
 
-// issuers are the mounts of some namespaces.
 type issuers []*mount.Routing
 
 // Has implements token.Mounts.
@@ -102,8 +99,7 @@ func (i issuers) Has(uuid string) bool {
 	return slices.ContainsFunc(i, func(r *mount.Routing) bool { return r.Has(uuid) })
 }
 
-// realm is what n has for itself. The cache compares the version of the key of n's
-// tokens, which never changes while n exists.
+// realm returns the stores of n. The cache checks the version of n's token hash key, which never changes while n exists.
 func (p *places) realm(ctx context.Context, tx *storage.Tx, n *namespace.Namespace) (*call.Realm, error) {
 	key := token.HashKey(n.ID)
 	r, version, err := p.realms.Get(ctx, tx, key, key, func(secret []byte) (*call.Realm, error) {
@@ -115,7 +111,7 @@ func (p *places) realm(ctx context.Context, tx *storage.Tx, n *namespace.Namespa
 		return &call.Realm{Tokens: tokens, Identities: identities, ACLs: p.root.ACLs.In(n.ID, identities)}, nil
 	})
 	if err == nil && version == 0 {
-		err = storage.ErrConflict // it was deleted just now
+		err = storage.ErrConflict // deleted concurrently
 	}
 	return r, err
 }
@@ -130,15 +126,14 @@ func (p *places) Below(ctx context.Context, c *call.Call, id string) (*call.Plac
 	return &below, err
 }
 
-// enter finds who asks, by the caller's token. The token must be alive, be used from
-// an address that it allows, and be of the request's namespace or of one above it: in
-// any other namespace it is invalid.
+// enter authenticates the caller. The token must be valid, allow the client's address, and belong to the request's
+// namespace or to an ancestor.
 func (p *places) enter(ctx context.Context, v *visit) error {
 	if v.req.Token == "" && v.req.Caller == nil {
 		return engine.ErrDenied
 	}
 	n := v.Tree.ByID(token.Namespace(v.req.Token))
-	if n == nil || v.req.Caller != nil { // the token of a development server may be any text
+	if n == nil || v.req.Caller != nil { // a dev server's token can be any string
 		n = v.Tree.Root()
 	}
 	home := &v.Place
@@ -168,8 +163,7 @@ func (p *places) enter(ctx context.Context, v *visit) error {
 	return nil
 }
 
-// Spends says whether a request with that token may count one of its uses. It is true
-// also if this node does not know the token, which may have ended with its last use.
+// Spends reports whether a request may spend a use of the token raw. An unknown token counts too: its last use may have revoked it.
 func (g *Gateway) Spends(ctx context.Context, raw string) bool {
 	if raw == "" {
 		return false
@@ -178,13 +172,13 @@ func (g *Gateway) Spends(ctx context.Context, raw string) bool {
 	return err != nil || t.Uses > 0
 }
 
-// Knows says whether this node knows a token to be valid.
+// Knows reports whether this node finds the token valid.
 func (g *Gateway) Knows(ctx context.Context, raw string) bool {
 	_, err := g.lookup(ctx, raw)
 	return err == nil
 }
 
-// lookup finds a token outside a request. A change of the mounts meanwhile must not make a valid token look unknown.
+// lookup retries, so that a concurrent change of the mounts does not make a valid token look unknown.
 func (g *Gateway) lookup(ctx context.Context, raw string) (t *token.Token, err error) {
 	err = retry(ctx, func() error {
 		t, err = g.lookupOnce(ctx, raw)
@@ -206,9 +200,8 @@ func (g *Gateway) lookupOnce(ctx context.Context, raw string) (*token.Token, err
 	return home.Tokens.Lookup(ctx, tx, raw, home.Issuers)
 }
 
-// stillThere makes a new transaction of v conflict with the deletion of its namespace:
-// the key of the namespace's tokens becomes a condition. Without it, the transaction
-// could write data that nobody finds again.
+// stillThere makes v's new transaction conflict with the deletion of its namespace, by reading the token hash key.
+// Otherwise the transaction could leave orphaned data.
 func (v *visit) stillThere(ctx context.Context) error {
 	if v.Here.Root() {
 		return nil
@@ -220,18 +213,18 @@ func (v *visit) stillThere(ctx context.Context) error {
 	return err
 }
 
-// unlocks says whether path is one that a locked namespace answers all the same.
+// unlocks reports whether path is the unlock endpoint, which a locked namespace still serves.
 func unlocks(path string) bool {
 	const unlock = "sys/namespaces/api-lock/unlock"
 	return path == unlock || len(path) > len(unlock) && path[:len(unlock)+1] == unlock+"/"
 }
 
-// itself says whether path is one at which a token acts on itself.
+// itself reports whether a token acts on itself at path.
 func itself(path string) bool {
 	return path == "auth/token/lookup-self" || path == "auth/token/renew-self" || path == "auth/token/revoke-self"
 }
 
-// wraps says whether path is one at which a wrapping token may stand for its caller.
+// wraps reports whether a wrapping token can be the calling token at path.
 func wraps(path string) bool {
 	return path == "sys/wrapping/unwrap" || path == "sys/wrapping/rewrap" || path == "sys/wrapping/lookup"
 }

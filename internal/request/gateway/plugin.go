@@ -13,10 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// recordTimeout bounds the commit of a plugin's result, which goes on if the client has left.
+// recordTimeout bounds the commit of a plugin's result, which continues if the client disconnects.
 const recordTimeout = 30 * time.Second
 
-// pluginOf returns the plugin that serves v, or nil.
 func pluginOf(v *visit) engine.Plugin {
 	if v.Mount == nil {
 		return nil
@@ -25,10 +24,8 @@ func pluginOf(v *visit) engine.Plugin {
 	return p
 }
 
-// routeToPlugin sets the route of a request to a plugin's mount. rest is the path on the mount.
-//
-// If the plugin is not running, the route reports that. It needs a token, because the reason may name files.
-// Only a login is told without one.
+// routeToPlugin sets the route of a request to a plugin's mount. rest is the mount-relative path.
+// If the plugin is not running, the route returns the reason. That may name files, so it needs a token; a login gets a generic error.
 func routeToPlugin(ctx context.Context, v *visit, rest string) error {
 	p := pluginOf(v)
 	if p == nil {
@@ -53,7 +50,7 @@ func routeToPlugin(ctx context.Context, v *visit, rest string) error {
 	return nil
 }
 
-// describeToPlugin gives a plugin what it may know of a request besides its data.
+// describeToPlugin passes the request's metadata and passthrough headers to a plugin, but never the token.
 func describeToPlugin(v *visit, out *engine.Request) {
 	out.Server = engine.Origin{RequestID: v.req.ID, Query: v.query(), WrapTTL: v.req.WrapTTL}
 	out.Header = http.Header{}
@@ -77,15 +74,15 @@ func mayCheckExistence(v *visit) bool {
 	return v.checkPolicies(engine.Create) == nil || v.checkPolicies(engine.Update) == nil
 }
 
-// callPlugin sends a request to a plugin, at most once (ADR 38). One commit counts the use of the token before,
-// and another one stores the lease, token or wrapped response afterwards.
+// callPlugin sends a request to a plugin, at most once (ADR 38). One commit before the call spends a use of the token.
+// Another one after it stores the lease, token or wrapped response.
 func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 	leave, err := g.lender.gate.Enter(ctx, v.Mount.Entry.UUID)
 	if err != nil {
 		return nil, err
 	}
 	defer leave()
-	// A mount that was disabled since admission may already have been found idle, and lose its data.
+	// A mount that was disabled since admission may already count as idle, so its data may be deleted.
 	if _, err := (committer{g, v.Namespace, v.Mount.Entry.UUID}).mount(ctx, storage.Begin(g.store)); err != nil {
 		return nil, err
 	}
@@ -117,7 +114,7 @@ func (g *Gateway) callPlugin(ctx context.Context, v *visit) (*Response, error) {
 	return resp, nil
 }
 
-// recordResult makes one attempt to store what a plugin's result asks for. v is a copy.
+// recordResult makes one attempt to store the lease, token or wrapped response of a plugin's result. v is a copy.
 func (g *Gateway) recordResult(ctx context.Context, v visit, result *engine.Response) (*Response, error) {
 	v.Tx = storage.Begin(g.store)
 	v.handler = func(context.Context, *engine.Request) (*engine.Response, error) { return result, nil }
@@ -159,7 +156,7 @@ func (g *Gateway) commitResult(ctx context.Context, v *visit) (*Response, error)
 	return resp, v.Tx.Commit(ctx)
 }
 
-// revokeUnrecorded has a plugin revoke a secret whose lease was not stored.
+// revokeUnrecorded asks a plugin to revoke a secret whose lease was not stored.
 func (l *lender) revokeUnrecorded(ctx context.Context, v *visit, result *engine.Response) {
 	if result == nil || result.Lease == nil || len(result.Lease.Revoke) == 0 {
 		return
@@ -182,7 +179,6 @@ func final(err error) error {
 	return engine.Errorf(engine.Upstream, "the plugin served the request, but the result could not be stored (%v): check what the plugin changed before you try again", err)
 }
 
-// pluginHelp returns a plugin's own help for the path rest.
 func pluginHelp(ctx context.Context, v *visit, rest string) (*Response, error) {
 	resp, err := pluginOf(v).Help(ctx, &engine.Request{Path: rest, Mount: v.Mount.Mount})
 	if engine.KindOf(err) == engine.Upstream { // every token may ask for help
@@ -194,7 +190,7 @@ func pluginHelp(ctx context.Context, v *visit, rest string) (*Response, error) {
 	return &Response{Response: *resp}, nil
 }
 
-// MountAt returns the mount that serves a path, as far as this node knows; otherwise nil.
+// MountAt returns the mount that serves path in this node's state, or nil.
 func (g *Gateway) MountAt(ctx context.Context, namespace, path string) (m *mount.Mounted) {
 	_ = retry(ctx, func() error {
 		v, err := g.places.locate(ctx, &Request{Namespace: namespace, Path: path})

@@ -5,12 +5,11 @@ import "github.com/strongroom/strongroom/engine"
 // Limits of a request that needs no token.
 const (
 	maxPublicBytes = 1 << 20 // a parsed body can take many times its size
-	// A value of two bytes has a hash of 78 in the audit log. A request with more values is refused,
-	// not only recorded without them: otherwise padding would hide a login's parameters from the log.
+	// A two-byte value becomes a 78-byte hash in the audit log. A request with more values is refused. If it were only
+	// audited without them, padding could hide a login's parameters.
 	maxPublicValues = 256
 )
 
-// checkPublicLimits refuses a request to a public route that is too large.
 func checkPublicLimits(v *visit) error {
 	switch {
 	case v.route == nil || !v.route.Public:
@@ -23,7 +22,6 @@ func checkPublicLimits(v *visit) error {
 	return nil
 }
 
-// overPublicValues reports whether the body and the query together have more than maxPublicValues values.
 func overPublicValues(v *visit) bool {
 	return engine.CountValues(v.req.Body)+len(v.query()) > maxPublicValues
 }

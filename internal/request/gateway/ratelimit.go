@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// rateLimits refuses requests over the quotas of the type rate-limit. nil: there are none.
+// rateLimits enforces rate-limit quotas. A nil *rateLimits allows everything.
 type rateLimits struct {
 	store  storage.Store
 	quotas *quota.Store
@@ -20,9 +20,8 @@ type rateLimits struct {
 	meter  *meter
 }
 
-// check counts the request by the rate limit that applies to it. It refuses a request
-// over the limit before anything is done for the caller. Without a rule it only
-// compares a version.
+// check counts the request against its rate limit, before any work is done for the caller.
+// Without quotas, it costs one version check.
 func (l *rateLimits) check(ctx context.Context, v *visit, params map[string]string) error {
 	if l == nil {
 		return nil
@@ -55,8 +54,7 @@ func (l *rateLimits) check(ctx context.Context, v *visit, params map[string]stri
 	return engine.Errorf(engine.TooMany, "request path %q: rate limit quota exceeded", v.path)
 }
 
-// turnAway returns the answer to a request whose namespace does not exist or does not
-// serve it. Such a request counts too, so that nobody guesses names faster than a limit allows.
+// turnAway returns the error for a missing or unavailable namespace. The request still counts, to rate-limit guessing of names.
 func (l *rateLimits) turnAway(ctx context.Context, v *visit, cause error) error {
 	if _, answered := errors.AsType[*engine.Error](cause); !answered || v == nil {
 		return cause
@@ -64,7 +62,7 @@ func (l *rateLimits) turnAway(ctx context.Context, v *visit, cause error) error 
 	return cmp.Or(l.check(ctx, v, nil), cause)
 }
 
-// client returns whom a request counts for, and their rate.
+// client returns the key under which the request is counted, and its rate.
 func (l *rateLimits) client(ctx context.Context, v *visit, rule *quota.Rule) (string, float64) {
 	ip := v.req.Remote.Addr().Unmap().String()
 	if rule.GroupBy == quota.ByEntityThenIP || rule.GroupBy == quota.ByEntityThenNone {
@@ -87,25 +85,24 @@ func (l *rateLimits) client(ctx context.Context, v *visit, rule *quota.Rule) (st
 	return ip, rate
 }
 
-// entity returns the ID of the caller's entity, "" for none. Whether the token is good
-// enough for the request is decided later.
+// entity returns the caller's entity ID, or "". Authorization happens later.
 func (l *rateLimits) entity(ctx context.Context, v *visit) string {
 	if v.req.Token == "" || v.Routing == nil {
 		return ""
 	}
 	own := *v
-	own.Tx = storage.Begin(l.store) // what it reads is no condition of the request
+	own.Tx = storage.Begin(l.store) // these reads must not make the request conflict
 	if err := l.places.enter(ctx, &own); err != nil || own.Token.EntityID == "" {
 		return ""
 	}
-	caller, err := own.Home.Identities.Caller(ctx, own.Tx, own.Token.EntityID) // one that was merged counts as what it is now
+	caller, err := own.Home.Identities.Caller(ctx, own.Tx, own.Token.EntityID) // follows entity merges
 	if err != nil {
 		return own.Token.EntityID
 	}
 	return caller.Entity.ID
 }
 
-// role is the role that a login names; "" if it names none, or badly.
+// role returns the role that a login names, or "" if it is missing or malformed.
 func (v *visit) role(ctx context.Context, params map[string]string) string {
 	d, _, err := engine.Decode(v.route.Fields, v.req.Body, nil, params)
 	if err != nil {

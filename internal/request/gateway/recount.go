@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// recounter finds out anew which quota counts which lease, after quotas have changed.
+// recounter reassigns leases to quotas after the quotas change.
 type recounter struct {
 	store   storage.Store
 	quotas  *quota.Store
@@ -20,7 +20,7 @@ type recounter struct {
 	counter *leaseCounter
 }
 
-// Recount is a job of the active node: see recounter.
+// Recount applies new or changed quotas to existing leases. It runs on the active node.
 func (g *Gateway) Recount(ctx context.Context) (int, error) {
 	if g.recounter == nil {
 		return 0, nil
@@ -28,8 +28,7 @@ func (g *Gateway) Recount(ctx context.Context) (int, error) {
 	return g.recounter.run(ctx)
 }
 
-// run has new or changed quotas count the leases that existed before, and returns how
-// many leases it moved from one quota to another.
+// run returns how many leases it moved between quotas. If no recount is due, it sweeps the quota store instead.
 func (r *recounter) run(ctx context.Context) (int, error) {
 	rules, err := r.quotas.Rules(ctx, storage.Begin(r.store))
 	if err != nil {
@@ -64,7 +63,7 @@ func (r *recounter) run(ctx context.Context) (int, error) {
 	return moved, err
 }
 
-// all looks at every token and every lease, with a transaction for each.
+// all recounts every token and lease, each in its own transaction.
 func (r *recounter) all(ctx context.Context) (moved int, err error) {
 	one := func(do func(tx *storage.Tx) (bool, error)) error {
 		return retry(ctx, func() error {
@@ -114,7 +113,7 @@ func (r *recounter) all(ctx context.Context) (moved int, err error) {
 	return moved, nil
 }
 
-// token has the token id counted by the rule that applies to it now, and says whether that is another rule than before.
+// token assigns a token to the quota that now applies, and reports whether that changed.
 func (r *recounter) token(ctx context.Context, tx *storage.Tx, tree *namespace.Tree, n *namespace.Namespace, id string) (bool, error) {
 	p, err := r.places.place(ctx, tx, tree, n)
 	if errors.Is(err, mount.ErrNoNamespace) {
@@ -131,7 +130,7 @@ func (r *recounter) token(ctx context.Context, tx *storage.Tx, tree *namespace.T
 		return false, err
 	}
 	m := p.Routing.ByUUID(t.Mount)
-	if m == nil { // disabled just now
+	if m == nil { // disabled concurrently
 		return false, nil
 	}
 	mark, moved, err := r.remark(ctx, tx, t.Quota, n.Path, m.Entry.Path, t.Path, t.Role)
@@ -141,8 +140,7 @@ func (r *recounter) token(ctx context.Context, tx *storage.Tx, tree *namespace.T
 	return true, p.Tokens.Mark(tx, t, mark)
 }
 
-// lease is the same for the lease of a secret. One whose mount is disabled keeps
-// its mark until it ends.
+// lease is like token, for a secret's lease. A lease of a disabled mount keeps its quota until it is revoked.
 func (r *recounter) lease(ctx context.Context, tx *storage.Tx, n *namespace.Namespace, id string) (bool, error) {
 	routing, err := r.places.mounts.Routing(ctx, tx, n.ID)
 	if errors.Is(err, mount.ErrNoNamespace) {
@@ -167,7 +165,7 @@ func (r *recounter) lease(ctx context.Context, tx *storage.Tx, n *namespace.Name
 	return true, lease.Open(n.ID).Mark(tx, rec, mark)
 }
 
-// remark returns the mark of the rule that counts a lease now. moved says whether that is another rule than the one of have.
+// remark returns the mark of the quota that now applies. moved reports whether have belongs to a different quota.
 func (r *recounter) remark(ctx context.Context, tx *storage.Tx, have, ns, mount, path, role string) (mark string, moved bool, err error) {
 	rule, err := r.counter.rule(ctx, tx, ns, mount, path, role)
 	if err != nil || quota.Holds(have, rule) {

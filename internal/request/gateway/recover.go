@@ -10,15 +10,14 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// recovers reports whether the request is a recover.
 func (r *Request) recovers() bool { return r.Snapshot.ID != "" && r.Operation == engine.Update }
 
-// copies reports whether v recovers from another path than its own.
+// copies reports whether v recovers from a different path.
 func (v snapshotVisit) copies() bool {
 	return v.req.Snapshot.SourcePath != "" && v.req.Snapshot.SourcePath != v.req.Path
 }
 
-// recoverFields are what the body of every recover may have.
+// recoverFields returns the options that every recover accepts.
 func recoverFields() []engine.Field {
 	return []engine.Field{{Name: "dry_run", Type: engine.Bool}, {Name: "keep_existing", Type: engine.Bool}}
 }
@@ -43,8 +42,7 @@ func refuseMistakenRecover(v *visit) error {
 	return nil
 }
 
-// checkAccess returns an error unless the caller's policies grant the request.
-//
+// checkAccess authorizes a request that names a snapshot.
 // A read or list needs its own capability and recover. A recover in place needs only recover, as in Vault.
 // A copy chooses what is written, so it also needs the capability of a write.
 func (v snapshotVisit) checkAccess() error {
@@ -59,11 +57,11 @@ func (v snapshotVisit) checkAccess() error {
 	return v.checkPolicies(op)
 }
 
-// errConstrained: a recover has no parameters to which the constraints could be applied, so it would bypass them.
+// errConstrained refuses a recover that would bypass parameter constraints, because it has no parameters to check.
 var errConstrained = engine.Errorf(engine.Denied, "permission denied: the policy restricts parameters on this path, and a recover operation would bypass those restrictions. "+
 	"Instead, read the value from the snapshot and write it back")
 
-// recoverSource returns the path on the mount from which v recovers, and its parameters. It authorizes the source of a copy.
+// recoverSource returns the mount-relative path and the parameters of v's source. It authorizes the source of a copy.
 func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request, error) {
 	if !v.copies() {
 		return v.engReq, nil
@@ -82,7 +80,7 @@ func (v snapshotVisit) recoverSource(recovery engine.Recovery) (*engine.Request,
 	if err := source.decode(params); err != nil {
 		return nil, err
 	}
-	// The source is checked as an unwrapped recover that needs read: a copy must not bypass mandatory wrapping or a constraint on version.
+	// Check the source as an unwrapped recover that needs read: a copy must not bypass mandatory wrapping or a version constraint.
 	source.req.Operation, source.req.Snapshot.SourcePath, source.Wrap.TTL = engine.Update, path, 0
 	err := snapshotVisit{visit: &source}.checkAccess()
 	v.allowed, v.sudo = err == nil, v.sudo && source.sudo
@@ -157,7 +155,6 @@ func (v snapshotVisit) dryRun(ctx context.Context, recovery engine.Recovery, fro
 	return &engine.Response{Data: result, Warnings: result.Warnings}, err
 }
 
-// versionTracker is a Store that remembers the highest version that was read from it.
 type versionTracker struct {
 	storage.Store
 	newest uint64

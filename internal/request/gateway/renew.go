@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Renew extends rec, a lease of the namespace in, by increment (0: its first TTL), as far
-// as its limits and its engine allow. It writes to tx and returns warnings for the caller.
+// Renew extends rec by increment (0: its original TTL), as far as its limits and its engine allow.
+// It writes to tx, and returns warnings for the client.
 func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place, rec *lease.Lease, increment time.Duration, memo *engine.Memo) ([]string, error) {
 	now := time.Now()
 	if !rec.Renewable {
@@ -45,7 +45,7 @@ func (r *LeaseRevoker) Renew(ctx context.Context, tx *storage.Tx, in *call.Place
 	return warnings, lease.Open(in.Here.ID).Extend(tx, rec, now, ttl)
 }
 
-// leaseRequest is the request to renew or revoke rec. memo lasts over all attempts, so that a plugin is called once.
+// leaseRequest builds the request to renew or revoke rec. memo survives retries, so that a plugin is called only once.
 func leaseRequest(tx *storage.Tx, ns string, m *mount.Mounted, rec *lease.Lease, increment time.Duration, memo *engine.Memo) *engine.Request {
 	req := EngineRequest(tx, ns, m)
 	if req.Memo = memo; m.Entry.Plugin != nil {

@@ -15,51 +15,48 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Request is what a client asks.
+// Request is a client's API request.
 type Request struct {
 	ID        string
-	Operation engine.Operation // Update for what may turn out a Create
-	Namespace string           // as namespace.CheckBase returns it; Path may go further below
+	Operation engine.Operation // Update also covers Create
+	Namespace string           // as namespace.CheckBase returns it; Path may name a descendant
 	Path      string           // below /v1/
 	Token     string
 	Body      []byte
 	Query     map[string][]string
 	Header    http.Header
 	Remote    netip.AddrPort
-	// Rate is set by Serve: what a rate limit says of the request; nil: nothing. A
-	// client is to be shown it if ShowRate, or if it was refused.
+	// Rate is the rate limit's verdict, or nil. Serve sets it if the client should see it: with ShowRate, or after a refusal.
 	Rate     *quota.Verdict
 	ShowRate bool
 	Peer     []*x509.Certificate // see engine.Request
-	WrapTTL  time.Duration       // has the answer wrapped for as long; 0: not at all
+	WrapTTL  time.Duration       // 0: the response is not wrapped
 	Snapshot SnapshotRef
 	Head     bool // the client discards the response
-	Guarded  bool // for Record: the token's rules must allow it
+	Guarded  bool // for Record: the token's policies must allow the request
 
-	// Caller is who asks when it is the server itself, in the place of a token. Nothing
-	// that a client sends sets it.
+	// Caller replaces Token in the server's own requests. Client input never sets it.
 	Caller *token.Token
-	// Beside, if set, writes what is to be committed together with the request, which
-	// it may refuse. It runs once an attempt.
+	// Beside, if set, adds writes to the request's transaction, and may refuse the request. It runs once per attempt.
 	Beside func(ctx context.Context, tx *storage.Tx, resp *Response) error
 
-	memo engine.Memo // what the handler keeps over its attempts
+	memo engine.Memo // the handler's state across retries
 }
 
-// Response is the whole answer. Without Data, Auth or warnings it is empty.
+// Response is the complete API response. It is empty if it has no Data, Auth or warnings.
 type Response struct {
 	engine.Response
-	WrapInfo  *call.WrapInfo // stands for all the rest
+	WrapInfo  *call.WrapInfo // replaces all other fields
 	Empty     bool
 	Embedded  bool // the client gets the whole response as a JSON string, in data.response
 	Auth      *call.Auth
-	MFA       *openapi.MFARequirement // what a login needs before there is an Auth
+	MFA       *openapi.MFARequirement // set instead of Auth while a login awaits MFA
 	MountType string
 	LeaseID   string
-	Route     *engine.Route // that answered
+	Route     *engine.Route // the route that served the request
 
-	act   func(ctx context.Context) error // the effect of a lease, once it is durable
-	acted func()                          // to be called once it is over
+	act   func(ctx context.Context) error // creates the secret once its lease is durable
+	acted func()                          // must be called when act has finished or is skipped
 
 	completion *completion // nil unless act completes the response
 

@@ -14,18 +14,18 @@ import (
 const (
 	// attempts is how often a transaction runs before the caller gets an error.
 	attempts = 64
-	// freeAttempts is how many conflicts a client's request meets before it locks its path.
+	// After freeAttempts conflicts, a request locks its path.
 	freeAttempts = 4
-	// pathAttempts is how many it meets before it also takes the lock that all paths share.
+	// After pathAttempts conflicts, it also takes the common lock.
 	pathAttempts = 8
-	// lockedAttempts is how many it meets before new writes wait for it, each for at most longestYield.
+	// After lockedAttempts conflicts, new writes wait for it, each for at most longestYield.
 	lockedAttempts = 16
 	longestYield   = 250 * time.Millisecond
 )
 
 var errContended = engine.Errorf(engine.Unavailable, "too many clients are writing the same data: try again")
 
-// retry runs do until its transaction meets no conflict.
+// retry repeats do after a conflict.
 func retry(ctx context.Context, do func() error) error {
 	for range attempts {
 		if err := do(); !errors.Is(err, storage.ErrConflict) {
@@ -38,16 +38,14 @@ func retry(ctx context.Context, do func() error) error {
 	return errContended
 }
 
-// pathLocks serialises requests for one path after repeated conflicts. Without them,
-// if many clients write one key without a pause, some of them conflict every time.
-// Requests for different paths can conflict too: all that change the table of mounts do.
-// After more conflicts, a request also takes the common lock. A client that always wins takes no lock,
-// so in the end new writes wait for the holder of the common lock.
+// pathLocks prevents starvation by serializing a path's requests after repeated conflicts. Requests for different paths can
+// conflict too, for example on the mount table, so after more conflicts a request also takes the common lock.
+// A client that always wins takes no lock, so as a last resort new writes wait for the holder of the common lock.
 type pathLocks struct {
 	seed     maphash.Seed
-	locks    [64]chan struct{} // of capacity 1: full while locked. Several paths share one.
+	locks    [64]chan struct{} // capacity 1, full while locked; several paths share one
 	common   chan struct{}
-	starving atomic.Pointer[chan struct{}] // closed when that request ends; nil: nobody has to wait
+	starving atomic.Pointer[chan struct{}] // closed when the starving request finishes; nil: there is none
 }
 
 func newPathLocks() *pathLocks {
@@ -58,12 +56,11 @@ func newPathLocks() *pathLocks {
 	return l
 }
 
-// of is the lock of a path.
 func (l *pathLocks) of(path string) chan struct{} {
 	return l.locks[maphash.String(l.seed, path)%uint64(len(l.locks))]
 }
 
-// yield waits for a request that keeps losing, if there is one.
+// yield waits for a starving request, if there is one.
 func (l *pathLocks) yield() {
 	if ended := l.starving.Load(); ended != nil {
 		select {
@@ -73,7 +70,7 @@ func (l *pathLocks) yield() {
 	}
 }
 
-// retry is the function retry for a client's request for path.
+// retry is like the function retry, but takes more locks as conflicts repeat.
 func (l *pathLocks) retry(ctx context.Context, op engine.Operation, path string, do func() error) error {
 	if !op.Reads() {
 		l.yield()

@@ -20,11 +20,11 @@ import (
 )
 
 const (
-	revokeTimeout = time.Minute // of one attempt to end a lease
-	leaseBatch    = 200         // leases that one transaction changes at the most
+	revokeTimeout = time.Minute // per attempt
+	leaseBatch    = 200         // maximum leases per transaction
 )
 
-// LeaseRevoker revokes leases, and has their engines revoke the secrets. Safe for concurrent use.
+// LeaseRevoker revokes leases and, through their engines, the secrets. Safe for concurrent use.
 type LeaseRevoker struct {
 	store     storage.Store
 	mounts    *mount.Manager
@@ -38,7 +38,7 @@ type LeaseRevoker struct {
 	inFlight  sync.Map // lease ID to *attemptResult
 	abandoned abandonedLeases
 
-	stopped  context.Context // cancelled when requests may no longer revoke leases, or wait for that
+	stopped  context.Context // cancelled when requests must stop revoking leases or waiting for them
 	stop     context.CancelCauseFunc
 	detached sync.WaitGroup // the attempts that requests started; added to under mu
 
@@ -48,7 +48,7 @@ type LeaseRevoker struct {
 	acting  map[string]chan struct{} // leases, by ID, whose secret is being created; closed when that is done
 }
 
-// NewLeaseRevoker creates a LeaseRevoker over an open barrier. tokens are those of the root namespace. quotas and registry may be nil.
+// NewLeaseRevoker takes an unsealed barrier and the root namespace's token store. quotas and registry may be nil.
 func NewLeaseRevoker(store storage.Store, mounts *mount.Manager, plugins *pluginmount.Host, tokens *token.Store, quotas *quota.Store, registry *metrics.Registry, logger hclog.Logger) *LeaseRevoker {
 	r := &LeaseRevoker{store: store, mounts: mounts, plugins: plugins, tokens: tokens, quotas: quotas, logger: logger,
 		failures: registry.Counter("expire.lease_expiration.error"), settled: map[string]bool{}, acting: map[string]chan struct{}{}}
@@ -77,15 +77,15 @@ func (r *LeaseRevoker) wake() {
 	}
 }
 
-// settleLimit is how long an answer waits for background work that it began. The time between two looks grows from settleStep to
-// settlePause: each look also starts the sweep of all leases, which many slow revocations must not keep running.
+// settleLimit is how long a request waits for background work that it started. The poll interval grows from settleStep to
+// settlePause, because each poll also starts a sweep of all leases, and slow revocations must not keep that running.
 const (
 	settleLimit = 2 * time.Second
 	settleStep  = 10 * time.Millisecond
 	settlePause = 100 * time.Millisecond
 )
 
-// settle waits until done says that background work is over, and wakes who does it. It gives up after settleLimit: the work goes on.
+// settle wakes the sweepers and polls done. It gives up after settleLimit, but the work continues.
 func (r *LeaseRevoker) settle(ctx context.Context, done func(context.Context) (bool, error)) bool {
 	ctx, cancel := context.WithTimeout(ctx, settleLimit)
 	defer cancel()
@@ -111,10 +111,10 @@ func (r *LeaseRevoker) Sweep(ctx context.Context) (int, error) {
 	return r.scheduler.sweep(ctx, queues)
 }
 
-// StopRevoking makes the requests that wait for revocations respond now. The next active node finishes those revocations.
+// StopRevoking releases the requests that wait for revocations. The next active node finishes those revocations.
 func (g *Gateway) StopRevoking() { g.lender.revoker.stop(errStopped) }
 
-// Wait cancels the attempts of requests, and waits for those and for the work that Sweep started. Cancel Sweep's context first.
+// Wait cancels the revocations that requests started, and waits for them and for Sweep's. Cancel Sweep's context first.
 func (r *LeaseRevoker) Wait() {
 	r.mu.Lock()
 	r.stop(errStopped)
@@ -152,8 +152,7 @@ func (h leaseHandler) process(ctx context.Context, q lease.MountQueue, it lease.
 	return err
 }
 
-// begin notes that the effect of the lease id is under way, until done is called. The
-// lease does not end in that time: the engine would find nothing to revoke yet.
+// begin blocks the revocation of the lease id until done is called: the engine would find no secret to revoke yet.
 func (r *LeaseRevoker) begin(id string) (done func()) {
 	over := make(chan struct{})
 	r.mu.Lock()
@@ -167,7 +166,7 @@ func (r *LeaseRevoker) begin(id string) (done func()) {
 	}
 }
 
-// await waits until the effect of the lease id is over, at most revokeTimeout.
+// await waits until the secret of the lease id is created, for at most revokeTimeout.
 func (r *LeaseRevoker) await(ctx context.Context, id string) {
 	r.mu.Lock()
 	over := r.acting[id]
@@ -183,7 +182,7 @@ func (r *LeaseRevoker) await(ctx context.Context, id string) {
 	}
 }
 
-// forget deletes an item of a queue if its lease is gone or due at another time.
+// forget deletes a queue item whose lease is gone or due at another time.
 func (r *LeaseRevoker) forget(ctx context.Context, ns string, it lease.Item) error {
 	tx := storage.Begin(r.store)
 	rec, _, err := lease.Open(ns).Get(ctx, tx, it.ID)
@@ -194,7 +193,7 @@ func (r *LeaseRevoker) forget(ctx context.Context, ns string, it lease.Item) err
 	return tx.Commit(ctx)
 }
 
-// attempt does the work of end, which alone may call it.
+// attempt does the work of end, which must be its only caller.
 func (r *LeaseRevoker) attempt(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
 	book := lease.Open(ns)
 	r.await(ctx, id)
@@ -214,7 +213,7 @@ func (r *LeaseRevoker) attempt(ctx context.Context, ns, id string, due int64, ho
 			return nil, context.Cause(ctx)
 		case errors.Is(cause, storage.ErrConflict): // not a failure of the external system
 			continue
-		case cause != nil: // what the engine has written is dropped
+		case cause != nil: // discard the engine's writes
 			r.failures.Add(1)
 			tx = storage.Begin(r.store)
 			if rec, _, err = book.Get(ctx, tx, id); err != nil || rec == nil {
@@ -237,7 +236,7 @@ func (r *LeaseRevoker) attempt(ctx context.Context, ns, id string, due int64, ho
 			err = tx.Commit(ctx)
 		}
 		if errors.Is(err, storage.ErrConflict) {
-			continue // the engine's Revoke can be repeated
+			continue // the engine's Revoke is idempotent
 		}
 		if err == nil && cause != nil {
 			err = fmt.Errorf("failed to revoke %q: %w", id, cause)
@@ -250,7 +249,7 @@ func (r *LeaseRevoker) attempt(ctx context.Context, ns, id string, due int64, ho
 	return nil, engine.Errorf(engine.Unavailable, "too many clients are changing the lease %q, so it was not revoked: try again", id)
 }
 
-// revoke has the engine revoke rec's secret, if its mount is still known.
+// revoke asks the engine to revoke rec's secret, if the mount still exists.
 func (r *LeaseRevoker) revoke(ctx context.Context, tx *storage.Tx, ns string, rec *lease.Lease, memo *engine.Memo) error {
 	m, err := r.mounts.ByUUID(ctx, tx, ns, rec.Mount)
 	if err != nil {
@@ -285,7 +284,7 @@ func (r *LeaseRevoker) drop(ctx context.Context, ns, id string) (found bool, err
 	return found, err
 }
 
-// endSoon has the lease id ended by the next Sweep.
+// endSoon queues the lease id for the next Sweep.
 func (r *LeaseRevoker) endSoon(ctx context.Context, ns, id string) error {
 	return retry(ctx, func() error {
 		tx := storage.Begin(r.store)

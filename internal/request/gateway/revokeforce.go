@@ -128,7 +128,7 @@ func (f *forcedRevocation) drop(ctx context.Context, id, cause string) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
-	forget := f.revoker.abandoned.add(id, cause) // first, so that no request finds the lease gone and takes it for revoked
+	forget := f.revoker.abandoned.add(id, cause) // first, so that no request mistakes the missing lease for a revoked one
 	// A cancelled commit could still succeed, and would then be missing from the log and the counts.
 	found, err := f.revoker.drop(context.WithoutCancel(ctx), f.ns, id)
 	if !found {
@@ -149,7 +149,7 @@ func (f *forcedRevocation) drop(ctx context.Context, id, cause string) error {
 	return nil
 }
 
-// abandonedLeases has the leases that were removed by force so recently that another request may be waiting for them.
+// abandonedLeases lists leases that were just removed by force, because other requests may be waiting for them.
 // The zero value is ready to use.
 type abandonedLeases struct {
 	mu   sync.Mutex

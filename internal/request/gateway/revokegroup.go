@@ -9,8 +9,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// groupCommit revokes the leases of an engine.GroupRevoker. Concurrent transactions would conflict, so each mount has
-// one at a time. It revokes all leases that have arrived during the previous one. The zero value is ready to use.
+// groupCommit batches the revocations of an engine.GroupRevoker. Concurrent transactions would conflict, so each mount runs
+// one at a time, for the leases that arrived during the previous one. The zero value is ready to use.
 type groupCommit struct {
 	mu      sync.Mutex
 	waiting map[string][]*groupMember // by mount UUID; a mount has a key while a goroutine commits for it
@@ -47,7 +47,7 @@ func (g *groupCommit) end(ctx context.Context, r *LeaseRevoker, ns, id string, d
 	g.waiting[rec.Mount] = append(waiting, member)
 	g.mu.Unlock()
 	if !running {
-		go g.run(r, ns, rec.Mount) // it ends when nobody waits
+		go g.run(r, ns, rec.Mount) // exits when the queue is empty
 	}
 	return <-member.done
 }
@@ -69,7 +69,6 @@ func (g *groupCommit) run(r *LeaseRevoker, ns, mount string) {
 	}
 }
 
-// next takes the next group from the mount's queue.
 func (g *groupCommit) next(mount string) []*groupMember {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -17,7 +17,7 @@ type attemptResult struct {
 // The record is nil if there is no such lease, or if it is queued for another time. If the engine fails, end records
 // the error and returns it.
 //
-// A lease has one attempt at a time. A request gets the result of the attempt in flight, and the sweeper rereads the lease after it.
+// Each lease has one attempt at a time. A request shares the result of the attempt in flight; the sweeper waits and rereads.
 func (r *LeaseRevoker) end(ctx context.Context, ns, id string, due int64, how lease.Revocation) (*lease.Lease, error) {
 	own := &attemptResult{done: make(chan struct{})}
 	for {

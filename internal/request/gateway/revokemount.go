@@ -17,9 +17,8 @@ import (
 // watchLimit is how long a request that disables or moves a mount waits for the mount's leases.
 const watchLimit = 5 * time.Second
 
-// Watch is for a request that has the leases of some mounts, given by UUID, revoked in the background. The returned
-// function retries the leases under prefix that failed earlier, waits a short time, and then warns of those that are left.
-// The warning ends with advice.
+// Watch serves a request that leaves the leases of mounts, given by UUID, to background revocation. The returned function
+// retries the failed leases under prefix, waits briefly, and warns of those that remain. The warning ends with advice.
 func (r *LeaseRevoker) Watch(ctx context.Context, ns string, mounts []string, prefix, advice string) (call.AfterCommit, error) {
 	p := &progress{revoker: r, ns: ns}
 	for _, uuid := range mounts {
@@ -48,7 +47,7 @@ func (r *LeaseRevoker) Watch(ctx context.Context, ns string, mounts []string, pr
 	}, nil
 }
 
-// requeueFailed clears the errors of the pending leases that failed earlier, and queues those leases for now.
+// requeueFailed clears the errors of previously failed leases, and makes those leases due now.
 func (p *progress) requeueFailed(ctx context.Context) error {
 	book, store := lease.Open(p.ns), p.revoker.store
 	for ids := range slices.Chunk(p.pending, leaseBatch) {
@@ -145,7 +144,7 @@ func (r *LeaseRevoker) pathBelow(ctx context.Context, tx *storage.Tx, ns, prefix
 	return "", nil
 }
 
-// endQueue tells all leases of a mount to end, except those that were told before.
+// endQueue queues all unexpired leases of a mount for revocation.
 func (r *LeaseRevoker) endQueue(ctx context.Context, ns, uuid string) error {
 	book := lease.Open(ns)
 	tx, n := storage.Begin(r.store), 0
@@ -165,7 +164,7 @@ func (r *LeaseRevoker) endQueue(ctx context.Context, ns, uuid string) error {
 		}
 		if n++; n%leaseBatch == 0 {
 			if err := tx.Commit(ctx); err != nil {
-				return err // it begins again a second later
+				return err // the next sweep starts over, a second later
 			}
 			tx = storage.Begin(r.store)
 		}

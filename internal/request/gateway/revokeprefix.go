@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// selection selects the leases and tokens under a prefix.
+// selection is a set of leases and tokens under a prefix.
 type selection struct {
 	ns, prefix string
 	// mount, if set, selects only those of the mount with this UUID. It excludes those under the mount's current path,
@@ -38,7 +38,7 @@ func (r *LeaseRevoker) EndLater(ctx context.Context, tx *storage.Tx, ns, id stri
 	return err
 }
 
-// SweepLater revokes the tokens and queues the leases that EndLater left over.
+// SweepLater finishes what EndLater left over.
 func (r *LeaseRevoker) SweepLater(ctx context.Context) (n int, err error) {
 	for later, err := range lease.Later(ctx, r.store) {
 		if err != nil {
@@ -151,7 +151,6 @@ func (s selection) end(ctx context.Context, r *LeaseRevoker, tx *storage.Tx, id 
 	return err
 }
 
-// pathOf returns a lease ID without its last segment.
 func pathOf(id string) string { return id[:max(0, strings.LastIndexByte(id, '/'))] }
 
 // folder returns prefix with a trailing slash, so that it matches only whole segments of IDs.

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	namedLeases   = 10 // the most that a message names
+	namedLeases   = 10 // maximum number of IDs in a message
 	keepsRetrying = `The server keeps retrying in the background. To abandon a lease, run "vault lease revoke -force -prefix LEASE_ID"`
 )
 
@@ -24,11 +24,11 @@ var (
 	errStopped   = errors.New("the active node was sealed, stepped down, or is shutting down")
 )
 
-// progress follows the revocation of a fixed set of leases and tokens, by polling their records.
+// progress tracks the revocation of a fixed set of leases and tokens, by polling their records.
 type progress struct {
 	revoker *LeaseRevoker
 	ns      string
-	prefix  *string // of the request to revoke a prefix, if there is one; "" is the whole namespace
+	prefix  *string // nil unless the request revokes a prefix; "" is the whole namespace
 	forced  bool
 
 	total   int
@@ -77,7 +77,6 @@ func (p *progress) update(ctx context.Context) error {
 	return nil
 }
 
-// remaining returns the IDs of the failed and the pending leases.
 func (p *progress) remaining() []string {
 	ids := make([]string, 0, len(p.failed)+len(p.pending))
 	for _, f := range p.failed {
@@ -163,7 +162,6 @@ func (p *progress) describeCounts() string {
 	return fmt.Sprintf("revoked %s%d of %d %s; %d failed, and %s%d %s pending.", atLeast, p.revoked(), p.total, noun, len(p.failed), atMost, len(p.pending), verb)
 }
 
-// describeRemaining names some of the leases that are not revoked.
 func (p *progress) describeRemaining() string {
 	var parts []string
 	if len(p.dropped) > 0 {
@@ -178,7 +176,6 @@ func (p *progress) describeRemaining() string {
 	return strings.Join(parts, " ")
 }
 
-// describeFailures names some of the leases, and the cause of the first failure.
 func describeFailures(failures []failure) string {
 	ids := make([]string, len(failures))
 	for i, f := range failures {
@@ -206,7 +203,6 @@ func interruptionKind(cause error) engine.Kind {
 	return engine.Unavailable
 }
 
-// interruption says why a request stopped waiting.
 func interruption(cause error) string {
 	switch {
 	case errors.Is(cause, context.DeadlineExceeded):

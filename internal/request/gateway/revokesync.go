@@ -12,14 +12,14 @@ import (
 )
 
 const (
-	// takeoverDelay is when the sweeper takes over a lease that a request revokes itself. It waits for an attempt in flight.
+	// takeoverDelay is when the sweeper takes over a lease from its request. The sweeper still waits for an attempt in flight.
 	takeoverDelay = 5 * time.Second
 	// waitLimit is how long a request waits for revocations. Vault's clients give up after a minute, and would not see the counts.
 	waitLimit = 50 * time.Second
 )
 
-// End records in tx that the lease or token with that ID, or everything under id, is to be revoked. The revocation is
-// then durable, whatever happens to the request. The returned function waits for the result; it is nil if there is no need to.
+// End records in tx that the lease or token id, or everything under id, is to be revoked. The revocation is then durable,
+// whatever happens to the request. The returned function waits for the result, and is nil if no wait is needed.
 func (r *LeaseRevoker) End(ctx context.Context, tx *storage.Tx, ns, id string, how lease.Revocation) (call.AfterCommit, error) {
 	book := lease.Open(ns)
 	rec, tok, err := book.Get(ctx, tx, id)
@@ -66,12 +66,12 @@ func (p *progress) revokeOne(ctx context.Context, how lease.Revocation) ([]strin
 	return nil, p.partial(engine.Errorf(interruptionKind(err), "the lease %q has expired, but its revocation is not confirmed, because %s. The server continues it in the background", id, interruption(err)), err)
 }
 
-// engineFailed reports whether the results of LeaseRevoker.end mean that the engine was asked, and failed.
+// engineFailed reports whether the results of LeaseRevoker.end mean that the engine was called and failed.
 func engineFailed(rec *lease.Lease, err error) bool {
 	return rec != nil && err != nil && engine.KindOf(err) != engine.Internal
 }
 
-// awaitPrefix waits until the sweeper has tried every lease. The sweeper does the work because it keeps a hung system from delaying others.
+// awaitPrefix waits until the sweeper has tried every lease. Only the sweeper keeps a hung system from delaying others.
 func (p *progress) awaitPrefix(ctx context.Context) ([]string, error) {
 	ctx, cancel := p.limitWait(ctx)
 	defer cancel()

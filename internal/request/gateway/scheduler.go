@@ -59,7 +59,7 @@ type workerPool struct {
 	system  string
 	workers int
 	pending []lease.Item
-	// overflowed means that items did not fit into pending. They follow the key resume.
+	// overflowed means that pending had no room for some items. They are in storage, after the key resume.
 	overflowed bool
 	resume     string
 	logged     time.Time
@@ -105,7 +105,7 @@ func (s *scheduler) startScan(ctx context.Context, mq lease.MountQueue) bool {
 	return true
 }
 
-// dropIfIdle forgets q if nothing of it is running. s.mu is held.
+// dropIfIdle requires s.mu.
 func (s *scheduler) dropIfIdle(q *activeQueue) {
 	if !q.scanning && len(q.pools) == 0 {
 		delete(s.queues, q.MountQueue)
@@ -126,8 +126,8 @@ func (s *scheduler) scanNew(ctx context.Context, q *activeQueue) {
 	}
 }
 
-// scan dispatches the due items that follow the key after. It calls stop for each, with the item's pool if that had no
-// room for it. It returns the key at which it was stopped, or "" at the end of the due items.
+// scan dispatches the due items that follow the key after. It calls stop for each item, with the item's pool if that was
+// full. It returns the key at which it stopped, or "" at the end of the due items.
 func (s *scheduler) scan(ctx context.Context, q *activeQueue, after string, stop func(full *workerPool) bool) string {
 	for it, err := range lease.DueAfter(ctx, s.store, q.Kind, after, time.Now()) {
 		if ctx.Err() != nil {
@@ -180,7 +180,6 @@ func (s *scheduler) dispatch(ctx context.Context, q *activeQueue, it lease.Item,
 	return nil
 }
 
-// work runs the items of p until none is left.
 func (s *scheduler) work(ctx context.Context, q *activeQueue, p *workerPool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

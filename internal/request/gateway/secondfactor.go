@@ -12,9 +12,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/openapi"
 )
 
-// enforceMFA checks the second factors that a login requires. spec describes the token that the login will receive.
-// If the request includes the passcodes, they are validated immediately. Otherwise enforceMFA stores the login as pending,
-// and no token is issued until the client sends the passcodes to sys/mfa/validate.
+// enforceMFA checks the second factors of a login, whose token spec describes. Passcodes in the request are validated at once.
+// Without them, the login stays pending, and gets no token until the client sends them to sys/mfa/validate.
 func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec token.Spec) (pending bool, err error) {
 	namespaces := v.Line()
 	if enforced, err := l.factors.HasEnforcements(ctx, v.Tx, namespaces); err != nil || !enforced {
@@ -49,7 +48,6 @@ func (l *logins) enforceMFA(ctx context.Context, v *visit, out *Response, spec t
 	return true, nil
 }
 
-// newMFARequirement builds the response that tells the client which second factors a pending login requires.
 func newMFARequirement(id string, requirements []mfa.Constraint) *openapi.MFARequirement {
 	out := &openapi.MFARequirement{RequestID: id, Constraints: map[string]openapi.MFAConstraint{}}
 	for _, n := range requirements {

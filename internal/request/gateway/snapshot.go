@@ -13,13 +13,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// SnapshotRef names a loaded snapshot. A read or list with one is served from the snapshot, and a write is a recover (ADR 34).
+// SnapshotRef names a loaded snapshot. With one, reads and lists use the snapshot, and a write is a recover (ADR 34).
 type SnapshotRef struct {
-	ID         string // "": the request is about the live data
+	ID         string // "": the live data
 	SourcePath string // of a recover, in the same form as Request.Path; "": the request's own path
 }
 
-// UnsupportedInSnapshot is the error for a request that names a snapshot on a path that does not support it.
+// UnsupportedInSnapshot is the error for a path that does not support snapshots.
 var UnsupportedInSnapshot = engine.Invalidf("snapshots are not supported for this path and operation, and the live data was not touched. " +
 	"You can read and recover KV secrets, cubbyholes, roles and ACL policies from a snapshot. For anything else, restore the snapshot on another server")
 
@@ -29,7 +29,7 @@ type snapshotVisit struct {
 	slot *loaded.Slot
 }
 
-// admit takes a request that names a snapshot and has passed the caller's policies. It replaces the handler of the live data.
+// admit replaces the live handler of an authorized request with one that uses the snapshot.
 func (v snapshotVisit) admit() error {
 	var recovery engine.Recovery
 	supported := false
@@ -55,7 +55,7 @@ func (v snapshotVisit) admit() error {
 	return UnsupportedInSnapshot
 }
 
-// inSnapshot returns a request to v's mount whose storage is the snapshot. It has nothing with which a handler could act on live data.
+// inSnapshot returns a request to v's mount that is backed by the snapshot. It gives the handler no access to live data.
 func (v snapshotVisit) inSnapshot(ctx context.Context, path string, data engine.Data) (*engine.Request, error) {
 	snapshot, err := v.slot.Open(v.req.Snapshot.ID)
 	if err != nil {
@@ -76,7 +76,7 @@ func (v snapshotVisit) inSnapshot(ctx context.Context, path string, data engine.
 	return req, nil
 }
 
-// snapshotPrefix returns where the snapshot keeps the data of v's mount. A mount is known by its UUID, so it may have been moved since.
+// snapshotPrefix returns the snapshot's storage prefix for v's mount. It matches by UUID, so the mount may have moved since.
 func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Store) (string, error) {
 	if found, err := hasKeys(ctx, snapshot, v.Mount.Prefix); err != nil || found {
 		return v.Mount.Prefix, err
@@ -101,8 +101,8 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Stor
 	if !ok {
 		return "", v.notInSnapshot("the snapshot has no mount at %s. To read a disabled mount's data, enable a new mount at the disabled mount's path", v.Mount.Entry.Path)
 	}
-	// Policies for today's mount were not written for its predecessor, whose owner may have been someone else.
-	// Neither may the administrator of a new namespace grant access to the old one of that name.
+	// The current mount's policies were not written for its predecessor, which may have had a different owner.
+	// Likewise, a new namespace's administrator must not grant access to an old namespace of the same name.
 	if !v.sudo || tree.ByID(v.Home.Here.ID) == nil {
 		return "", engine.Errorf(engine.Denied, "permission denied: a different mount was at %s when the snapshot was taken. "+
 			"Access to the earlier mount's data requires sudo on the path that you requested. Your token must also belong to a namespace that exists in the snapshot", v.Mount.Entry.Path)
@@ -113,7 +113,7 @@ func (v snapshotVisit) snapshotPrefix(ctx context.Context, snapshot storage.Stor
 	return mount.DataPrefix(old.UUID), v.checkPredecessor(ctx, old)
 }
 
-// notInSnapshot returns the error for a mount or namespace that the snapshot lacks. Only a recover's has the prefix that clients match.
+// notInSnapshot returns the error for a missing mount or namespace. For a recover, it adds the prefix that clients match.
 func (v snapshotVisit) notInSnapshot(format, path string) error {
 	if v.req.recovers() {
 		format = engine.NothingToRecover + format

@@ -7,7 +7,6 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// targetOf returns what policies see of v, if its operation is op.
 func targetOf(v *visit, op engine.Operation) call.Target {
 	return call.Target{Operation: op, Path: v.path, Canonical: v.canonical(), Route: v.route, Snapshot: v.req.Snapshot.ID != ""}
 }

@@ -9,11 +9,11 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// unsupportedParameter is a parameter of Vault or OpenBao that no route here declares, and that is not safe to ignore.
+// unsupportedParameter is a Vault or OpenBao parameter that no route here declares, and that is not safe to ignore.
 type unsupportedParameter struct {
 	mountTypes []string // nil: all. "TYPE/ROUTE" is one route of a type
 	names      []string
-	accepted   string // a value that asks for what happens anyway; zero values are accepted too, except with onlyNull and onlyTrue
+	accepted   string // a value that matches the actual behavior; zero values pass too, except with onlyNull and onlyTrue
 	advice     string
 }
 
@@ -25,7 +25,7 @@ const (
 
 const snapshotAdvice = "send the snapshot ID as a query parameter, as the CLI's -snapshot-id flag does"
 
-// unsupportedParameters lists them. TestVaultParameters and TestOpenBaoParameters in internal/server find those that are missing.
+// TestVaultParameters and TestOpenBaoParameters in internal/server detect omissions from this list.
 func unsupportedParameters() []unsupportedParameter {
 	on := func(types ...string) []string { return types }
 	policies := on("system/policy/{name...}", "system/policies/acl/{name...}")

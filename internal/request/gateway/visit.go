@@ -15,18 +15,18 @@ import (
 type visit struct {
 	call.Call
 	req     *Request
-	path    string // of the request, in its namespace
+	path    string // relative to the request's namespace
 	route   *engine.Route
 	handler engine.Handler
 	engReq  *engine.Request
-	ignored []string // parameters that no field names
+	ignored []string // parameters that the route does not declare
 
-	unrecorded bool // refused so early that it is not to be recorded
+	unrecorded bool // rate-limited, and exempt from the audit log
 
-	decided, allowed, sudo bool // what the caller's rules said, once they were asked
+	decided, allowed, sudo bool // the result of the policy check
 }
 
-// spend counts a use of the caller's token in tx, if its uses are limited.
+// spend uses up one use of the caller's token in tx, if its uses are limited.
 func (v *visit) spend(ctx context.Context, tx *storage.Tx, t *token.Token) error {
 	if t == nil || v.route != nil && v.route.Path == call.Preflight && v.system() {
 		return nil
@@ -34,7 +34,6 @@ func (v *visit) spend(ctx context.Context, tx *storage.Tx, t *token.Token) error
 	return v.Home.Tokens.Use(ctx, tx, t)
 }
 
-// beside has the request's own companion write into the same commit.
 func (v *visit) beside(ctx context.Context, resp *Response) error {
 	if v.req.Beside == nil {
 		return nil
@@ -42,7 +41,7 @@ func (v *visit) beside(ctx context.Context, resp *Response) error {
 	return v.req.Beside(ctx, v.Tx, resp)
 }
 
-// local says whether the answer depends on nothing but storage.
+// local reports whether the response depends only on storage, so that a standby can serve it.
 func (v *visit) local() bool {
 	return v.engReq.Operation.Reads() && v.Wrap.TTL == 0 && !v.route.External && (v.route.AnyNode || !v.system()) && !v.unwrapsByCubbyhole()
 }
@@ -52,11 +51,9 @@ func isLoginOrRenewal(v *visit) bool {
 	return v.Auth != nil || v.route.Public && strings.HasPrefix(v.Mount.Entry.Path, "auth/")
 }
 
-// system says whether the server itself serves the request.
 func (v *visit) system() bool { return v.Mount.System }
 
-// slice is the storage that the mount's handlers see: of a personal mount, the
-// calling token's part.
+// slice returns the storage that the handler sees. On a personal mount, that is only the calling token's part.
 func (v *visit) slice() storage.View {
 	if v.Mount.Personal {
 		return v.Tx.View(v.Mount.Prefix + v.Token.ID + "/")
@@ -64,8 +61,7 @@ func (v *visit) slice() storage.View {
 	return v.Tx.View(v.Mount.Prefix)
 }
 
-// keep notes that the calling token has data on a personal mount, so that the token's
-// end deletes it.
+// keep records that the calling token has data on a personal mount, so that the data is deleted with the token.
 func (v *visit) keep(ctx context.Context) error {
 	switch v.engReq.Operation {
 	case engine.Create, engine.Update, engine.Patch:
@@ -80,7 +76,7 @@ func (v *visit) keep(ctx context.Context) error {
 	return nil
 }
 
-// warn tells the client which parameters the route does not know.
+// warn reports the ignored parameters to the client.
 func (v *visit) warn(out *Response) {
 	if len(v.ignored) > 0 && !v.route.FreeForm && !v.engReq.Data.FreeForm {
 		out.Warnings = append(out.Warnings, "Endpoint ignored these unrecognized parameters: ["+strings.Join(v.ignored, " ")+"]")
@@ -88,7 +84,7 @@ func (v *visit) warn(out *Response) {
 	}
 }
 
-// caller describes who asks, as far as engines may know it.
+// caller returns what engines may know about the caller.
 func (v *visit) caller() engine.Caller {
 	c := engine.Caller{DisplayName: v.Token.DisplayName, Metadata: v.Token.Meta, Policies: v.Token.Policies}
 	if v.Identity != nil {
@@ -102,7 +98,7 @@ func (v *visit) caller() engine.Caller {
 	return c
 }
 
-// ownsNothing refuses personal mounts to batch tokens: they are not stored, so no data can belong to them.
+// ownsNothing denies batch tokens access to personal mounts: they are not stored, so they cannot own data.
 func (v *visit) ownsNothing() error {
 	if v.Mount.Personal && v.Token.Type == token.Batch {
 		return engine.Invalidf("cubbyhole operations are only supported by %q type tokens", token.Service)

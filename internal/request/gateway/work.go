@@ -12,11 +12,11 @@ import (
 )
 
 const (
-	workTimeout = time.Minute // of one attempt
-	workRetry   = time.Minute // after an error that the engine has not dealt with
+	workTimeout = time.Minute // per attempt
+	workRetry   = time.Minute // after an error that the engine did not handle
 )
 
-// work is the queue of scheduled work that belongs to a visit's mount.
+// work is the background task queue of a visit's mount.
 type work visit
 
 // Add implements engine.Due.
@@ -37,7 +37,6 @@ type Workers struct {
 	scheduler *scheduler
 }
 
-// NewWorkers returns Workers for the mounts of g.
 func NewWorkers(g *Gateway, logger hclog.Logger) *Workers {
 	w := &Workers{gateway: g, store: g.store, logger: logger}
 	w.scheduler = newScheduler(g.store, w, logger, "cannot mark an engine's background task as done, so it will run again")
@@ -68,7 +67,7 @@ func (w *Workers) process(ctx context.Context, q lease.MountQueue, it lease.Item
 	return w.settle(ctx, it, w.do(ctx, committer{w.gateway, q.Namespace, q.Mount}, it))
 }
 
-// do has the engine do the item. Items of disabled mounts count as done.
+// do runs an item in its engine. Items of disabled mounts count as done.
 func (w *Workers) do(ctx context.Context, c committer, it lease.Item) error {
 	m, err := c.mount(ctx, storage.Begin(w.store))
 	if err == errNoMount {
@@ -89,8 +88,7 @@ func (w *Workers) do(ctx context.Context, c committer, it lease.Item) error {
 	return err
 }
 
-// settle removes the item from the queue, or after a failure schedules it again. If the
-// node is being stopped, the item stays: the next active node finds it.
+// settle dequeues the item, or reschedules it after a failure. If the node is stopping, the item stays for the next active node.
 func (w *Workers) settle(ctx context.Context, it lease.Item, failed error) error {
 	if ctx.Err() != nil {
 		return ctx.Err()

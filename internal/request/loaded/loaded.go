@@ -1,5 +1,5 @@
-// Package loaded owns the snapshot that is loaded beside the live data, so that single paths can be read and recovered (ADR 34).
-// It exists only on the active node, for at most one Session, and never enters Raft. The package does not authorize.
+// Package loaded holds a snapshot beside the live data, so that single paths can be read and recovered (ADR 34). It stays
+// encrypted in unlinked files on the active node, lasts at most one Session, and never enters Raft. Callers must authorize.
 package loaded
 
 import (
@@ -30,13 +30,13 @@ const (
 var errNotLoaded = engine.Invalidf("no snapshot with this ID is loaded; the live data was not touched. " +
 	`A snapshot is unloaded after 72 hours, or earlier on a seal, restore, restart or change of the active node. Load the snapshot again with "vault operator raft snapshot load"`)
 
-// Config is what a Slot needs of its node.
+// Config holds a Slot's dependencies.
 type Config struct {
 	Dir     string                                       // for the unpacked snapshot; "": the system's temporary directory
 	Decrypt func(key string, box []byte) ([]byte, error) // with the live keyring
 }
 
-// Status describes a loaded snapshot, in the form of the API.
+// Status describes a loaded snapshot in API responses.
 type Status struct {
 	ID        string `json:"snapshot_id"`
 	Status    string `json:"status" enum:"loading,ready,error"`
@@ -69,7 +69,6 @@ type entry struct {
 	expiry *time.Timer
 }
 
-// NewSlot returns an empty slot.
 func NewSlot(c Config, logger hclog.Logger) *Slot { return &Slot{config: c, logger: logger} }
 
 // Load reads a whole snapshot from r. After an error nothing is loaded.
@@ -81,7 +80,7 @@ func (s *Slot) Load(r io.Reader) (Status, error) {
 	return s.result(e, s.fill(e, r))
 }
 
-// Fetch loads the snapshot that open returns, in the background. If that takes longer than wait, it returns the status Loading.
+// Fetch loads the snapshot that open returns, in the background. If that takes longer than wait, the status is Loading.
 func (s *Slot) Fetch(ctx context.Context, schedule, url string, wait time.Duration, open func(context.Context) (io.ReadCloser, error)) (Status, error) {
 	e, err := s.reserve(schedule, url)
 	if err != nil {
@@ -127,7 +126,7 @@ func (s *Slot) reserve(schedule, url string) (*entry, error) {
 	return e, nil
 }
 
-// fill makes e ready.
+// fill unpacks r into e, and marks e ready.
 func (s *Slot) fill(e *entry, r io.Reader) error {
 	opened, meta, err := s.config.unpack(e.ctx, r, e.table)
 	s.mu.Lock()
@@ -158,7 +157,7 @@ func (s *Slot) fail(e *entry, err error) error {
 	return err
 }
 
-// result is what the client gets who loaded e. An error that it is told needs no status.
+// result returns the outcome of loading e. On error it unloads e, because the client already has the error.
 func (s *Slot) result(e *entry, err error) (Status, error) {
 	if err = s.fail(e, err); err != nil {
 		s.Unload(e.status.ID)
@@ -169,7 +168,7 @@ func (s *Slot) result(e *entry, err error) (Status, error) {
 	return e.status, nil
 }
 
-// Status describes the snapshot in the slot; false if there is none.
+// Status describes the snapshot in the slot, if there is one.
 func (s *Slot) Status() (Status, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

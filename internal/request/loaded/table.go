@@ -9,10 +9,10 @@ import (
 	"sort"
 )
 
-// indexEntry is the size of an entry of the index: the record's offset (8 bytes), and the lengths of its key and its value (4 each).
+// indexEntry is the size of an index entry: the record's offset (8 bytes), and the lengths of its key and value (4 each).
 const indexEntry = 16
 
-// table is a sorted list of keys and values in two files without a name, which disappear with the process.
+// table is a sorted list of keys and values in two unlinked files, which disappear with the process.
 // A lookup is a binary search on disk, so memory does not grow with the table. After flush it is safe for concurrent use.
 type table struct {
 	data, index   *os.File
@@ -59,7 +59,7 @@ func (t *table) flush() error { return errors.Join(t.dataW.Flush(), t.indexW.Flu
 
 // close frees the disk space. Later reads fail with os.ErrClosed.
 func (t *table) close() {
-	_, _ = t.data.Close(), t.index.Close() // nothing in them is kept
+	_, _ = t.data.Close(), t.index.Close() // the contents are discarded
 }
 
 // record returns the key of record i, and a reader of its value.

@@ -24,7 +24,7 @@ const (
 
 var errNoRoom = engine.Invalidf("the snapshot does not fit on the active node's disk, so nothing was loaded. The data directory needs free space for the snapshot plus %d MiB", diskReserve>>20)
 
-// unpack copies the snapshot in r into t, with its values encrypted as they are. If this cluster's keys signed it, it returns the decrypting store.
+// unpack copies the snapshot in r into t, still encrypted. If this cluster's keys signed it, unpack returns a decrypting store.
 func (c Config) unpack(ctx context.Context, r io.Reader, t *table) (storage.Store, snapshot.Meta, error) {
 	var nextCheck uint64
 	checked, err := snapshot.Scan(r, func(key string, value []byte) error {
@@ -48,7 +48,7 @@ func (c Config) unpack(ctx context.Context, r io.Reader, t *table) (storage.Stor
 	return opened, checked.Meta, err
 }
 
-// hasRoom reports whether the disk has room for another step. A disk that cannot be measured has.
+// hasRoom reports whether the disk has room for another step. It assumes so if it cannot measure the disk.
 func (c Config) hasRoom() bool {
 	usage, err := vfs.Default.GetDiskUsage(cmp.Or(c.Dir, os.TempDir()))
 	return err != nil || usage.AvailBytes >= diskReserve+diskCheckStep

@@ -42,7 +42,7 @@ type auditHash struct {
 	Hash string `json:"hash"`
 }
 
-// auditDevice is how audit.Listed is shown.
+// auditDevice documents the JSON form of audit.Listed.
 type auditDevice struct {
 	Path        string            `json:"path"`
 	Type        string            `json:"type" enum:"file,socket,syslog,http"`
@@ -55,7 +55,6 @@ type auditedHeaders struct {
 	Headers map[string]audit.Header `json:"headers"`
 }
 
-// deviceInput has the parameters of a new audit device.
 type deviceInput struct {
 	Path        string            `param:"path" help:"Path of the audit device, as listed in sys/audit."`
 	Type        string            `param:"type" help:"Type of the device: file, socket, syslog or http."`
@@ -64,7 +63,6 @@ type deviceInput struct {
 	Local       bool              `param:"local" help:"Kept for compatibility; there is no replication."`
 }
 
-// searchInput has the parameters of a search in the audit records.
 type searchInput struct {
 	Device     string `param:"device" help:"Path of the audit device, as listed in sys/audit. The default is the first file device."`
 	From       string `param:"from" help:"Start of the time range, in RFC 3339 format or as Unix time in seconds."`
@@ -99,7 +97,7 @@ func (r auditRoutes) searchAudit(ctx context.Context, c *call.Call, req *engine.
 	return &engine.Response{Data: page}, nil
 }
 
-// moment parses the parameter called name as a time; empty text is the zero time.
+// moment parses the parameter name as a time. An empty string is the zero time.
 func moment(name, text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
@@ -114,7 +112,7 @@ func moment(name, text string) (time.Time, error) {
 	return t, nil
 }
 
-// auditError turns an error that the caller caused into one with status 400.
+// auditError gives a client's mistake the status 400.
 func auditError(err error) error {
 	if wrong, ok := errors.AsType[*audit.Invalid](err); ok {
 		return engine.Invalidf("%s", wrong.Text)
@@ -175,7 +173,7 @@ func (r auditRoutes) readHeader(ctx context.Context, c *call.Call, req *engine.R
 	if !ok {
 		return nil, engine.Invalidf("the header is not in the audit configuration")
 	}
-	return &engine.Response{TopLevel: true, Data: map[string]any{name: h}}, nil // as the caller spells it: clients look for that
+	return &engine.Response{TopLevel: true, Data: map[string]any{name: h}}, nil // clients look up their own spelling
 }
 
 func (r auditRoutes) writeHeader(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {

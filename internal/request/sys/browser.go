@@ -44,7 +44,6 @@ type uiHeader struct {
 	Values []string `json:"values,omitempty"`
 }
 
-// corsInput has the parameters of sys/config/cors.
 type corsInput struct {
 	Enabled     bool     `param:"enabled" help:"Kept for compatibility: to enable CORS, set allowed_origins. To disable CORS, delete sys/config/cors."`
 	Enable      bool     `param:"enable" help:"Alias for enabled." of:"enabled"`

@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/tokenapi"
 )
 
-// capabilityRoutes serve sys/capabilities and its kin
+// capabilityRoutes serve sys/capabilities and its variants
 // (https://developer.hashicorp.com/vault/api-docs/system/capabilities).
 func capabilityRoutes() []engine.Route {
 	paths := []engine.Field{
@@ -41,16 +41,16 @@ func capabilitiesOf(find tokenapi.Finder) call.Handler {
 		if err != nil {
 			return nil, err
 		}
-		below := p.Here.Path[len(c.Here.Path):] // outside of it the token may do nothing
+		below := p.Here.Path[len(c.Here.Path):] // the token has no access outside its namespace
 		return capabilities(acl, func(path string) (string, bool) { return strings.CutPrefix(path, below) }, req)
 	}
 }
 
-// maxChecked limits how many paths one request can check, because every token may ask.
+// maxChecked limits the paths per request, because every token may call this endpoint.
 const maxChecked = 1000
 
-// capabilities answers what acl grants on the paths of req. known translates a path into the names of acl; it returns false
-// if acl grants nothing there.
+// capabilities returns what acl grants on the paths of req. known makes a path relative to the namespace of acl,
+// and returns false for a path outside it.
 func capabilities(acl *policy.ACL, known func(string) (string, bool), req *engine.Request) (*engine.Response, error) {
 	paths := append(req.Data.Strings("paths"), req.Data.Strings("path")...)
 	switch {

@@ -7,8 +7,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// counterRoutes serve sys/internal/counters (https://developer.hashicorp.com/vault/api-docs/system/internal-counters). How many clients there
-// were in a month matters to a licence, so nobody counts them here.
+// counterRoutes serve sys/internal/counters (https://developer.hashicorp.com/vault/api-docs/system/internal-counters).
+// Monthly client counts matter only for licensing, so they are not kept.
 func counterRoutes() []engine.Route {
 	never := engine.Answers{engine.Read: engine.Never{}, engine.Update: engine.Never{}}
 	return []engine.Route{

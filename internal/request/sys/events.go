@@ -6,9 +6,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// eventRoutes give sys/events/subscribe
-// (https://developer.hashicorp.com/vault/docs/concepts/events) its place among the
-// routes, for authorization and help: httpapi serves the WebSocket itself.
+// eventRoutes declare sys/events/subscribe (https://developer.hashicorp.com/vault/docs/concepts/events) for authorization
+// and help. Package httpapi serves the WebSocket.
 func eventRoutes() []engine.Route {
 	fields := []engine.Field{
 		{Name: "type", Type: engine.String, Required: true, Help: `Event type, such as kv-v2/data-write. "*" is a wildcard.`},
@@ -28,7 +27,7 @@ func eventRoutes() []engine.Route {
 	}
 }
 
-// notWebSocket answers who asks by plain HTTP and may subscribe.
+// notWebSocket refuses an authorized subscriber that uses plain HTTP.
 func notWebSocket(context.Context, *engine.Request) (*engine.Response, error) {
 	return nil, engine.Invalidf("events are sent over a WebSocket: connect to this path with a ws:// or wss:// client, or use \"vault events subscribe\"")
 }

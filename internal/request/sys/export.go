@@ -12,8 +12,7 @@ type ExportInput struct {
 	Unencrypted   bool     `param:"unencrypted" help:"Return all data in plaintext."`
 }
 
-// exportRoutes returns the route for sys/storage/export, which is used only for authorization, audit and help.
-// Package httpapi serves the stream itself.
+// exportRoutes declare sys/storage/export for authorization, audit and help. Package httpapi serves the stream.
 func exportRoutes() []engine.Route {
 	return []engine.Route{{
 		Path: "storage/export", Help: "Export all of the cluster's data. The data is decrypted from storage, and then encrypted to a PGP or age key.", Sudo: true, RootOnly: true, External: true,

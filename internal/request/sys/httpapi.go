@@ -9,10 +9,10 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// APIVersion is the version of Vault whose API this server implements. Clients compare it, and leave out what is newer.
+// APIVersion is the Vault version whose API this server implements. Clients check it, and avoid newer features.
 const APIVersion = "1.21.0"
 
-// Health is what a node says of itself
+// Health is the response of sys/health
 // (https://developer.hashicorp.com/vault/api-docs/system/health).
 type Health struct {
 	Initialized bool   `json:"initialized"`
@@ -26,7 +26,7 @@ type Health struct {
 	Removed     *bool  `json:"removed_from_cluster,omitempty"`
 	Connected   *bool  `json:"ha_connection_healthy,omitempty" help:"Whether this standby knows which node is active. Set only on a standby."`
 
-	// Enterprise's in Vault; always the same here.
+	// Vault Enterprise fields, constant here.
 	PerformanceStandby bool   `json:"performance_standby"`
 	PerformanceMode    string `json:"replication_performance_mode"`
 	DRMode             string `json:"replication_dr_mode"`
@@ -36,7 +36,7 @@ type Health struct {
 	CanaryAgeMillis    int64  `json:"replication_primary_canary_age_ms"`
 }
 
-// SealStatus is whether a node is sealed, and how far unsealing is
+// SealStatus reports whether a node is sealed, and the unseal progress
 // (https://developer.hashicorp.com/vault/api-docs/system/seal-status).
 type SealStatus struct {
 	Type             string `json:"type" help:"Type of the seal, such as shamir."`
@@ -66,13 +66,13 @@ type SealStatus struct {
 	Restore *RestoreStatus `json:"restore,omitempty" help:"Progress of a restore. This field is set if the node has no data yet and its configuration has a restore block. It is also set after a restore, until the node is unsealed."`
 }
 
-// RestoreStatus is how far the restore of an empty node is.
+// RestoreStatus is the progress of restoring an empty node.
 type RestoreStatus struct {
 	State    string            `json:"state" help:"State of the restore: waiting, no-snapshot or restored."`
 	Snapshot *RestoredSnapshot `json:"snapshot,omitempty"`
 }
 
-// RestoredSnapshot identifies the snapshot that waits for its keys.
+// RestoredSnapshot identifies a restored snapshot that is not yet unsealed.
 type RestoredSnapshot struct {
 	ID          string    `json:"id"`
 	Created     time.Time `json:"created"`
@@ -81,7 +81,7 @@ type RestoredSnapshot struct {
 	Source      string    `json:"source" help:"Source of the snapshot: upload or bucket."`
 }
 
-// Leader is which node leads, as the one that is asked knows it
+// Leader identifies the active node, as far as the responding node knows
 // (https://developer.hashicorp.com/vault/api-docs/system/leader).
 type Leader struct {
 	HA             bool   `json:"ha_enabled"`
@@ -92,17 +92,17 @@ type Leader struct {
 	CommittedIndex uint64 `json:"raft_committed_index"`
 	AppliedIndex   uint64 `json:"raft_applied_index"`
 
-	// Enterprise's in Vault; always the same here.
+	// Vault Enterprise fields, constant here.
 	PerformanceStandby bool   `json:"performance_standby"`
 	LastRemoteWAL      uint64 `json:"performance_standby_last_remote_wal"`
 }
 
-// Initialized is whether the server is.
+// Initialized is the response to reading sys/init.
 type Initialized struct {
 	Initialized bool `json:"initialized"`
 }
 
-// Founded is what initializing a server answers, once
+// Founded is the response to initializing a server, and is returned only once
 // (https://developer.hashicorp.com/vault/api-docs/system/init).
 type Founded struct {
 	Keys            []string `json:"keys" help:"The key shares, in hexadecimal."`
@@ -113,7 +113,7 @@ type Founded struct {
 	KeysAlsoUnseal  bool     `json:"keys_also_unseal,omitempty" help:"True if the returned key shares can unseal the cluster and decrypt its snapshots even though the cluster has an auto seal."`
 }
 
-// DecodedToken is a token that was encoded for a one-time password, in an envelope of its own.
+// DecodedToken is the response of sys/decode-token, with its own envelope.
 type DecodedToken struct {
 	RequestID     string     `json:"request_id"`
 	LeaseID       string     `json:"lease_id"`
@@ -123,34 +123,33 @@ type DecodedToken struct {
 	Warnings      []string   `json:"warnings" api:"null"`
 }
 
-// PlainToken is a token itself.
+// PlainToken is the data of a DecodedToken.
 type PlainToken struct {
 	Token string `json:"token"`
 }
 
-// bootstrap is what the nodes of a cluster tell one that joins.
+// bootstrap is a cluster's response to a joining node.
 type bootstrap struct {
 	Data any `json:"data"`
 }
 
-// Restored is the answer to a snapshot of other keys: every node is sealed then.
+// Restored carries the warnings of a restore. After a snapshot with different keys, every node is sealed.
 type Restored struct {
 	RequestID string   `json:"request_id"`
 	Warnings  []string `json:"warnings"`
 }
 
-// Joined is whether a node has joined a cluster; false: it goes on trying.
+// Joined is the response to a join. False means that the node keeps retrying.
 type Joined struct {
 	Joined bool `json:"joined"`
 }
 
-// byHTTP is the handler of routes that httpapi serves itself. It is never called.
+// byHTTP is a placeholder for routes that httpapi serves. It is never called.
 func byHTTP(context.Context, *engine.Request) (*engine.Response, error) {
 	return nil, engine.ErrUnsupported
 }
 
-// httpRoutes describe the paths below sys/ that httpapi serves itself, because they need no open server. Only the OpenAPI
-// document uses them.
+// httpRoutes describe, only for the OpenAPI document, the paths that httpapi serves because they need no unsealed server.
 func httpRoutes() []engine.Route {
 	str := func(names ...string) (out []engine.Field) {
 		for _, n := range names {

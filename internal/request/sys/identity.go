@@ -15,7 +15,7 @@ import (
 // identityMount is the engine at identity/, which several packages serve.
 type identityMount struct {
 	routes
-	engine.Worker // rotates the keys of tokens
+	engine.Worker // rotates the OIDC signing keys
 }
 
 func newIdentityMount(addr string, factors *mfa.Guard) identityMount {
@@ -23,7 +23,7 @@ func newIdentityMount(addr string, factors *mfa.Guard) identityMount {
 	return identityMount{routes{slices.Concat(identityapi.Routes(), oidc.Routes(), mfaapi.New(factors).Routes()), oidc.Recoveries()}, oidc}
 }
 
-// Expire implements engine.Expirer. What ends by itself is a record, whose key is the item's name; or all below a key that ends in a slash.
+// Expire implements engine.Expirer. id is the key of a record, or a prefix if it ends in a slash.
 func (identityMount) Expire(ctx context.Context, req *engine.Request, at int64, id string) error {
 	if !strings.HasSuffix(id, "/") {
 		req.Storage.Delete(id)

@@ -14,7 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/consumer"
 )
 
-// consumerRoutes serve what operators report of the resources in Kubernetes that use the secrets here (ADR 28).
+// consumerRoutes serve the operators' reports of which Kubernetes resources use which secrets (ADR 28).
 type consumerRoutes struct{ registry *consumer.Registry }
 
 func (r consumerRoutes) routes() []engine.Route {
@@ -38,7 +38,6 @@ func (r consumerRoutes) routes() []engine.Route {
 	}
 }
 
-// reportInput has the parameters of an operator's report.
 type reportInput struct {
 	Cluster   string          `param:"cluster,required" help:"Name of the Kubernetes cluster."`
 	Instance  string          `param:"instance,required" help:"Unique name of the operator process that sends the report."`
@@ -46,7 +45,6 @@ type reportInput struct {
 	Resources json.RawMessage `param:"resources" help:"Up to 1000 objects with the fields kind, namespace, name, paths, state, version and synced. Each object describes one Kubernetes resource. If an object has no paths, the server forgets that resource. An empty list changes nothing."`
 }
 
-// consumerQuery has the filters of a search for resources.
 type consumerQuery struct {
 	Prefix  string `param:"prefix" help:"Return only resources that use a path with this prefix."`
 	Search  string `param:"search" help:"Substring to search for in the cluster, kind, namespace/name, state or path."`
@@ -55,14 +53,12 @@ type consumerQuery struct {
 	State   string `param:"state" help:"Return only resources in this state."`
 }
 
-// reported is what an operator is told in return.
 type reported struct {
 	consumer.Outcome
 	Renew   int `json:"renew_seconds"`
 	Expires int `json:"expires_seconds"`
 }
 
-// consumers are resources in Kubernetes.
 type consumers struct {
 	Resources []consumer.Resource `json:"resources"`
 	Total     int                 `json:"total" help:"Number of matching resources, including those beyond the limit."`
@@ -117,9 +113,9 @@ func (r consumerRoutes) consumersOf(ctx context.Context, c *call.Call, req *engi
 	return r.found(req, consumer.Query{Namespace: c.Namespace, Path: path})
 }
 
-// administers reports whether the caller may know who uses the secret at path. Readers may not: two tenants who read the
-// same secret must not learn of each other. These callers may: who can read the metadata of a secret in KV version 2, who can
-// write a secret in version 1, and who is granted read on the path of this request itself.
+// administers reports whether the caller may see who uses the secret at path. Read access is not enough: two tenants who
+// share a secret must not learn of each other. The caller needs read on the KV version 2 metadata, write on the
+// KV version 1 secret, or read on this endpoint.
 func administers(c *call.Call, path string) bool {
 	if c.ACL.Follows(c.Prefix + "sys/kubernetes/consumers/" + path) {
 		return true

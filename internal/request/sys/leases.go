@@ -20,9 +20,9 @@ import (
 
 // Leases renews and revokes leases.
 type Leases interface {
-	// Renew gives l, of the namespace in, the life asked for in tx, as far as may be.
+	// Renew extends l, a lease of the namespace in, by increment, within its limits.
 	Renew(ctx context.Context, tx *storage.Tx, in *call.Place, l *lease.Lease, increment time.Duration, memo *engine.Memo) (warnings []string, err error)
-	// End has the lease or token called id, or all under id, revoked once tx is committed. Its result waits for that.
+	// End revokes the lease or token id, or everything under id, once tx commits. The returned function waits for that.
 	End(ctx context.Context, tx *storage.Tx, ns, id string, how lease.Revocation) (call.AfterCommit, error)
 	// EndLater is End for a caller that does not wait.
 	EndLater(ctx context.Context, tx *storage.Tx, ns, id string) error
@@ -44,7 +44,7 @@ func leftoverAdvice(path string) string {
 // listedLeases is the default limit of a list of irrevocable leases.
 const listedLeases = 10_000
 
-// leaseRoutes serve sys/leases, and the paths that some of it had before Vault 0.8
+// leaseRoutes serve sys/leases, and its legacy paths from before Vault 0.8
 // (https://developer.hashicorp.com/vault/api-docs/system/leases).
 type leaseRoutes struct{ leases Leases }
 
@@ -104,8 +104,8 @@ type irrevocableCount struct {
 	Counts map[string]int `json:"counts" help:"Number of leases for each mount."`
 }
 
-// leaseID returns the lease that a request names, and its namespace: the request's or one below it. For any other
-// namespace it returns nil, as if the lease did not exist.
+// leaseID returns the request's lease ID and its namespace. The namespace is nil unless it is the request's or a
+// descendant, so that other leases appear not to exist.
 func leaseID(ctx context.Context, c *call.Call, req *engine.Request) (string, *call.Place, error) {
 	id := req.Data.String("lease_id")
 	if id == "" {
@@ -154,7 +154,6 @@ func lookupLease(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 		"last_renewal": renewed, "renewable": l.Renewable, "ttl": int64(l.ExpiresAt().Sub(now).Round(time.Second) / time.Second)}}, nil
 }
 
-// stamp formats a time for a response.
 func stamp(t time.Time) string { return t.UTC().Format(time.RFC3339Nano) }
 
 func listLeases(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -197,7 +196,7 @@ func (r leaseRoutes) renewLease(ctx context.Context, c *call.Call, req *engine.R
 	return &engine.Response{Warnings: warnings, Lease: &engine.Lease{TTL: l.ExpiresAt().Sub(l.RenewedAt()).Truncate(time.Second), Renewable: l.Renewable}}, nil
 }
 
-// revokeLease succeeds if there is no such lease, because the lease has ended then.
+// revokeLease succeeds for an unknown lease, which may already be revoked.
 func (r leaseRoutes) revokeLease(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	id, p, err := leaseID(ctx, c, req)
 	if err != nil {
@@ -253,7 +252,7 @@ func returnsOwnLease(caller *token.Token, l *lease.Lease) bool {
 	return owner == self && !caller.Root()
 }
 
-// ended says whether the lease or token called id has ended, and all below id.
+// ended returns a check that the lease or token id, and everything under id, is gone.
 func ended(c *call.Call, ns, id string) func(context.Context) (bool, error) {
 	store := c.Tx.Store()
 	return func(ctx context.Context) (bool, error) {

@@ -45,7 +45,7 @@ type lockedMount struct {
 	Aliases  []string `json:"alias_identifiers"`
 }
 
-// listLocked answers for the request's namespace and those below it. Mounts with the most locked users come first.
+// listLocked covers the request's namespace and its descendants. Mounts with the most locked users come first.
 func (r lockoutRoutes) listLocked(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	only, total := req.Data.String("mount_accessor"), 0
 	in := []*namespace.Namespace{c.Here}
@@ -63,7 +63,7 @@ func (r lockoutRoutes) listLocked(ctx context.Context, c *call.Call, req *engine
 	return &engine.Response{Data: map[string]any{"by_namespace": namespaces, "total": total}}, nil
 }
 
-// lockedIn returns the locked users of the namespace ns by mount. only limits it to one accessor, unless it is "".
+// lockedIn groups the locked users of ns by mount. If only is set, it selects one accessor.
 func lockedIn(names []lockout.Name, ns, only string) (mounts []*lockedMount, total int) {
 	for _, n := range names {
 		if n.Namespace != ns || (only != "" && n.Accessor != only) {

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 )
 
-// lockoutTuning describes what showLockout adds.
+// lockoutTuning documents the fields that showLockout adds.
 type lockoutTuning struct {
 	Threshold    int64 `json:"user_lockout_threshold,omitempty"`
 	NoLockout    bool  `json:"user_lockout_disable,omitempty"`
@@ -44,7 +44,6 @@ func tuneLockout(e *mount.Entry, raw json.RawMessage) error {
 	return nil
 }
 
-// showLockout adds the tuned lockout to the answer of the tune path.
 func showLockout(u *mount.UserLockout, out map[string]any) {
 	if u == nil {
 		return

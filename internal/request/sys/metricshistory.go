@@ -7,13 +7,13 @@ import (
 	"github.com/strongroom/strongroom/internal/observe/history"
 )
 
-// MetricsHistoryPath is the route of the cluster's last hour, below sys/.
+// MetricsHistoryPath is the route below sys/ for the cluster's last hour of metrics.
 const MetricsHistoryPath = "metrics/history"
 
 // HistoryFunc collects the histories of all nodes.
 type HistoryFunc func(context.Context) history.Report
 
-// metricsHistoryRoutes serve sys/metrics/history. It needs a grant of its own, and no listener opens it:
+// metricsHistoryRoutes serve sys/metrics/history. It needs its own grant, and no listener setting makes it public:
 // unlike sys/metrics, it names all members and sends a request to each.
 func metricsHistoryRoutes(collect HistoryFunc) []engine.Route {
 	return []engine.Route{{

@@ -19,7 +19,7 @@ func checkBuiltinVersion(version string) error {
 	return nil
 }
 
-// choosePlugin makes e a mount of the registered plugin that its type names. It runs the plugin once, to see that it starts.
+// choosePlugin binds e to the registered plugin that its type names. It runs the plugin once, to check that it starts.
 func (r mountRoutes) choosePlugin(ctx context.Context, c *call.Call, req *engine.Request, e *mount.Entry, version string) error {
 	version, err := r.plugins.Catalog.Choose(ctx, c.Tx, catalog.ID{Type: catalog.MountType(e.Auth()), Name: e.Type}, version)
 	if err != nil {
@@ -58,7 +58,6 @@ func (r mountRoutes) tuneVersion(ctx context.Context, c *call.Call, req *engine.
 	return r.choosePlugin(ctx, c, req, e, version)
 }
 
-// describePlugin adds the versions of a plugin's mount to its description.
 func describePlugin(m *mount.Mounted, out map[string]any) {
 	if p, ok := m.Engine.(engine.Plugin); ok {
 		out["plugin_version"], out["deprecation_status"] = m.Entry.Plugin.Version, ""

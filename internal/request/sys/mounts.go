@@ -18,8 +18,7 @@ import (
 )
 
 // mountRoutes serve sys/mounts and sys/auth
-// (https://developer.hashicorp.com/vault/api-docs/system/mounts). A path that ends in /tune is the tuning of a mount, so no
-// mount can have that name.
+// (https://developer.hashicorp.com/vault/api-docs/system/mounts). The suffix /tune is reserved, so no mount path can end in it.
 type mountRoutes struct {
 	mounts  *mount.Manager
 	plugins *pluginmount.Host
@@ -40,7 +39,6 @@ func (r mountRoutes) routes() []engine.Route {
 	return append(both("mounts", "", "secrets engines"), both("auth", "auth/", "auth methods")...)
 }
 
-// mountInfo is a mount as the lists show it.
 type mountInfo struct {
 	Type        string            `json:"type"`
 	Description string            `json:"description"`
@@ -67,7 +65,7 @@ type mountConfig struct {
 	headerLists
 }
 
-// headerLists are what a mount is tuned to let through, or into the audit log.
+// headerLists are the mount settings for passing headers, auditing keys in plaintext, and trimming slashes.
 type headerLists struct {
 	RequestKeys  []string `json:"audit_non_hmac_request_keys,omitempty"`
 	ResponseKeys []string `json:"audit_non_hmac_response_keys,omitempty"`
@@ -76,7 +74,7 @@ type headerLists struct {
 	TrimSlashes  bool     `json:"trim_request_trailing_slashes,omitempty"`
 }
 
-// showLists adds those that are set to out.
+// showLists adds the headerLists fields that are set to out.
 func showLists(c mount.Config, out map[string]any) {
 	for name, v := range map[string][]string{"audit_non_hmac_request_keys": c.AuditNonHMACRequestKeys, "audit_non_hmac_response_keys": c.AuditNonHMACResponseKeys,
 		"passthrough_request_headers": c.PassthroughRequestHeaders, "allowed_response_headers": c.AllowedResponseHeaders} {
@@ -89,7 +87,7 @@ func showLists(c mount.Config, out map[string]any) {
 	}
 }
 
-// mountTuning is what the tune path answers: the times are those that hold.
+// mountTuning is the response of the tune endpoint. Its TTLs are the effective ones.
 type mountTuning struct {
 	Description string            `json:"description"`
 	DefaultTTL  int64             `json:"default_lease_ttl" help:"In seconds."`
@@ -103,7 +101,6 @@ type mountTuning struct {
 	lockoutTuning
 }
 
-// mountInput has the parameters for enabling and tuning a mount.
 type mountInput struct {
 	Path          string            `param:"path" help:"Path of the mount."`
 	Type          string            `param:"type" help:"Type of the engine, such as kv-v2 or kubernetes."`
@@ -118,7 +115,7 @@ type mountInput struct {
 	tuningInput
 }
 
-// kind is the type to enable. Older clients send the type "plugin", and the real one as plugin_name, beside it or in config.
+// kind returns the type to enable. Older clients send "plugin", and the real type as plugin_name, at the top level or in config.
 func (in *mountInput) kind() string {
 	if in.Type != "plugin" {
 		return cmp.Or(in.Type, in.Plugin)
@@ -139,7 +136,6 @@ func (in *mountInput) version() string {
 	return cmp.Or(in.PluginVersion, config.Version)
 }
 
-// tuningInput has the parameters that tuning changes.
 type tuningInput struct {
 	mount.Config
 	Lockout json.RawMessage `param:"user_lockout_config,object" help:"Settings for locking users out after failed logins."`
@@ -160,7 +156,7 @@ func describe(m *mount.Mounted) map[string]any {
 		showLockout(u, lockout)
 		config["user_lockout_config"] = lockout
 	}
-	var options any // null when there are none, as Vault answers
+	var options any // null if there are none, as in Vault
 	if len(e.Options) > 0 {
 		options = e.Options
 	}
@@ -201,12 +197,12 @@ func listMounts(prefix string) call.Handler {
 	}
 }
 
-// target returns the mount that a request names, and whether the request is about its tuning.
+// target returns the mount path that a request names, and whether the request ends in /tune.
 func target(prefix string, req *engine.Request) (path string, tune bool, err error) {
 	given, tune := strings.CutSuffix(strings.TrimSuffix(req.Data.String("path"), "/"), "/tune")
 	clean, err := mount.CleanPath(given)
 	if err == nil && prefix == "" && !tune && strings.HasPrefix(clean, "auth/") {
-		// Else whoever may handle secrets engines could handle auth methods, which demands sudo; tuning is Vault's exception.
+		// Otherwise access to sys/mounts would manage auth methods without sudo. As in Vault, tuning is exempt.
 		err = engine.Invalidf("cannot mount a secrets engine at %s: to manage auth methods, use sys/auth/", clean)
 	}
 	return prefix + clean, tune, err
@@ -330,7 +326,7 @@ func (r mountRoutes) enable(ctx context.Context, c *call.Call, table *mount.Tabl
 	return table.Add(e)
 }
 
-// applyLimits applies the limits that stand beside "config" in a request that enables a mount. Ignoring them would allow more than was asked for.
+// applyLimits applies limits that an enable request sets outside "config". Ignoring them would allow more than was asked for.
 func applyLimits(e *mount.Entry, in *mountInput) error {
 	limits := map[string]any{"default_lease_ttl": in.DefaultLeaseTTL, "max_lease_ttl": in.MaxLeaseTTL}
 	if e.Auth() {
@@ -385,7 +381,7 @@ func (r mountRoutes) tune(ctx context.Context, c *call.Call, table *mount.Table,
 	return configure(e, req.Body)
 }
 
-// configure applies the tuning in the JSON object body to e. It keeps what body does not name.
+// configure applies the settings in the JSON object body to e, and keeps the others.
 func configure(e *mount.Entry, body []byte) error {
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil
@@ -419,7 +415,7 @@ func configure(e *mount.Entry, body []byte) error {
 	return tuneLockout(e, in.Lockout)
 }
 
-// withoutEmptyTTLs drops a TTL of "", which the Go client sends for one that it does not change.
+// withoutEmptyTTLs drops empty TTLs, which the Go client sends to mean "unchanged".
 func withoutEmptyTTLs(body []byte) ([]byte, error) {
 	var obj map[string]json.RawMessage
 	if err := json.Unmarshal(body, &obj); err != nil {

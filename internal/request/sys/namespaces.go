@@ -84,8 +84,8 @@ func listNamespaces(ctx context.Context, c *call.Call, _ *engine.Request) (*engi
 	return &engine.Response{Data: map[string]any{"keys": keys, "key_info": info}}, nil
 }
 
-// named returns the name of the namespace that a request is about. It must be directly below the request's own: requests
-// for deeper ones belong there, where that namespace's own policies apply.
+// named returns the name of the request's target namespace, which must be a direct child. Requests for deeper namespaces
+// must go to their parent, so that its policies apply.
 func named(req *engine.Request) (string, error) {
 	name := strings.Trim(req.Data.String("path"), "/")
 	if strings.Contains(name, "/") {
@@ -212,7 +212,7 @@ func patchNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*en
 }
 
 // deleteNamespace marks a namespace for deletion by gateway.NamespaceDeleter.
-// A missing namespace is not an error, so that callers can retry. It gets a warning, because the caller may be in the wrong namespace.
+// A missing namespace is not an error, so callers can retry. It gets a warning, because the caller may be in the wrong namespace.
 func deleteNamespace(ctx context.Context, c *call.Call, req *engine.Request, leases Leases) (*engine.Response, error) {
 	tree, err := namespace.Load(ctx, c.Tx)
 	if err != nil {
@@ -306,8 +306,7 @@ func unlockNamespace(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	return nil, tree.Unlock(ctx, c.Tx, n, req.Data.String("unlock_key"), c.Token.Root() && c.Home.Here.Root())
 }
 
-// shadowed refuses a mount path that lies in a namespace below. It reads the whole tree in the transaction, so the request
-// conflicts with any change of the tree.
+// shadowed refuses a mount path inside a child namespace. It reads the tree in the transaction, to conflict with any change to it.
 func shadowed(ctx context.Context, c *call.Call, path string) error {
 	tree, err := namespace.Load(ctx, c.Tx)
 	if err != nil {

@@ -42,8 +42,8 @@ func listPasswordPolicies(ctx context.Context, c *call.Call, _ *engine.Request) 
 	return &engine.Response{Data: map[string]any{"keys": names}}, nil
 }
 
-// passwordPolicy returns the text of the policy that req names. Names are case-sensitive. Older releases stored them in
-// lower case, so that spelling is the fallback, for callers who may read it too.
+// passwordPolicy returns the text of the policy that req names. Names are case-sensitive, but older releases stored them in
+// lower case. That spelling is the fallback, if the caller may read it too.
 func passwordPolicy(ctx context.Context, c *call.Call, req *engine.Request) (string, error) {
 	name := req.Data.String("name")
 	e, err := c.Tx.Get(ctx, password.Key(c.Namespace, name))
@@ -59,8 +59,8 @@ func passwordPolicy(ctx context.Context, c *call.Call, req *engine.Request) (str
 	return string(e.Value), err
 }
 
-// warnOfLowerCase is the response to a write or delete of name. It warns if the name also exists in lower case: an
-// older release may have stored there what the caller means to change.
+// warnOfLowerCase warns after a write or delete if name also exists in lower case. The caller may have meant that policy,
+// because older releases stored names in lower case.
 func warnOfLowerCase(ctx context.Context, c *call.Call, name string) (*engine.Response, error) {
 	lower := strings.ToLower(name)
 	if lower == name {

@@ -17,7 +17,6 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// registration has the parameters of sys/plugins/catalog.
 type registration struct {
 	Type      string          `param:"type" help:"Type of the plugin: auth, database or secret."`
 	Name      string          `param:"name" help:"Name of the plugin."`
@@ -32,7 +31,7 @@ type registration struct {
 	Download  bool            `param:"download" help:"Not supported: plugins are not downloaded."`
 }
 
-// stringList decodes a list of strings, or a single one. It does not split at commas, which arguments may contain.
+// stringList decodes a list of strings, or one string. It does not split at commas, which arguments may contain.
 func stringList(name string, raw json.RawMessage) (list []string, err error) {
 	var one string
 	switch {
@@ -46,7 +45,7 @@ func stringList(name string, raw json.RawMessage) (list []string, err error) {
 	return []string{one}, nil
 }
 
-// plugin checks the parameters.
+// plugin validates the parameters and converts them to a catalog entry.
 func (in registration) plugin() (p catalog.Plugin, err error) {
 	if in.Image != "" || in.Runtime != "" || in.Download {
 		return p, engine.Invalidf("oci_image, runtime and download are not supported: put the plugin's file into plugin_directory, and set command to the file's name")
@@ -84,7 +83,7 @@ func requireRoot(c *call.Call) error {
 	return nil
 }
 
-// refuseBuiltin keeps a plugin from taking a built-in name. The server treats some mounts by their type's name.
+// refuseBuiltin keeps a plugin from taking a built-in name, because the server treats some type names specially.
 func (r pluginRoutes) refuseBuiltin(id catalog.ID) error {
 	if id.Type == catalog.Database && slices.Contains(r.builtinNames(id.Type), id.Name) || id.Type != catalog.Database && mount.Reserved(r.mounts.Types(), id.Name) {
 		return engine.Invalidf("%q is built in, so it cannot be registered or deregistered: give your plugin another name, such as %s-plugin", id.Name, id.Name)

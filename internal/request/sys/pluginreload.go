@@ -67,7 +67,7 @@ func (r pluginRoutes) reloadBackend(ctx context.Context, c *call.Call, req *engi
 
 func (r pluginRoutes) reloadTyped(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	id, err := pluginID(req)
-	if id.Type == "unknown" { // the command line sends that without -type
+	if id.Type == "unknown" { // the CLI sends this if -type is omitted
 		id.Type, err = "", nil
 	}
 	if err != nil {

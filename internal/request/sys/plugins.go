@@ -22,7 +22,6 @@ type pluginRoutes struct {
 	host   *pluginmount.Host
 }
 
-// pluginPath has the parameters in the path of one plugin.
 type pluginPath struct {
 	Type string `param:"type" help:"Type of the plugin: auth, database or secret."`
 	Name string `param:"name" help:"Name of the plugin."`
@@ -143,7 +142,6 @@ func (r pluginRoutes) listType(ctx context.Context, c *call.Call, req *engine.Re
 	return &engine.Response{Data: map[string]any{"keys": pluginNames(all, kind)}}, err
 }
 
-// pluginID returns the plugin in the request's path.
 func pluginID(req *engine.Request) (catalog.ID, error) {
 	id := catalog.ID{Type: req.Data.String("type"), Name: req.Data.String("name")}
 	return id, catalog.CheckType(id.Type)

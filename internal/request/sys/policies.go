@@ -83,7 +83,7 @@ func writePolicy(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	return nil, nil
 }
 
-// unbase64 decodes text that is base64 of text; rules in plain are not.
+// unbase64 decodes text if it is base64-encoded UTF-8, which plain rules never are. Otherwise it returns text.
 func unbase64(text string) string {
 	b, err := base64.StdEncoding.DecodeString(strings.TrimSpace(text))
 	if err != nil || len(b) == 0 || !utf8.Valid(b) {

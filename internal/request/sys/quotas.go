@@ -67,14 +67,13 @@ type leaseCount struct {
 	Counter   int64 `json:"counter" help:"Current number of leases."`
 }
 
-// quotaConfigInput has the parameters that hold for all rate limits.
 type quotaConfigInput struct {
 	ExemptPaths     []string `param:"rate_limit_exempt_paths" help:"Paths that are exempt from rate limits. A final * is a wildcard."`
 	AuditLogging    bool     `param:"enable_rate_limit_audit_logging" help:"Record rate-limited requests in the audit log."`
 	ResponseHeaders bool     `param:"enable_rate_limit_response_headers" help:"Send X-Ratelimit-* headers, which tell clients how many requests they have left."`
 }
 
-// ruleInput has the parameters that all quotas share; nil means not given.
+// ruleInput has the parameters that all quotas share. A nil field was omitted.
 type ruleInput struct {
 	Path        *string `param:"path" help:"A namespace (team-a/), a mount (secret/), a path, or a prefix (secret/data/*). Empty means the root namespace."`
 	Role        *string `param:"role" help:"Apply the quota only to logins that use this role. If you set role, path must be an auth method's mount."`
@@ -97,7 +96,6 @@ type leaseCountInput struct {
 	Type      string `param:"type" help:"Type of the quota: lease-count."`
 }
 
-// set assigns given to value, unless given is nil.
 func set[T any](value *T, given *T) {
 	if given != nil {
 		*value = *given
@@ -183,7 +181,7 @@ func (q quotaRoutes) deleteQuota(kind string) call.Handler {
 	}
 }
 
-// putQuota makes or changes a rule with the parameters in, lets change fill in the rest, and stores it.
+// putQuota creates or updates a quota. change applies the parameters that are specific to its type.
 func (q quotaRoutes) putQuota(ctx context.Context, c *call.Call, kind string, req *engine.Request, in *ruleInput, change func(*quota.Rule) error) error {
 	return q.quotas.Change(ctx, c.Tx, func(rules *quota.Rules) error {
 		r := quota.Rule{Type: kind, Name: req.Data.String("name"), Inheritable: true}
@@ -219,8 +217,7 @@ func (q quotaRoutes) putQuota(ctx context.Context, c *call.Call, kind string, re
 	})
 }
 
-// checkQuotaPath brings a rule's path into its stored form: the paths of mounts and namespaces end in a slash. It reports
-// whether the path is a whole namespace.
+// checkQuotaPath normalizes r.Path, so that mount and namespace paths end in a slash. whole reports whether it is a namespace.
 func checkQuotaPath(ctx context.Context, c *call.Call, r *quota.Rule) (whole bool, err error) {
 	if r.Path == "" {
 		if r.Role != "" {
@@ -290,7 +287,6 @@ func (in *rateLimitInput) change(r *quota.Rule) error {
 	return nil
 }
 
-// setRate parses the parameter called name into rate, unless given is nil.
 func setRate(name string, rate *float64, given *string) error {
 	if given == nil {
 		return nil

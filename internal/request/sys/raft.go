@@ -9,22 +9,17 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/autopilot"
 )
 
-// Members is what sys asks of the node about its cluster. What only the active
-// node knows is storage.ErrNotLeader on any other.
+// Members manages cluster membership. Methods that need the active node return storage.ErrNotLeader elsewhere.
 type Members interface {
-	// Servers are the members of the cluster, and the index of the Raft entry that made them so.
+	// Servers returns the members, and the Raft index of that configuration.
 	Servers() (servers []Server, index uint64, err error)
-	// RemovePeer ends the membership of the node id.
 	RemovePeer(ctx context.Context, id string) error
-	// AutopilotState is the cluster as autopilot sees it.
 	AutopilotState(ctx context.Context) (autopilot.State, error)
-	// AutopilotConfig is what autopilot may do; SetAutopilotConfig changes it.
 	AutopilotConfig(ctx context.Context) (autopilot.Config, error)
 	SetAutopilotConfig(ctx context.Context, c autopilot.Config) error
-	// HANodes are the active node and the standbys it has heard from.
+	// HANodes returns the active node and the standbys that have contacted it.
 	HANodes(ctx context.Context) ([]HANode, error)
-	// ClusterCA is how things stand with the CA of the cluster port;
-	// RotateClusterCA begins to replace it.
+	// RotateClusterCA only starts a rotation. ClusterCA reports its progress.
 	ClusterCA(ctx context.Context) (ClusterCA, error)
 	RotateClusterCA(ctx context.Context) (ClusterCA, error)
 }
@@ -47,16 +42,16 @@ type HANode struct {
 	Version        string     `json:"version"`
 	LastEcho       *time.Time `json:"last_echo"` // null for the active node
 	EchoMillis     int64      `json:"echo_duration_ms"`
-	Sealed         bool       `json:"sealed"` // not in Vault's: it keeps up, and serves nobody
+	Sealed         bool       `json:"sealed"` // not in Vault: a sealed node replicates, but serves no requests
 
-	// Enterprise's in Vault; always empty here.
+	// Vault Enterprise fields, empty here.
 	ClockSkewMillis int64  `json:"clock_skew_ms"`
 	CanaryAgeMillis int64  `json:"replication_primary_canary_age_ms"`
 	UpgradeVersion  string `json:"upgrade_version"`
 	RedundancyZone  string `json:"redundancy_zone"`
 }
 
-// ClusterCA is how things stand with the CA of the cluster port.
+// ClusterCA is the state of the cluster port's CA.
 type ClusterCA struct {
 	Issuing    string    `json:"issuing"` // SHA-256 of its certificate, in hexadecimal
 	Made       time.Time `json:"made"`
@@ -96,7 +91,7 @@ type haStatus struct {
 	Nodes []HANode `json:"nodes"`
 }
 
-// autopilotConfig is what autopilot may do; durations are such as 10s.
+// autopilotConfig has durations in Go's format, such as "10s".
 type autopilotConfig struct {
 	CleanupDeadServers             bool   `json:"cleanup_dead_servers"`
 	LastContactThreshold           string `json:"last_contact_threshold"`
@@ -131,7 +126,6 @@ func (r raftRoutes) autopilotState(ctx context.Context, _ *engine.Request) (*eng
 	return &engine.Response{Data: st}, nil
 }
 
-// autopilotInput has the parameters of the autopilot.
 type autopilotInput struct {
 	CleanupDeadServers             bool          `param:"cleanup_dead_servers" help:"Remove nodes that are unreachable for longer than dead_server_last_contact_threshold."`
 	LastContactThreshold           time.Duration `param:"last_contact_threshold" help:"A node is unhealthy after this long without contact with the leader."`
@@ -155,7 +149,6 @@ func (r raftRoutes) autopilotConfig(ctx context.Context, _ *engine.Request) (*en
 	}}, nil
 }
 
-// setAutopilotConfig changes the given parameters and keeps the others.
 func (r raftRoutes) setAutopilotConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	c, err := r.members.AutopilotConfig(ctx)
 	if err != nil {
@@ -166,7 +159,7 @@ func (r raftRoutes) setAutopilotConfig(ctx context.Context, req *engine.Request)
 	if err := param.Update(req.Data, &in); err != nil {
 		return nil, err
 	}
-	if in.LastContactThreshold == 0 { // the Go client sends what its caller left out
+	if in.LastContactThreshold == 0 { // the Go client sends 0 for an omitted value
 		in.LastContactThreshold = c.LastContactThreshold
 	}
 	switch {

@@ -11,30 +11,29 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/barrier"
 )
 
-// Inside the barrier: RekeyBackup, as the rekey that made it left it.
+// Paths of the RekeyBackup records, inside the barrier.
 const (
 	BarrierBackupPath  = "core/unseal-keys-backup"
 	RecoveryBackupPath = "core/recovery-keys-backup"
 )
 
-// RekeyBackup is the copy of encrypted shares that a rekey with backup keeps.
+// RekeyBackup holds the encrypted shares from a rekey with -backup.
 type RekeyBackup struct {
 	Nonce   string              `json:"nonce"`
 	Keys    map[string][]string `json:"keys"`        // by fingerprint, in hexadecimal
 	KeysB64 map[string][]string `json:"keys_base64"` // by fingerprint
 }
 
-// Keyring is what sys asks of the keys that encrypt the data.
+// Keyring manages the barrier's encryption keys.
 type Keyring interface {
-	// KeyTerm is the active encryption key's number and when it was made (RFC 3339).
+	// KeyTerm returns the active key's term and install time (RFC 3339).
 	KeyTerm() (term uint32, installed string)
-	// Encryptions is how many values that key has encrypted.
+	// Encryptions returns how many values the active key has encrypted.
 	Encryptions(ctx context.Context) (uint64, error)
-	// Rotate makes a new active key.
 	Rotate(ctx context.Context) error
 	RotatePolicy(ctx context.Context) (barrier.RotatePolicy, error)
 	PutRotatePolicy(ctx context.Context, p barrier.RotatePolicy) error
-	// TendKey counts and, if it is time, rotates: a lease.Job.
+	// TendKey is a lease.Job that counts encryptions, and rotates the key when it is due.
 	TendKey(ctx context.Context) (int, error)
 }
 
@@ -72,7 +71,6 @@ type rotateConfig struct {
 	Enabled       bool   `json:"enabled"`
 }
 
-// rotateInput has the parameters of automatic key rotation.
 type rotateInput struct {
 	MaxOperations int64         `param:"max_operations" help:"Number of encryptions after which the key is rotated. The allowed range is 1,000,000 to 3,865,470,566."`
 	Interval      time.Duration `param:"interval" help:"Age at which the key is rotated. It must be at least 24h, or 0 to disable rotation by age."`

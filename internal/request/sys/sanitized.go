@@ -6,7 +6,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// sanitizedRoutes serve sys/config/state, with the configuration of this node without secrets
+// sanitizedRoutes serve this node's configuration, without secrets
 // (https://developer.hashicorp.com/vault/api-docs/system/config-state).
 func sanitizedRoutes(config map[string]any) []engine.Route {
 	return []engine.Route{{Path: "config/state/sanitized", Help: "Read this node's configuration, without any values that may be secret.", RootOnly: true, AnyNode: true,
@@ -16,7 +16,7 @@ func sanitizedRoutes(config map[string]any) []engine.Route {
 		}}}
 }
 
-// sanitizedConfig is the configuration of a node without what may be secret: what server/sanitized.go makes of it.
+// sanitizedConfig documents what server/sanitized.go generates.
 type sanitizedConfig struct {
 	APIAddr         string                       `json:"api_addr"`
 	ClusterAddr     string                       `json:"cluster_addr"`

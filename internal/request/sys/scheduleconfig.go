@@ -14,7 +14,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/schedule"
 )
 
-// snapshotPlan has the parameters of a schedule of snapshots.
 type snapshotPlan struct {
 	StorageType   string        `param:"storage_type" help:"Where to store snapshots: local or aws-s3."`
 	Interval      time.Duration `param:"interval" help:"Time between two snapshots."`
@@ -56,7 +55,7 @@ func readPlan(ctx context.Context, c *call.Call, req *engine.Request) (*engine.R
 	return &engine.Response{Data: param.Show(new(parametersOf(p)))}, nil
 }
 
-// writePlan creates or updates a schedule, and keeps what is not given.
+// writePlan creates or updates a schedule. Omitted parameters keep their values.
 func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	name := req.Data.String("name")
 	old, exists, err := schedule.LoadPlan(ctx, c.Tx, name)
@@ -90,8 +89,7 @@ func (s scheduleRoutes) writePlan(ctx context.Context, c *call.Call, req *engine
 	return resp, p.Save(ctx, c.Tx, name)
 }
 
-// probeOnce probes the bucket at the request's first attempt only: after conflicts, the gateway reruns a handler while
-// it holds locks that other requests wait for.
+// probeOnce probes the bucket only on the request's first attempt, because a retry may hold locks that other requests wait for.
 func (s scheduleRoutes) probeOnce(ctx context.Context, req *engine.Request, p schedule.Plan) ([]string, error) {
 	type probe struct {
 		plan     schedule.Plan
@@ -171,7 +169,7 @@ func validateS3(s schedule.S3) error {
 		return engine.Invalidf("aws_s3_bucket is required")
 	case (s.AccessKeyID == "") != (s.SecretAccessKey == "") || s.AccessKeyID == "" && s.SessionToken != "":
 		return engine.Invalidf("give both aws_access_key_id and aws_secret_access_key, or omit both to use the server's own credentials")
-	case strings.Contains(s.CACertificate, "PRIVATE KEY"): // the certificate is read back
+	case strings.Contains(s.CACertificate, "PRIVATE KEY"): // reads return this field
 		return engine.Invalidf("aws_s3_ca_certificate contains a private key: give only the certificates")
 	case s.EnableKMS && s.ServerSideEncryption:
 		return engine.Invalidf("aws_s3_enable_kms and aws_s3_server_side_encryption cannot be used together")

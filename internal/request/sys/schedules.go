@@ -82,7 +82,6 @@ func listPlans(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Re
 	return &engine.Response{Data: map[string]any{"keys": names}}, nil
 }
 
-// requestedPlan loads the plan that the request names, or returns engine.ErrNotFound.
 func requestedPlan(ctx context.Context, c *call.Call, req *engine.Request) (schedule.Plan, error) {
 	p, ok, err := schedule.LoadPlan(ctx, c.Tx, req.Data.String("name"))
 	if err == nil && !ok {

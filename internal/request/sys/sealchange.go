@@ -2,7 +2,7 @@ package sys
 
 import "github.com/strongroom/strongroom/engine"
 
-// sealChangeRoutes declare the paths that show and change the cluster's seals. httpapi serves them, like ceremonyRoutes.
+// sealChangeRoutes declare sys/seals. Package httpapi serves them, like ceremonyRoutes.
 func sealChangeRoutes() []engine.Route {
 	progress := engine.Bare{Data: SealChange{}}
 	return []engine.Route{

@@ -1,6 +1,6 @@
 package sys
 
-// SealBackendStatus is the health of the seals of the node that is asked
+// SealBackendStatus is the health of the responding node's seals
 // (https://developer.hashicorp.com/vault/api-docs/system/seal-backend-status).
 type SealBackendStatus struct {
 	Healthy        bool          `json:"healthy" help:"True if every enabled seal works, and at least one working seal protects a copy of the unseal key."`

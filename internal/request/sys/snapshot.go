@@ -21,7 +21,7 @@ func snapshotRoutes() []engine.Route {
 	}
 }
 
-// importFields are the fields of the import's form (multipart/form-data), which come before the field "snapshot".
+// importFields returns the import's multipart form fields, which must precede the field "snapshot".
 func importFields() []engine.Field {
 	return []engine.Field{
 		{Name: "key", Type: engine.StringList, Help: "Form field: an unseal key of the old cluster. Repeat the field for each key."},

@@ -1,8 +1,7 @@
-// Package sys owns the server's own API below sys/, as far as it needs an open server; what a sealed or
-// uninitialised one answers is node's. It is written as an engine, so that its routes are authorized, listed
-// and helped as every other.
+// Package sys serves the API below sys/ on an unsealed server; httpapi serves the paths that work while sealed or uninitialized.
+// It is an engine, so its routes get the same authorization, listing and help as any other.
 //
-// Each file has one resource: its routes, what they take and answer as types, and the handlers. Tests hold the answers against these types.
+// Each file has one resource: its routes, request and response types, and handlers. Tests check responses against these types.
 package sys
 
 import (
@@ -30,7 +29,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/snapshot"
 )
 
-// Config is what the routes work on, for the life of one Session. Mounts, Plugins and Leases can be set after Types was called,
+// Config holds the routes' dependencies for one Session. Mounts, Plugins and Leases may be set after the call to Types,
 // but before the first mount is opened.
 type Config struct {
 	Audit   *audit.Journal
@@ -38,7 +37,7 @@ type Config struct {
 	Plugins *pluginmount.Host
 	Node    Node
 	Version string // of this server
-	APIAddr string // URL at which clients reach it; "": nobody knows
+	APIAddr string // URL for clients; "" if unknown
 	Metrics *metrics.Registry
 	History HistoryFunc
 	Inspect Inspect
@@ -55,18 +54,18 @@ type Config struct {
 	Stale     *stale.Monitor
 }
 
-// Node is what sys asks of the node it runs on.
+// Node is the node that sys runs on.
 type Node interface {
 	Members
 	snapshot.Source
 	Keyring
 	// Seal seals this node after the current request.
 	Seal(ctx context.Context) error
-	// StepDown gives leadership to another node.
+	// StepDown transfers leadership to another node.
 	StepDown(ctx context.Context) error
 }
 
-// Types are the types of the mounts that every namespace has.
+// Types returns the mount types that every namespace has.
 func (c *Config) Types() map[string]mount.Type {
 	search := discovery.Routes() // all namespaces share its limit on concurrent searches
 	return map[string]mount.Type{
@@ -91,7 +90,6 @@ func (r routes) Routes() []engine.Route { return r.all }
 // Recoveries implements engine.Recoverer.
 func (r routes) Recoveries() map[string]engine.Recovery { return r.recoveries }
 
-// system gives each group of routes what it needs.
 func (c *Config) system() []engine.Route {
 	return slices.Concat(
 		mountRoutes{c.Mounts, c.Plugins, c.Leases}.routes(),
@@ -136,7 +134,7 @@ func (c *Config) system() []engine.Route {
 	)
 }
 
-// rootOnly are routes about the whole server, which no other namespace has
+// rootOnly restricts server-wide routes to the root namespace
 // (https://developer.hashicorp.com/vault/docs/enterprise/namespaces).
 func rootOnly(routes []engine.Route) []engine.Route {
 	for i := range routes {

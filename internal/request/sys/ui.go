@@ -10,9 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// uiRoutes serve what clients ask before they know the mounts: `vault kv` and
-// the operator find the version of a KV engine here. Any token may ask; it sees
-// the mounts in which its policies grant it something.
+// uiRoutes let clients discover mounts: `vault kv` and the operator look up a KV engine's version here.
+// Any token may call them, and sees the mounts on which its policies grant something.
 func uiRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: call.UIMounts, Help: "List the mounts that the calling token can use, and the mounts that listing_visibility makes public.", Public: true, Self: true, AnyNode: true,
@@ -29,7 +28,7 @@ func uiRoutes() []engine.Route {
 	}
 }
 
-// seenMount is a mount that the caller may use, or of one that it may only know of, what it is.
+// seenMount is a listed mount. A caller without access sees only its type, description and options.
 type seenMount struct {
 	Type        string            `json:"type"`
 	Description string            `json:"description"`
@@ -80,8 +79,8 @@ type grantedHere struct {
 	Capabilities []string `json:"capabilities" enum:"create,read,update,patch,delete,list,scan,recover,sudo,deny,root"`
 }
 
-// listUIMounts lists the mounts in which the caller's policies grant something. Mounts tuned to listing_visibility=unauth are
-// listed for everyone, so that a sign-in page knows what to offer; strangers see their type, not their configuration
+// listUIMounts lists the mounts on which the caller's policies grant something. Everyone sees mounts with
+// listing_visibility=unauth, without their configuration, so that a sign-in page knows what to offer
 // (https://developer.hashicorp.com/vault/api-docs/system/internal-ui-mounts).
 func listUIMounts(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 	auth, secret := map[string]any{}, map[string]any{}
@@ -105,7 +104,7 @@ func listUIMounts(ctx context.Context, c *call.Call, _ *engine.Request) (*engine
 
 func readUIMount(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	path := req.Data.String("path")
-	n, rest := c.Tree.Resolve(strings.Trim(c.Here.Path, "/"), path) // the path may go further below
+	n, rest := c.Tree.Resolve(strings.Trim(c.Here.Path, "/"), path) // the path may name a descendant namespace
 	p, err := c.Reach(ctx, n.ID)
 	if err != nil {
 		return nil, err
@@ -115,7 +114,7 @@ func readUIMount(ctx context.Context, c *call.Call, req *engine.Request) (*engin
 	if p != nil {
 		m, _, ok = p.Routing.Find(rest)
 	}
-	if !ok || !c.ACL.AllowsUnder(c.Prefix+below+m.Entry.Path) { // the same answer for both: mounts are not told to strangers
+	if !ok || !c.ACL.AllowsUnder(c.Prefix+below+m.Entry.Path) { // one error for both, to hide which mounts exist
 		return nil, engine.Errorf(engine.Denied, "preflight capability check returned 403: the token cannot see a mount at %q; check the spelling and the token's policies", strings.TrimSuffix(path, "/")+"/")
 	}
 	out := describe(m)
@@ -160,14 +159,14 @@ func noExperiments(context.Context, *engine.Request) (*engine.Response, error) {
 	return &engine.Response{Data: map[string]any{"available_experiments": []string{}, "enabled_experiments": []string{}}}, nil
 }
 
-// readResultantACL answers the caller's rules by path. A path with "+" counts as a glob, and a final "*" is left out.
+// readResultantACL returns the caller's rules by path. A path with "+" counts as a glob, and a final "*" is removed.
 func readResultantACL(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 	rules, root := c.ACL.Rules()
 	exact, glob := map[string]any{}, map[string]any{}
 	for _, r := range rules {
 		entry := map[string]any{"capabilities": r.Capabilities.Names()}
 		path, isGlob := strings.CutSuffix(r.Path, "*")
-		below, ok := strings.CutPrefix(path, c.Prefix) // as paths are called here
+		below, ok := strings.CutPrefix(path, c.Prefix) // relative to the request's namespace
 		switch {
 		case isGlob && strings.HasPrefix(c.Prefix, path):
 			glob[""] = entry

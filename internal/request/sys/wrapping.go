@@ -13,9 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/tokenapi"
 )
 
-// wrappingRoutes serve sys/wrapping/
-// (https://developer.hashicorp.com/vault/api-docs/system/wrapping-wrap and the
-// pages beside it). The gateway does the wrapping itself, as for every request.
+// wrappingRoutes serve sys/wrapping (https://developer.hashicorp.com/vault/api-docs/system/wrapping-wrap).
+// The gateway does the wrapping, as for every request.
 func wrappingRoutes() []engine.Route {
 	tok := []engine.Field{{Name: "token", Help: "The wrapping token. The default is the calling token."}}
 	return []engine.Route{
@@ -44,7 +43,7 @@ func wrapData(ctx context.Context, c *call.Call, req *engine.Request) (*engine.R
 	return &engine.Response{Data: data}, nil
 }
 
-// wrapping returns the wrapping token that the request is about.
+// wrapping returns the wrapping token: the token parameter, or else the calling token.
 func wrapping(ctx context.Context, c *call.Call, req *engine.Request) string {
 	if raw := tokenapi.Named(req); raw != "" {
 		return raw
@@ -57,7 +56,7 @@ func unwrap(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Res
 	return nil, err
 }
 
-// takeWrapped uses up the wrapping token and makes its content the answer.
+// takeWrapped consumes the wrapping token, and sets its payload as the response.
 func takeWrapped(ctx context.Context, c *call.Call, req *engine.Request) (*token.Token, error) {
 	raw := wrapping(ctx, c, req)
 	p, err := tokenapi.PlaceOf(ctx, c, raw)
