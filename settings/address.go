@@ -62,7 +62,7 @@ func ParseHostPort(s string) (string, error) {
 // Address decodes "host:port" with ParseHostPort.
 func Address(to *string) Setter { return Parsed(to, ParseHostPort) }
 
-// bracketed finds an IPv6 address that has a port behind it and no brackets: so "http://$(POD_IP):8200" comes out in a pod.
+// bracketed matches an IPv6 address and port without brackets, which is what "http://$(POD_IP):8200" expands to in a pod.
 var bracketed = regexp.MustCompile(`^(https?://)([0-9A-Fa-f]*:[0-9A-Fa-f:.]*):([0-9]+)/?$`)
 
 // ParseBaseURL expands and checks a node's address, which is a scheme, a host and maybe a port.

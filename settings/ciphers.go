@@ -9,7 +9,7 @@ import (
 // CipherSuites decodes the names of cipher suites that Go considers secure. TLS 1.3 has its own suites and ignores these.
 func CipherSuites(to *[]uint16) Setter { return new(Decoder).CipherSuites(to) }
 
-// CipherSuites also takes lists written for older versions of Go. It leaves out the suites that Go now considers insecure, with a warning.
+// CipherSuites also accepts lists written for older versions of Go. It drops suites that Go now considers insecure, with a warning.
 func (d *Decoder) CipherSuites(to *[]uint16) Setter {
 	return func(f Field) error {
 		var names, weak []string

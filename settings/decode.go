@@ -15,21 +15,21 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// setter takes one field into a Config. setters are the keys of one block.
+// A Setter decodes one field. Setters maps the keys of one block to their setters.
 type (
 	Setter  func(Field) error
 	Setters map[string]Setter
 )
 
-// Decoder walks a configuration and remembers what its author should be told.
+// Decoder decodes a configuration and collects warnings.
 type Decoder struct{ Warnings []string }
 
 func (d *Decoder) Warnf(format string, args ...any) {
 	d.Warnings = append(d.Warnings, fmt.Sprintf(format, args...))
 }
 
-// Decode hands each field of b to its setter. A key nobody knows is warned of; a value written twice is an error, as one of the two
-// would be lost. Every fault of the block is reported, not the first one only.
+// Decode passes each field of b to its setter, and returns all errors together. An unknown key causes a warning. A duplicate value is an
+// error, because one of the two would be lost.
 func (d *Decoder) Decode(b *Block, known Setters) error {
 	var errs []error
 	seen := map[string]Position{}
@@ -52,7 +52,7 @@ func (d *Decoder) Decode(b *Block, known Setters) error {
 	return errors.Join(errs...)
 }
 
-// Ignored is a key of Vault's that changes nothing here; the author is told, with the reason.
+// Ignored accepts a Vault key that has no effect here, and warns with the reason.
 func (d *Decoder) Ignored(reason string) Setter {
 	return func(f Field) error {
 		d.Warnf("%s at %s has no effect: %s", f.Name, f.At, reason)
@@ -60,7 +60,7 @@ func (d *Decoder) Ignored(reason string) Setter {
 	}
 }
 
-// Inert checks and keeps a value that nothing acts on yet; the author is told.
+// Inert validates and stores a value that nothing uses yet, and warns about it.
 func (d *Decoder) Inert(reason string, set Setter) Setter {
 	return func(f Field) error {
 		return errors.Join(set(f), d.Ignored(reason)(f))
@@ -75,7 +75,7 @@ func (d *Decoder) Ignore(known Setters, reason string, names ...string) Setters 
 	return known
 }
 
-// Refused is a key that would promise what this server does not do.
+// Refused rejects a key that asks for behavior that this server does not provide.
 func Refused(reason string) Setter {
 	return func(f Field) error { return f.Errorf("%s", reason) }
 }
@@ -91,7 +91,7 @@ func RefusedIfTrue(reason string) Setter {
 	}
 }
 
-// Nested decodes a block's own keys.
+// Nested decodes a nested block.
 func (d *Decoder) Nested(known Setters) Setter {
 	return func(f Field) error {
 		b, ok := f.Value.(*Block)
@@ -102,7 +102,7 @@ func (d *Decoder) Nested(known Setters) Setter {
 	}
 }
 
-// Labelled is a block with a type in its first line, such as storage "raft" { … }.
+// Labelled decodes a block with a type label, such as storage "raft" { … }.
 func Labelled(example string, take func(kind string, body *Block) error) Setter {
 	return func(f Field) error {
 		b, ok := f.Value.(*Block)
@@ -123,7 +123,7 @@ func Labelled(example string, take func(kind string, body *Block) error) Setter 
 	}
 }
 
-// Parsed is a scalar that parse understands.
+// Parsed decodes a scalar with parse.
 func Parsed[T any](to *T, parse func(string) (T, error)) Setter {
 	return func(f Field) error {
 		value, ok := f.Value.(string)
@@ -156,7 +156,7 @@ func Boolean(to *bool) Setter {
 	})
 }
 
-// Not sets to to the contrary of a switch.
+// Not decodes a boolean and stores its negation.
 func Not(to *bool) Setter {
 	return func(f Field) error {
 		var on bool
@@ -166,7 +166,7 @@ func Not(to *bool) Setter {
 	}
 }
 
-// Count is an integer between least and most.
+// Count decodes an integer from least to most, inclusive.
 func Count[T int | int64 | uint64](to *T, least, most int64) Setter {
 	return Parsed(to, func(s string) (T, error) {
 		n, err := strconv.ParseInt(s, 0, 64)
@@ -183,7 +183,7 @@ func Count[T int | int64 | uint64](to *T, least, most int64) Setter {
 // Duration accepts 90, "90s", "24h" and "7d".
 func Duration(to *time.Duration) Setter { return Parsed(to, engine.ParseDuration) }
 
-// Size is a number of bytes; nought or less turns the limit off.
+// Size decodes a limit in bytes. Zero or less disables the limit.
 func Size(to *int64) Setter {
 	set := Count(to, math.MinInt64, math.MaxInt64)
 	return func(f Field) error {
@@ -195,7 +195,7 @@ func Size(to *int64) Setter {
 	}
 }
 
-// Texts is a list of strings, or one string with commas.
+// Texts decodes a list of strings, or one string separated by commas or spaces.
 func Texts(to *[]string) Setter {
 	return func(f Field) error {
 		switch value := f.Value.(type) {
@@ -210,7 +210,7 @@ func Texts(to *[]string) Setter {
 	}
 }
 
-// Folders is a list of absolute paths; an empty one is none.
+// Folders decodes a list of absolute directory paths. An empty list is stored as non-nil.
 func Folders(to *[]string) Setter {
 	return func(f Field) error {
 		list := []string{}
@@ -249,7 +249,7 @@ func Networks(to *[]netip.Prefix) Setter {
 	}
 }
 
-// TLSVersion is tls10 to tls13. The old two are taken, as Vault takes them, with a warning.
+// TLSVersion decodes tls10 to tls13. Like Vault, it accepts tls10 and tls11, but it warns about them.
 func (d *Decoder) TLSVersion(to *uint16) Setter {
 	versions := map[string]uint16{"tls10": tls.VersionTLS10, "tls11": tls.VersionTLS11, "tls12": tls.VersionTLS12, "tls13": tls.VersionTLS13}
 	return func(f Field) error {
@@ -267,7 +267,7 @@ func (d *Decoder) TLSVersion(to *uint16) Setter {
 	}
 }
 
-// OneOf is a word out of a list.
+// OneOf decodes one of words, ignoring case.
 func OneOf(to *string, words ...string) Setter {
 	return Parsed(to, func(s string) (string, error) { return Word(s, words...) })
 }

@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// ErrEmpty is an error of Load if no file has anything in it.
+// ErrEmpty is returned by Load if all files are empty.
 var ErrEmpty = errors.New("is empty (in a directory, only *.hcl and *.json files are read)")
 
-// Load hands each file of paths to take, parsed and in order.
+// Load parses the files in paths and passes each to take, in order.
 func Load(paths []string, take func(*Block) error) error {
 	written := false
 	for _, path := range paths {
@@ -41,7 +41,7 @@ func Load(paths []string, take func(*Block) error) error {
 	return nil
 }
 
-// Files are path itself, or the configuration files in it when it is a directory.
+// Files returns path itself or, for a directory, the configuration files in it.
 func Files(path string) ([]string, error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// ParseMode reads file permissions. A string holds octal digits. A number has its value, as in Vault's sinks: 256 in JSON and 0400 in
-// HCL are the same mode.
+// ParseMode parses file permissions. A string is octal. A number is taken at its value, as in Vault's sinks: 256 in JSON and 0400 in HCL
+// are the same mode.
 //
-// The exception is a number that only makes sense as octal digits without their leading zero. Read as decimal, 440 would
-// let the group write, and 640 is not a mode at all. guessed reports this case.
+// The exception is a number that makes sense only as octal without the leading zero. Read as decimal, 440 would let the group write, and
+// 640 is not a mode at all. guessed reports this case.
 func ParseMode(text string, number bool) (mode fs.FileMode, guessed bool, err error) {
 	n, err := strconv.ParseUint(text, 0, 32)
 	guessed = number && err == nil && text[0] != '0' && (n > 0o777 || n == 400 || n == 440 || n == 444 || n == 500)

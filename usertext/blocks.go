@@ -10,13 +10,13 @@ import (
 	"strings"
 )
 
-// The causes for which Blocks leaves something out.
+// Reasons why Blocks omits a block.
 var (
 	ErrDamaged   = errors.New("is damaged or cut off: copy it again, from its BEGIN line to its END line")
 	ErrEncrypted = errors.New("is an encrypted private key: decrypt it first, with openssl pkey -in FILE")
 )
 
-// Block is a PEM block. Its type is the usual label of its kind: CERTIFICATE, not TRUSTED CERTIFICATE.
+// Block is a PEM block with a normalized type: CERTIFICATE, not TRUSTED CERTIFICATE.
 type Block struct {
 	pem.Block
 	trust []byte // OpenSSL's trust settings, DER; empty if there are none
@@ -65,7 +65,7 @@ func whyUnreadable(part string) error {
 	return ErrDamaged
 }
 
-// interpret gives a block its usual label, and refuses those that need a conversion first.
+// interpret normalizes a block's type, and rejects blocks that must be converted first.
 func interpret(read *pem.Block) (Block, error) {
 	b := Block{Block: *read}
 	switch {

@@ -96,7 +96,7 @@ func ParseKeyPair(cert, key string) (tls.Certificate, error) {
 	return pair, err
 }
 
-// PlainPEM is Blocks for libraries that want the blocks as PEM.
+// PlainPEM is like Blocks, but encodes the result as PEM for other libraries.
 func PlainPEM(text string) ([]byte, error) {
 	blocks, err := Blocks(text)
 	var out []byte
@@ -171,8 +171,8 @@ func parseCRL(der []byte) (*x509.RevocationList, error) {
 	return list, nil
 }
 
-// PublicKeyBlock returns the only readable block in text, which verifies signatures: a public key or a certificate. It tolerates
-// damage beside that block, because earlier releases stored such text, and an ignored key only narrows trust.
+// PublicKeyBlock returns the only readable block in text, for use as a public key or certificate that verifies signatures. It tolerates
+// damage around that block, because earlier releases stored such text, and an ignored key only narrows trust.
 func PublicKeyBlock(text string) (*pem.Block, error) {
 	blocks, err := Blocks(text)
 	switch {

@@ -1,7 +1,7 @@
 package usertext
 
-// DropTrailingCommas replaces each comma between a value and a closing bracket of JSON with a space, so lines and columns stay the same.
-// It is for configuration and policies, where HCL's JSON parser allows such commas. Strings and all other mistakes are left as they are.
+// DropTrailingCommas replaces each trailing comma in JSON with a space, which preserves lines and columns. It is for configuration and
+// policies, where HCL's JSON parser allows such commas. It leaves strings and other mistakes unchanged.
 func DropTrailingCommas(text string) string {
 	out := []byte(text)
 	inString, afterValue, comma := false, false, -1

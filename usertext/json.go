@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Object reads one JSON object and nothing behind it. Numbers keep the digits they were written with. Errors name the
-// line and the cause, and never the content: what is read is usually a secret.
+// Object parses exactly one JSON object, keeping numbers as written. Errors give the line and the cause, but never the content, which is
+// usually a secret.
 func Object(text string) (map[string]any, error) {
 	text = strings.TrimPrefix(text, mark)
 	if strings.TrimSpace(text) == "" {
@@ -35,7 +35,7 @@ func Object(text string) (map[string]any, error) {
 	return object, nil
 }
 
-// fault says where text is no JSON object, and why as far as can be told.
+// fault explains where and why text is not a JSON object.
 func fault(text string, err error) error {
 	var syntax *json.SyntaxError
 	var kind *json.UnmarshalTypeError
@@ -51,7 +51,7 @@ func fault(text string, err error) error {
 	return errors.New("not a JSON object")
 }
 
-// cause explains the character at a place that JSON does not allow there.
+// cause explains the unexpected character at offset at, or returns otherwise.
 func cause(text string, at int, otherwise string) string {
 	if at >= len(text) {
 		return otherwise

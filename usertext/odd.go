@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// odd are characters that web pages and word processors put in the place of ordinary ones, and what to write instead.
+// odd lists characters that web pages and word processors substitute for ordinary ones, with advice for each.
 var odd = []struct{ characters, cause string }{
 	{"\u00a0\u2002\u2003\u2007\u2009\u202f\u3000", "a special space character: use an ordinary space"},
 	{"“”„‟«»", `a typographic quote: replace it with a straight double quote (")`},
@@ -15,7 +15,7 @@ var odd = []struct{ characters, cause string }{
 	{"\x00\x1b", "a control character: type the line again"},
 }
 
-// Explain adds to a syntax error at a line of text which unusual character stands there. Lines count from 1.
+// Explain adds a hint to a syntax error if its line contains an unusual character. Lines count from 1.
 func Explain(err error, text string, line int) error {
 	lines := strings.Split(Lines(text), "\n")
 	if line < 1 || line > len(lines) {

@@ -22,9 +22,9 @@ const (
 // commentedOut matches a block with a # before each of its lines.
 var commentedOut = regexp.MustCompile(`(?m)^[ \t]*#[# \t]*-----BEGIN [^-\n]*-----[ \t]*\n([ \t]*#.*\n)*?[ \t]*#[# \t]*-----END [^-\n]*-----`)
 
-// PEM is text in the form that encoding/pem reads, however it was saved. It may be indented, as in YAML, or have \n or spaces
-// in place of line ends, as in JSON and environment variables. It may also be in base64, as Kubernetes shows a Secret,
-// or DER. Use Blocks to read it: encoding/pem skips damaged blocks silently.
+// PEM converts text to the form that encoding/pem reads. The input may be indented, as in YAML, or use \n or spaces for line breaks, as
+// in JSON and environment variables. It may also be DER, or base64, as in a Kubernetes Secret. Use Blocks to parse the result:
+// encoding/pem skips damaged blocks silently.
 func PEM[T ~string](text T) []byte {
 	if converted := fromDER(string(text)); converted != nil {
 		return converted
@@ -58,8 +58,7 @@ func PEM[T ~string](text T) []byte {
 	}
 }
 
-// cutBlock finds the first PEM block in text, and lays out its lines if encoding/pem does not read it as it is. It returns no
-// block if there is none.
+// cutBlock finds the first PEM block in text, and reformats it if encoding/pem cannot read it. block is "" if there is none.
 func cutBlock(text string) (before, block, after string) {
 	begin := strings.Index(text, pemBegin)
 	if begin < 0 {
@@ -85,7 +84,7 @@ func cutBlock(text string) (before, block, after string) {
 	return text[:begin], first + "\n" + body + "\n" + last, after
 }
 
-// ReadPEM is PEM of a file.
+// ReadPEM reads a file and converts it as PEM does.
 func ReadPEM(path string) ([]byte, error) {
 	content, err := os.ReadFile(path)
 	if err != nil {

@@ -1,5 +1,5 @@
-// Package usertext reads text as people save it: Windows editors and PowerShell write a byte-order mark or UTF-16, old
-// editors end lines with CR. Whatever takes a file, standard input or PEM from a user reads it through this package.
+// Package usertext reads text as people save it. Windows editors and PowerShell write a byte-order mark or UTF-16, and old editors end
+// lines with CR. All code that reads a user's file, standard input or PEM goes through this package.
 package usertext
 
 import (
@@ -14,8 +14,7 @@ import (
 
 const mark = "\ufeff" // the byte-order mark, in UTF-8
 
-// Decode returns content as UTF-8 without a byte-order mark. It takes UTF-8 and UTF-16, and says where anything else
-// begins, without quoting it.
+// Decode converts UTF-8 or UTF-16 to UTF-8 without a byte-order mark. Errors locate invalid input without quoting it.
 func Decode(content []byte) (string, error) {
 	if order := utf16Order(content); order != nil {
 		return decodeUTF16(content, order)
@@ -26,8 +25,8 @@ func Decode(content []byte) (string, error) {
 	return strings.TrimPrefix(string(content), mark), nil
 }
 
-// utf16Order is the byte order of UTF-16 text; nil if content is something else. Without a mark, text that begins with
-// two letters of ASCII tells.
+// utf16Order returns the byte order of UTF-16 text, or nil for other content. Without a byte-order mark, it detects text that begins with
+// two ASCII characters.
 func utf16Order(content []byte) binary.ByteOrder {
 	switch {
 	case bytes.HasPrefix(content, []byte{0xff, 0xfe}) && !bytes.HasPrefix(content, []byte{0xff, 0xfe, 0, 0}):
@@ -74,10 +73,10 @@ func notUTF8(content []byte) error {
 	return fmt.Errorf("line %d is not UTF-8: save the file as UTF-8 (its current encoding may be Windows-1252 or Latin-1)", line(string(content[:at])))
 }
 
-// line is the number of the line that follows text, from 1.
+// line returns the 1-based number of the line on which text ends.
 func line(text string) int { return strings.Count(Lines(text), "\n") + 1 }
 
-// Lines ends every line of text with \n alone, and drops a byte-order mark.
+// Lines converts all line endings to \n, and drops a byte-order mark.
 func Lines(text string) string {
 	text = strings.TrimPrefix(text, mark)
 	if !strings.Contains(text, "\r") {

@@ -1,5 +1,5 @@
-// Package beat owns the rhythm of periodic work. Waking a process costs more than most of that work,
-// so all loops of a server wake at the same moments (go run ./test/bench -idle).
+// Package beat aligns periodic work to the clock. Waking a process costs more than most of that work, so all loops of a server wake at
+// the same moments (go run ./test/bench -idle).
 package beat
 
 import "time"

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// Object names an object of Kubernetes.
+// Object is a reference to a Kubernetes object.
 type Object struct {
 	APIVersion string `json:"apiVersion,omitempty"`
 	Kind       string `json:"kind,omitempty"`
@@ -20,8 +20,8 @@ type Object struct {
 	UID        string `json:"uid,omitempty"`
 }
 
-// Warn records an event of the type Warning about an object, which `kubectl describe` shows. The same one again changes nothing, for as long as
-// Kubernetes keeps it. component is who says it. It needs the verb create on events.
+// Warn records a Warning event for an object, which `kubectl describe` shows. A duplicate has no effect while Kubernetes retains the
+// first event. component is the event's source. It needs the verb create on events.
 func (c *Client) Warn(ctx context.Context, about Object, component, reason, message string) error {
 	sum := sha256.Sum256([]byte(about.Kind + about.UID + about.Name + reason + message))
 	now := time.Now().UTC().Format(time.RFC3339)
@@ -41,7 +41,7 @@ func (c *Client) Warn(ctx context.Context, about Object, component, reason, mess
 	return err
 }
 
-// cut is at most n bytes of text, whole characters.
+// cut truncates text to at most n bytes, at a character boundary.
 func cut(text string, n int) string {
 	if len(text) <= n {
 		return text

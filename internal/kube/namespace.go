@@ -6,7 +6,7 @@ import (
 	"net/url"
 )
 
-// NamespaceLabels returns the labels of a namespace. bearer is the token to send; "" is the client's own. It needs the verb get on namespaces.
+// NamespaceLabels needs the verb get on namespaces. If bearer is "", the client sends its own token.
 func (c *Client) NamespaceLabels(ctx context.Context, bearer, name string) (map[string]string, error) {
 	var out struct {
 		Kind     string `json:"kind"`

@@ -13,8 +13,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 )
 
-// decodeStrict reads one JSON or YAML object of at most limit bytes. It refuses unknown fields, because a misspelled restriction would widen
-// access. Scalars keep their spelling: "1.10" and "no" are strings, not a number and a boolean. fields describes out in the error.
+// decodeStrict parses one JSON or YAML object of at most limit bytes. It rejects unknown fields, because a misspelled restriction would
+// widen access. Scalars such as 1.10 and no stay strings. fields describes out in the error.
 func decodeStrict(text string, limit int, out any, fields string) error {
 	if len(text) > limit {
 		return fmt.Errorf("it is larger than %d bytes", limit)
@@ -30,7 +30,7 @@ func decodeStrict(text string, limit int, out any, fields string) error {
 	return nil
 }
 
-// ParseSelector reads a LabelSelector for namespaces. It refuses an empty one, and points to listParam, the role's list of namespaces.
+// ParseSelector parses a namespace LabelSelector. The error for an empty selector suggests listParam, the role's namespace list.
 func ParseSelector(text, listParam string) (labels.Selector, error) {
 	var in struct {
 		Labels      map[string]string                  `yaml:"matchLabels"`
@@ -52,7 +52,7 @@ func ParseSelector(text, listParam string) (labels.Selector, error) {
 	return metav1.LabelSelectorAsSelector(&selector)
 }
 
-// Rule is a PolicyRule of RBAC.
+// Rule is an RBAC PolicyRule.
 type Rule struct {
 	APIGroups []string `json:"apiGroups,omitempty" yaml:"apiGroups"`
 	Resources []string `json:"resources,omitempty" yaml:"resources"`

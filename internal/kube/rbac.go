@@ -33,10 +33,8 @@ func NewRef(kind, namespace, name string) Ref {
 	return Ref{kind, namespace, name}
 }
 
-// String is the kind and the name, for messages.
 func (r Ref) String() string { return r.Kind + " " + strings.TrimPrefix(r.Namespace+"/"+r.Name, "/") }
 
-// APIVersion is the group and version of the object's kind.
 func (r Ref) APIVersion() string {
 	if r.Kind == ServiceAccount {
 		return "v1"
@@ -44,7 +42,7 @@ func (r Ref) APIVersion() string {
 	return "rbac.authorization.k8s.io/v1"
 }
 
-// request builds the request with an RBAC verb on the object.
+// request builds an API request for the object. verb is the RBAC verb, for error messages.
 func (r Ref) request(method, verb string) question {
 	path, resource := "/apis/"+r.APIVersion(), strings.ToLower(r.Kind)+"s"
 	if r.Kind == ServiceAccount {
@@ -77,7 +75,7 @@ type Manifest struct {
 	Subjects []Ref    `json:"subjects,omitempty"`
 }
 
-// Create creates an object and returns its UID. The API server is told to abandon the request after Timeout. Errors: ErrConflict if the name is taken.
+// Create creates an object and returns its UID, or ErrConflict if the name is taken. It asks the API server to give up after Timeout.
 func (c *Client) Create(ctx context.Context, ref Ref, m Manifest) (uid string, err error) {
 	m.Metadata.Name = ref.Name
 	q := ref.request(http.MethodPost, "create")
@@ -98,7 +96,7 @@ func (c *Client) Get(ctx context.Context, ref Ref) (*Metadata, error) {
 	return got, err
 }
 
-// Delete deletes the object with that UID. It is not an error if the object is gone, or another one has its name by now.
+// Delete deletes the object with that UID. It succeeds if the object is already gone, even if its name has been reused.
 func (c *Client) Delete(ctx context.Context, ref Ref, uid string) error {
 	q := ref.request(http.MethodDelete, "delete")
 	q.body = map[string]any{"preconditions": map[string]string{"uid": uid}}

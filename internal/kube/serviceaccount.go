@@ -6,7 +6,7 @@ import (
 	"net/url"
 )
 
-// ServiceAccountAnnotations returns the UID and annotations of a service account. If bearer is "", the client sends its own token.
+// ServiceAccountAnnotations also returns the account's UID. If bearer is "", the client sends its own token.
 func ServiceAccountAnnotations(ctx context.Context, c *Client, bearer, namespace, name string) (uid string, annotations map[string]string, err error) {
 	var out struct {
 		Kind     string `json:"kind"`

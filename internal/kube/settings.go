@@ -31,7 +31,7 @@ func CheckSettings(host, ca, token, tokenParam string) error {
 	return nil
 }
 
-// Unreachable says which setting of a mount to check after a request to host got no response.
+// Unreachable returns an error message for a request to host that got no response. It names the mount setting to check.
 func Unreachable(host string, err error) string {
 	if ue, ok := errors.AsType[*url.Error](err); ok {
 		err = ue.Err

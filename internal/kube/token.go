@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// BoundPod is a pod whose service account somebody else acts for.
+// BoundPod is the pod that a service account token is bound to.
 type BoundPod struct{ Namespace, Name, UID, ServiceAccount string }
 
 // tokenRequest is the part of authentication.k8s.io/v1 TokenRequest that is used.
@@ -35,8 +35,8 @@ type tokenStatus struct {
 	Token string `json:"token"`
 }
 
-// CreateToken makes a token of the pod's service account, which ends with the pod. Without an audience it is for the API server. It needs the verb
-// create on serviceaccounts/token.
+// CreateToken creates a service account token that is valid only while the pod exists. The default audience is the API server. It needs
+// the verb create on serviceaccounts/token.
 func (c *Client) CreateToken(ctx context.Context, pod BoundPod, audience string) (string, error) {
 	spec := tokenSpec{Bound: &boundRef{"v1", "Pod", pod.Name, pod.UID}}
 	if audience != "" {
@@ -49,8 +49,8 @@ func (c *Client) CreateToken(ctx context.Context, pod BoundPod, audience string)
 // MinTokenTTL is the shortest lifetime that Kubernetes gives a token.
 const MinTokenTTL = 10 * time.Minute
 
-// CreateAccountToken creates a token that is valid until it expires or its service account is deleted. granted is its lifetime, which the API
-// server may have shortened. It needs the verb create on serviceaccounts/token.
+// CreateAccountToken creates a token that is valid until it expires or its service account is deleted. granted is its lifetime, which
+// the API server may have shortened. It needs the verb create on serviceaccounts/token.
 func (c *Client) CreateAccountToken(ctx context.Context, of Account, ttl time.Duration, audiences []string) (token string, granted time.Duration, err error) {
 	out, err := c.requestToken(ctx, of, tokenSpec{Audiences: audiences, Seconds: int64(ttl / time.Second)})
 	if s := out.Spec.Seconds; s > 0 && s < int64(ttl/time.Second) {

@@ -25,8 +25,8 @@ type webhook struct {
 	} `json:"clientConfig"`
 }
 
-// SetWebhookCA has the API server trust bundle (PEM) when it calls the webhooks of a MutatingWebhookConfiguration. changed is false where it did
-// already. Errors: ErrNotFound. It needs the verbs get and patch on mutatingwebhookconfigurations.
+// SetWebhookCA sets the PEM CA bundle of every webhook in a MutatingWebhookConfiguration, and reports whether that changed anything. It
+// may return ErrNotFound. It needs the verbs get and patch on mutatingwebhookconfigurations.
 func (c *Client) SetWebhookCA(ctx context.Context, name string, bundle []byte) (changed bool, err error) {
 	q := question{
 		method: http.MethodGet, path: "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations/" + url.PathEscape(name), limit: maxObject,
@@ -48,7 +48,7 @@ func (c *Client) SetWebhookCA(ctx context.Context, name string, bundle []byte) (
 	return true, c.ask(ctx, q, &discard)
 }
 
-// Version is that of the API server: 1 and 33, for example.
+// Version returns the API server's version, such as 1 and 33.
 func (c *Client) Version(ctx context.Context) (major, minor int, err error) {
 	var v struct{ Major, Minor string }
 	if err := c.ask(ctx, question{method: http.MethodGet, path: "/version", limit: maxObject, what: "read the Kubernetes version", role: "allow the injector's service account to read /version"}, &v); err != nil {
@@ -56,7 +56,7 @@ func (c *Client) Version(ctx context.Context) (major, minor int, err error) {
 	}
 	major, err = strconv.Atoi(v.Major)
 	if err == nil {
-		minor, err = strconv.Atoi(strings.TrimRight(v.Minor, "+")) // some providers add one
+		minor, err = strconv.Atoi(strings.TrimRight(v.Minor, "+")) // some providers append "+"
 	}
 	if err != nil {
 		return 0, 0, fmt.Errorf("%w: the reported version is %q.%q", ErrNotKube, v.Major, v.Minor)

@@ -20,7 +20,7 @@ import (
 // maxMessage bounds a message from a plugin. It is above the largest request and the largest record.
 const maxMessage = 64 << 20
 
-// CallError is why a call failed. If neither flag is set, the plugin crashed or timed out, and the outcome is unknown.
+// CallError describes a failed call. If neither flag is set, the plugin crashed or timed out, and the outcome is unknown.
 type CallError struct {
 	NotSent   bool // the plugin did not get the call
 	Responded bool // the plugin itself returned the error
@@ -29,7 +29,6 @@ type CallError struct {
 
 func (e *CallError) Error() string { return e.Err.Error() }
 
-// Unwrap returns the cause.
 func (e *CallError) Unwrap() error { return e.Err }
 
 // Attachment is an Instance in one process, from its setup until it is stopped or the process exits.
@@ -45,7 +44,7 @@ type Attachment struct {
 	hung     atomic.Bool
 }
 
-// usable reports whether the attachment takes new calls. One that hung gets no cleanup either, which could block its process.
+// usable reports whether the attachment accepts new calls. A hung one also skips its cleanup call, which could block the process.
 func (a *Attachment) usable() bool { return !a.hung.Load() && a.worker.usable() }
 
 // Call calls a gRPC method at most once. It keeps ctx's deadline but ignores its cancellation, so that the result is
@@ -70,11 +69,11 @@ func (a *Attachment) Call(ctx context.Context, method string, in, out any) error
 	return a.explain(status.Convert(err), len(header)+len(trailer) > 0, time.Since(start), !time.Now().Before(deadline))
 }
 
-// explain classifies a failed call, and has the instance restarted if it hangs.
+// explain classifies a failed call, and marks a hung instance for restart.
 func (a *Attachment) explain(s *status.Status, replied bool, took time.Duration, late bool) error {
 	switch {
 	case late || s.Code() == codes.DeadlineExceeded:
-		if took >= a.timeouts.Hung { // its handler may hold a lock for good
+		if took >= a.timeouts.Hung { // its handler may never release a lock
 			a.Command.Log.Warn("a call to the plugin timed out; moving the affected mount or connection to a new process")
 			a.worker.retired.Store(true)
 			a.hung.Store(true)
@@ -93,7 +92,7 @@ func (a *Attachment) explain(s *status.Status, replied bool, took time.Duration,
 	}
 }
 
-// drain waits for the calls in progress, and then calls the method cleanup, if that is not "".
+// drain waits for the calls in flight, and then calls the cleanup method, if there is one.
 func (a *Attachment) drain(cleanup string) {
 	ctx, cancel := context.WithTimeout(a.worker.ctx, a.timeouts.Drain)
 	defer cancel()

@@ -12,5 +12,5 @@ func processAttributes() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGTERM}
 }
 
-// hideFromChildren denies processes of the same user the server's memory and environment in /proc. It does not stop root.
+// hideFromChildren keeps processes of the same user from reading the server's memory and environment in /proc. It does not stop root.
 func hideFromChildren() error { return unix.Prctl(unix.PR_SET_DUMPABLE, 0, 0, 0, 0) }

@@ -10,13 +10,13 @@ import (
 	"google.golang.org/grpc/status"
 )
 
-// maxCallbacks bounds the callbacks that one instance makes at a time. Further ones wait.
+// maxCallbacks bounds one instance's concurrent callbacks. Further ones wait.
 const maxCallbacks = 256
 
 // Callback serves one gRPC method.
 type Callback func(stream grpc.ServerStream) error
 
-// Handle makes a Callback of a function.
+// Handle adapts a function to a Callback.
 func Handle[In, Out any](handle func(ctx context.Context, in *In) (*Out, error)) Callback {
 	return func(stream grpc.ServerStream) error {
 		in := new(In)

@@ -54,7 +54,7 @@ func (c *child) Wait(context.Context) error {
 // Kill implements runner.Runner.
 func (c *child) Kill(context.Context) error {
 	select {
-	case <-c.exited: // the ID may belong to another process by now
+	case <-c.exited: // the PID may have been reused
 		return nil
 	default:
 		return c.killGroup()

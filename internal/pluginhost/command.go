@@ -1,5 +1,6 @@
-// Package pluginhost runs plugin binaries that speak go-plugin's gRPC protocol, and connects to them with mutual TLS.
-// It knows nothing of the services that they offer.
+// Package pluginhost runs plugin binaries that speak go-plugin's gRPC protocol, and connects to them with mutual TLS. It verifies a
+// binary before every start. A Pool starts instances on demand, and restarts them after a crash or hang. The package does not know which
+// services a plugin offers.
 package pluginhost
 
 import (
@@ -19,7 +20,6 @@ import (
 // ErrUntrusted means that the binary was not started, because it failed a check.
 var ErrUntrusted = errors.New("the plugin is not trusted")
 
-// Command says how to start a plugin.
 type Command struct {
 	Path    string
 	Args    []string
@@ -27,7 +27,7 @@ type Command struct {
 	SHA256  []byte   // of the binary; nil skips the check
 	TempDir string   // for the socket; "" is the system's
 	File    FileRule
-	Version string // of the plugin; it only informs
+	Version string // of the plugin; informational only
 
 	Isolated bool         // it inherits no variable, and cannot read the server's memory
 	Log      hclog.Logger // gets the plugin's log; nil discards it

@@ -15,7 +15,7 @@ const maxCalls = 512
 // Spec says how to start an Instance.
 type Spec struct {
 	Protocol Protocol
-	// Command is asked before each start. The command must have a Log.
+	// Command is called before each start. The command must have a Log.
 	Command func(ctx context.Context) (Command, error)
 	// Setup runs before the first call, and again after each restart.
 	Setup func(ctx context.Context, a *Attachment) error
@@ -23,8 +23,8 @@ type Spec struct {
 	Cleanup string
 }
 
-// Instance is one configured copy of a plugin. It starts when it is needed, also after a crash.
-// Its previous Attachment is always closed before the next one is set up. Safe for concurrent use.
+// Instance is one configured copy of a plugin. It starts on demand, and restarts after a crash. Its previous Attachment is always closed
+// before the next one is set up. Safe for concurrent use.
 type Instance struct {
 	pool *Pool
 	spec Spec
@@ -78,7 +78,7 @@ func (i *Instance) Use(ctx context.Context, use func(*Attachment) error) error {
 	return use(a)
 }
 
-// attach returns the running attachment, with one more call counted.
+// attach returns the running attachment. The caller must call its calls.Done.
 func (i *Instance) attach(ctx context.Context) (*Attachment, error) {
 	for range 3 { // it can be stopped, or crash, between its start and the call
 		a, pending, err := i.next()
@@ -149,7 +149,7 @@ func (i *Instance) start() (*Attachment, error) {
 	return a, nil
 }
 
-// stop drops the current attempt, under i.mu. The channel is closed when all attempts have been cleaned up.
+// stop drops the current attempt. The caller holds i.mu. The channel is closed when all attempts have been cleaned up.
 func (i *Instance) stop() <-chan struct{} {
 	c := i.current
 	if c == nil {
@@ -167,7 +167,7 @@ func (i *Instance) stop() <-chan struct{} {
 	return stopped
 }
 
-// Restart makes the next call start the instance again, in a process that is not its current one.
+// Restart makes the next call start the instance in a different process.
 func (i *Instance) Restart() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -177,7 +177,7 @@ func (i *Instance) Restart() {
 	i.stop()
 }
 
-// Close stops the instance for good, once its calls have returned. The channel is closed when it has stopped.
+// Close stops the instance permanently, once its calls have returned. The channel is closed when it has stopped.
 func (i *Instance) Close() <-chan struct{} {
 	i.mu.Lock()
 	i.closed = true

@@ -15,23 +15,21 @@ import (
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 )
 
-// Timeouts are the time limits of a Pool.
 type Timeouts struct {
 	Start time.Duration // for a process to start, and for an instance's setup
 	Retry time.Duration // between a failed start and the next one
 	Call  time.Duration
 	Ping  time.Duration // between two health checks
-	Hung  time.Duration // a call that times out after this long restarts its instance; a health check, its process
+	Hung  time.Duration // a call that times out after this long restarts its instance; a health check restarts the process
 	Drain time.Duration // for the calls of an instance that is stopped
-	Close time.Duration // the same when the pool is closed
+	Close time.Duration // like Drain, when the pool is closed
 }
 
-// DefaultTimeouts returns the server's limits.
 func DefaultTimeouts() Timeouts {
 	return Timeouts{Start: time.Minute, Retry: 5 * time.Second, Call: time.Minute, Ping: 10 * time.Second, Hung: 20 * time.Second, Drain: 10 * time.Second, Close: time.Second}
 }
 
-// ErrClosed is why an instance does not start after Close.
+// ErrClosed is returned when an instance is used after Close.
 var ErrClosed = errors.New("the plugin was stopped, because its mount has changed or this node is no longer active")
 
 // Pool runs the processes of Instances. Instances of a plugin that supports multiplexing share a process.
@@ -47,7 +45,6 @@ type Pool struct {
 	workers   map[*worker]bool
 }
 
-// worker is a process of the pool.
 type worker struct {
 	key     string        // equal for equal commands
 	started chan struct{} // closed when the next three are set
@@ -62,7 +59,6 @@ type worker struct {
 	gone    chan struct{} // closed when it has exited
 }
 
-// NewPool returns a pool without processes.
 func NewPool(t Timeouts) *Pool {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &Pool{timeouts: t, ctx: ctx, cancel: cancel, instances: map[*Instance]bool{}, workers: map[*worker]bool{}}
@@ -111,7 +107,7 @@ func (p *Pool) acquire(c Command, protocol Protocol) (*worker, error) {
 	}
 }
 
-// join counts one more user of the worker with that key, and adds the worker if there is none.
+// join adds a user to the worker with that key, creating the worker if needed.
 func (p *Pool) join(key string) (w *worker, first bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

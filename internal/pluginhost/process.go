@@ -74,7 +74,7 @@ func Start(ctx context.Context, c Command, protocol Protocol) (*Process, error) 
 	return p, nil
 }
 
-// brokerPlugin gets the broker out of go-plugin, which shows it only to a Plugin.
+// brokerPlugin extracts the broker from go-plugin, which passes it only to a Plugin.
 type brokerPlugin struct{ plugin.NetRPCUnsupportedPlugin }
 
 func (brokerPlugin) GRPCServer(*plugin.GRPCBroker, *grpc.Server) error { return errors.ErrUnsupported }
@@ -93,7 +93,7 @@ func (p *Process) configure(c Command, protocol Protocol) {
 		VersionedPlugins: versions,
 		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC},
 		RunnerFunc: func(_ hclog.Logger, handshake *exec.Cmd, dir string) (runner.Runner, error) {
-			p.dir, p.child.cmd.Env = dir, slices.Concat(c.Environ(), protocol.Env, handshake.Env) // the last value of a name counts
+			p.dir, p.child.cmd.Env = dir, slices.Concat(c.Environ(), protocol.Env, handshake.Env) // the last value of a variable wins
 			return &p.child, nil
 		},
 		UnixSocketConfig: &plugin.UnixSocketConfig{TempDir: c.TempDir},
@@ -130,7 +130,7 @@ func (p *Process) run(running context.Context, protocol Protocol, connected chan
 		err = fmt.Errorf("%w: %w; set plugin_tmpdir to a writable directory", errNoSocketDir, err)
 	}
 	if !protocol.Callbacks {
-		// The one connection outlives the socket's name. So nobody else can connect, and a killed server leaves no file.
+		// The connection survives removing the socket file. Nobody else can then connect, and a killed server leaves no file behind.
 		os.RemoveAll(p.dir)
 	}
 	connected <- err

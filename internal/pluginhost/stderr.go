@@ -64,7 +64,7 @@ func (w *stderr) logEntry(line []byte) {
 		}
 	}
 	message, _ := entry["@message"].(string)
-	w.log.Log(level, strings.Join(strings.Fields(message), " "), args...) // on one line, so that it cannot pass for another entry
+	w.log.Log(level, strings.Join(strings.Fields(message), " "), args...) // on one line, so that it cannot forge another entry
 }
 
 // Stderr returns a line of the plugin's standard error that is not a log entry. After a crash, that is usually the reason.

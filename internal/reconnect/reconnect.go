@@ -1,8 +1,8 @@
-// Package reconnect owns the HTTP transport that leaves a sealed server.
+// Package reconnect provides an HTTP transport that drops its connection to a sealed server.
 //
-// A Kubernetes Service or a TCP load balancer picks a server for each connection. A client that keeps its connection
-// to a sealed server therefore never reaches the unsealed ones. A sealed Strongroom closes the connection itself, but
-// earlier releases do not, so every client of ours uses this transport.
+// A Kubernetes Service or a TCP load balancer picks a server for each connection. A client that keeps its connection to a sealed server
+// therefore never reaches the unsealed ones. A sealed Strongroom closes the connection itself, but earlier releases do not, so all our
+// clients use this transport.
 package reconnect
 
 import (
@@ -20,8 +20,8 @@ import (
 // maxStatus is how many bytes of a seal status are searched for the field "sealed".
 const maxStatus = 4 << 10
 
-// Transport sends no further request on a connection whose server has responded that it cannot serve. It repeats no
-// request, and interrupts none that is in flight. It is safe for concurrent use.
+// Transport stops using a connection once its server responds that it is unavailable. It never retries a request or interrupts one in
+// flight. It is safe for concurrent use.
 type Transport struct {
 	current atomic.Pointer[http.Transport]
 }
@@ -42,7 +42,6 @@ func Base(rt http.RoundTripper) (*http.Transport, bool) {
 	return base, ok
 }
 
-// CloseIdleConnections closes the connections that carry no request.
 func (t *Transport) CloseIdleConnections() { t.current.Load().CloseIdleConnections() }
 
 // RoundTrip implements http.RoundTripper.
@@ -56,7 +55,7 @@ func (t *Transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	}
 	if response.ProtoMajor >= 2 {
 		t.replace(base)
-		response.Body = closeAfter{response.Body, base.CloseIdleConnections} // a busy connection ends at its idle timeout
+		response.Body = closeAfter{response.Body, base.CloseIdleConnections} // a busy connection closes at its idle timeout
 	} else if conn := used.Load(); conn != nil {
 		retire(*conn, response)
 	}
@@ -71,12 +70,12 @@ func (t *Transport) replace(old *http.Transport) {
 	t.current.CompareAndSwap(old, next)
 }
 
-// retire ends one HTTP/1 connection. The others stay: they may lead to unsealed servers, and a busy client that dropped
-// all of them at each sealed response would never settle.
+// retire closes one HTTP/1 connection. The others stay open: they may lead to unsealed servers, and a busy client that dropped all of
+// them at each sealed response would never settle.
 //
-// net/http hands the connection to the next request as soon as the body has been read, which is before it can be closed
-// here. The deadline makes that request fail before it sends a byte, and net/http then moves it to another connection.
-// Without a body the connection is back in the pool already, so a request that it has just sent is left to finish.
+// net/http hands the connection to the next request as soon as the body has been read, which is before it can be closed here. The
+// deadline makes that request fail before it sends a byte, and net/http then moves it to another connection. Without a body, the
+// connection is already back in the pool, so a request just sent on it is left to finish.
 func retire(conn net.Conn, response *http.Response) {
 	if secure, ok := conn.(*tls.Conn); ok {
 		// A TLS shutdown makes the server close first. net/http would then fail the next request instead of moving it.

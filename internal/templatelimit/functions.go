@@ -16,9 +16,9 @@ const (
 	printfFactor = 8
 )
 
-// Funcs returns functions, and those built-in functions of text/template that create strings. Each fails if its
-// arguments or its result are too large. That bounds any function whose result is at most a constant multiple of its
-// arguments. Other functions must also check before they allocate, as Replace does.
+// Funcs wraps functions, and the text/template built-ins that create strings, so that each fails if its arguments or result are too
+// large. That bounds any function whose result is at most a constant multiple of its arguments. Other functions must also check before
+// they allocate, as Replace does.
 //
 // If charge is not nil, it receives each result, and can replace it or fail the call.
 func (l Limit) Funcs(functions template.FuncMap, charge func(result any) (any, error)) template.FuncMap {
@@ -52,8 +52,8 @@ func (l Limit) checkArguments(arguments []reflect.Value) error {
 	return nil
 }
 
-// Wrap returns a template function that runs before, function and after, and stops at the first error. after may be nil.
-// Otherwise, it returns the result to use.
+// Wrap returns a template function that runs before, function and after, and stops at the first error. after may be nil, or may replace
+// the result.
 func Wrap(function any, before func(arguments []reflect.Value) error, after func(result any) (any, error)) any {
 	value, errorType := reflect.ValueOf(function), reflect.TypeFor[error]()
 	signature, call := value.Type(), value.Call

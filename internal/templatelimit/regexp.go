@@ -85,9 +85,9 @@ func instructions(tree *syntax.Regexp) int {
 	return n
 }
 
-// CheckSearch fails unless a search of s for the first match, or for all matches, ends before the deadline. Package regexp
-// cannot interrupt the search of a string, and finding all matches can take quadratic time. So a search that might be
-// slow is first tried on a reader that ends at the deadline.
+// CheckSearch fails unless searching s for the first match, or for all matches, finishes before the deadline. Package regexp cannot
+// interrupt a string search, and finding all matches can take quadratic time. A search that might be slow is therefore first tried on a
+// reader that returns EOF at the deadline.
 func CheckSearch(re *regexp.Regexp, s string, all bool, deadline time.Time) error {
 	tree, err := syntax.Parse(re.String(), syntax.Perl)
 	if err != nil {

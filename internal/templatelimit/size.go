@@ -16,7 +16,6 @@ type Size struct {
 	Nodes int
 }
 
-// SizeOf measures value.
 func SizeOf(value any) Size {
 	var size Size
 	size.add(reflect.ValueOf(value), 0)

@@ -17,7 +17,6 @@ type Limit int
 
 func (l Limit) exceeded() error { return fmt.Errorf("%w than %d KiB", ErrTooLong, l>>10) }
 
-// Check fails if length exceeds the limit.
 func (l Limit) Check(length int) error {
 	if length > int(l) {
 		return l.exceeded()
@@ -30,7 +29,7 @@ func (l Limit) Replace(old, replacement, s string) (string, error) {
 	return l.Expand(s, old, replacement)
 }
 
-// Expand replaces placeholders in one pass. Its pairs are those of strings.NewReplacer.
+// Expand replaces placeholders in one pass. pairs is as for strings.NewReplacer.
 func (l Limit) Expand(s string, pairs ...string) (string, error) {
 	length := len(s)
 	for i := 0; i < len(pairs); i += 2 {

@@ -11,12 +11,12 @@ import (
 	"time"
 )
 
-// Rotation says when the log's file is renamed and a new one begun
+// Rotation says when the log file is rotated
 // (https://developer.hashicorp.com/vault/docs/configuration#log_rotate_duration).
 type Rotation struct {
 	Every time.Duration // 0: by size alone
 	Bytes int64         // 0: by time alone
-	Files int           // renamed ones to keep; 0: all, below: none
+	Files int           // rotated files to keep; 0: all, negative: none
 }
 
 // logFile appends to a file and rotates it. Safe for concurrent use.
@@ -30,7 +30,7 @@ type logFile struct {
 	opened time.Time
 }
 
-// open opens the file at path, or one called name in the folder that path names.
+// open opens the file at path. If path is a directory, it opens name in that directory.
 func open(path, name string, r Rotation) (*logFile, error) {
 	info, err := os.Stat(path)
 	if err != nil && strings.HasSuffix(path, "/") {
@@ -57,7 +57,7 @@ func (l *logFile) open() error {
 	return nil
 }
 
-// Write implements io.Writer. A file that cannot be rotated goes on: the log is worth more than its limit.
+// Write keeps appending if rotation fails, because losing logs is worse than exceeding the limit.
 func (l *logFile) Write(line []byte) (int, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -73,7 +73,7 @@ func (l *logFile) Write(line []byte) (int, error) {
 }
 
 func (l *logFile) rotate() error {
-	l.opened = time.Now() // after an error the next try waits its time
+	l.opened = time.Now() // after an error, rotation by time waits a full period
 	extension := filepath.Ext(l.path)
 	base := strings.TrimSuffix(l.path, extension)
 	if err := os.Rename(l.path, fmt.Sprintf("%s-%d%s", base, l.opened.UnixNano(), extension)); err != nil {
@@ -81,17 +81,17 @@ func (l *logFile) rotate() error {
 	}
 	old := l.file
 	if err := l.open(); err != nil {
-		return err // the old file, renamed, takes what comes
+		return err // keep writing to the renamed file
 	}
 	return errors.Join(old.Close(), l.prune(base, extension))
 }
 
-// prune deletes the oldest of the renamed files.
+// prune deletes the oldest rotated files.
 func (l *logFile) prune(base, extension string) error {
 	if l.rotation.Files == 0 {
 		return nil
 	}
-	entries, err := os.ReadDir(filepath.Dir(base)) // in the order of their names, and so of their time
+	entries, err := os.ReadDir(filepath.Dir(base)) // sorted by name, and so by time
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,6 @@ func (l *logFile) prune(base, extension string) error {
 	return errors.Join(errs...)
 }
 
-// Close closes the file.
 func (l *logFile) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -1,4 +1,4 @@
-// Package logs owns the log of a program: what its configuration and flags say of it, its file, and how that rotates.
+// Package logs builds a process's logger from its configuration and flags, and rotates the log file.
 package logs
 
 import (
@@ -15,15 +15,15 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// Options say what is logged, and how.
 type Options struct {
 	Level  string // trace, debug, info, warn or error
 	Format string // standard or json
-	File   string // also written there; empty: standard error only
+	File   string // an additional destination; empty: standard error only
 	Rotation
 }
 
-// New makes a log that is written to out and, where one is configured, appended to a file: called name, if a folder is configured. close closes that file.
+// New returns a logger that writes to out, and appends to o.File if that is set. If o.File is a directory, the file is called name. close
+// closes the file.
 func New(o Options, name string, out io.Writer) (_ hclog.Logger, close func() error, err error) {
 	close = func() error { return nil }
 	if o.File != "" {
@@ -45,7 +45,7 @@ func (t tee) Write(p []byte) (int, error) {
 	return t.file.Write(p)
 }
 
-// Or is o, with the fields of other where o has none.
+// Or fills the unset fields of o from other.
 func (o Options) Or(other Options) Options {
 	return Options{
 		Level: cmp.Or(o.Level, other.Level), Format: cmp.Or(o.Format, other.Format), File: cmp.Or(o.File, other.File),
@@ -53,7 +53,7 @@ func (o Options) Or(other Options) Options {
 	}
 }
 
-// Settings are the keys of a configuration that are about the log.
+// Settings returns the setters for the log_* configuration keys.
 func (o *Options) Settings() settings.Setters {
 	return settings.Setters{
 		"log_level":            settings.Parsed(&o.Level, parseLevel),
@@ -65,7 +65,7 @@ func (o *Options) Settings() settings.Setters {
 	}
 }
 
-// Flags binds o to the flags that are about the log.
+// Flags binds o to the -log-* flags.
 func (o *Options) Flags(flags *flag.FlagSet) {
 	flags.Func("log-level", "log `level`: trace, debug, info, warn or error (VAULT_LOG_LEVEL)", func(s string) (err error) {
 		o.Level, err = parseLevel(s)
@@ -84,7 +84,7 @@ func (o *Options) Flags(flags *flag.FlagSet) {
 	flags.IntVar(&o.Files, "log-rotate-max-files", 0, "`number` of rotated log files to keep; 0 keeps all, and -1 keeps none")
 }
 
-// parseLevel knows the levels of Vault's documentation, with its older spellings.
+// parseLevel accepts the levels in Vault's documentation, including the older spellings.
 func parseLevel(s string) (string, error) {
 	word, err := settings.Word(s, "trace", "debug", "info", "warn", "error", "notice", "warning", "err")
 	if err != nil {

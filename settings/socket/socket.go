@@ -1,4 +1,4 @@
-// Package socket owns the Unix socket of a listener: its settings, its permissions, and the file that a killed process leaves behind.
+// Package socket creates a listener's Unix socket. It sets the owner and mode, and replaces the stale file of a killed process.
 package socket
 
 import (
@@ -26,7 +26,7 @@ type Access struct {
 // OwnerOnly is the default Access.
 func OwnerOnly() Access { return Access{Mode: 0o600, Owner: -1, Group: -1} }
 
-// Settings are the keys of a listener block that set a.
+// Settings returns the setters for a listener block's socket_* keys.
 func (a *Access) Settings(d *settings.Decoder) settings.Setters {
 	return settings.Setters{"socket_mode": d.Mode(&a.Mode), "socket_user": settings.Parsed(&a.Owner, userID), "socket_group": settings.Parsed(&a.Group, groupID)}
 }
@@ -72,7 +72,7 @@ func CheckPath(path string) error {
 // ErrInUse means that a process accepts connections at the socket.
 var ErrInUse = errors.New("another process listens on this socket: stop it, or choose another address")
 
-// Stale reports whether path is a socket that no process listens on. It returns an error if path holds anything that Listen must not replace.
+// Stale reports whether path is a socket that no process listens on. It fails if Listen must not replace what is at path.
 func Stale(path string) (bool, error) {
 	info, err := os.Lstat(path)
 	switch {
@@ -103,7 +103,7 @@ func Listen(path string, a Access) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Linux gives the file the mode of the unbound socket, so nobody can connect before Chmod, whatever the umask. Other systems refuse the call.
+	// Linux gives the file the unbound socket's mode, whatever the umask, so nobody can connect before Chmod. Elsewhere Fchmod fails.
 	restrict := func(_, _ string, c syscall.RawConn) error {
 		return c.Control(func(fd uintptr) { _ = syscall.Fchmod(int(fd), 0o600) })
 	}
@@ -123,7 +123,7 @@ func Listen(path string, a Access) (net.Listener, error) {
 	return listener{ln}, nil
 }
 
-// listener hides the names of its clients. A client chooses the name of its end, and could call it "10.0.0.1:1" to pass for that IP address.
+// listener hides client addresses. A client chooses its socket's name, and could use "10.0.0.1:1" to spoof that IP address.
 type listener struct{ net.Listener }
 
 // Accept implements net.Listener.

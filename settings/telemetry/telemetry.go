@@ -1,4 +1,4 @@
-// Package telemetry owns the telemetry block of configurations.
+// Package telemetry decodes the telemetry block of a configuration.
 package telemetry
 
 import (
@@ -63,7 +63,7 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 			return err
 		},
 	}
-	// Who configures where metrics go waits for them there; what only says how is passed over.
+	// A user who configures a destination expects metrics there, so these keys are errors. Keys that only tune it are ignored.
 	for _, name := range []string{"circonus_api_token", "circonus_submission_url", "stackdriver_project_id"} {
 		known[name] = unsent(path)
 	}
@@ -76,7 +76,7 @@ func Settings(d *settings.Decoder, o *metrics.Options, path string) settings.Set
 	return d.Ignore(known, nothing, "maximum_gauge_cardinality")
 }
 
-// addSink adds s with the address in f. An empty address asks for nothing.
+// addSink adds s with the address in f. It ignores an empty address.
 func addSink(o *metrics.Options, s metrics.Sink, f settings.Field) error {
 	if err := settings.Text(&s.Address)(f); err != nil || s.Address == "" {
 		return err
@@ -86,13 +86,13 @@ func addSink(o *metrics.Options, s metrics.Sink, f settings.Field) error {
 	} else if err := settings.Address(&s.Address)(f); err != nil {
 		return err
 	}
-	if !slices.Contains(o.Sinks, s) { // twice would double every count
+	if !slices.Contains(o.Sinks, s) { // a duplicate would double every count
 		o.Sinks = append(o.Sinks, s)
 	}
 	return nil
 }
 
-// unsent refuses a service that metrics cannot be sent to. An empty value asks for nothing.
+// unsent rejects an unsupported metrics service, unless the value is empty.
 func unsent(path string) settings.Setter {
 	return func(f settings.Field) error {
 		if f.Value == "" {
@@ -102,5 +102,5 @@ func unsent(path string) settings.Setter {
 	}
 }
 
-// DefaultRetention is Vault's of prometheus_retention_time.
+// DefaultRetention is Vault's default for prometheus_retention_time.
 const DefaultRetention = 24 * time.Hour

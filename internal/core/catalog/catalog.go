@@ -1,5 +1,5 @@
-// Package catalog owns the registered plugins: which binary, with which checksum, stands for a name and a version
-// (docs/format/plugins.md). It starts nothing.
+// Package catalog stores the registered plugins (docs/format/plugins.md). It maps a name and version to a binary and its checksum. Plugin
+// blocks in the node's configuration override stored registrations. It starts no processes.
 package catalog
 
 import (
@@ -13,10 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Prefix is where the catalog is stored.
 const Prefix = "core/plugins/"
 
-// The types of plugins.
 const (
 	Auth     = "auth"
 	Database = "database"
@@ -52,7 +50,7 @@ type Plugin struct {
 	Declared bool `json:"-"` // by a plugin block of this node's configuration
 }
 
-// Entry is everything that is registered for an ID.
+// Entry holds all registered versions of a plugin.
 type Entry struct {
 	Versions []Plugin `json:"versions"` // oldest first
 	Pinned   string   `json:"pinned,omitempty"`
@@ -125,8 +123,8 @@ func (c *Catalog) List(ctx context.Context, store storage.Store) ([]ID, error) {
 	return slices.Compact(ids), nil
 }
 
-// Choose returns the version for a new mount or connection. Without a requested version, that is the pinned one,
-// or else the one that was registered without a version, or else the newest.
+// Choose returns the version for a new mount or connection. If none is requested, it prefers the pinned version, then the unversioned
+// registration, then the newest version.
 func (c *Catalog) Choose(ctx context.Context, r storage.Reader, id ID, requested string) (string, error) {
 	version, err := ParseVersion(requested)
 	if err != nil {
@@ -143,7 +141,6 @@ func (c *Catalog) Choose(ctx context.Context, r storage.Reader, id ID, requested
 	return p.Version, err
 }
 
-// resolve returns what runs for a mount with that version.
 func (e Entry) resolve(id ID, version string) (Plugin, error) {
 	version = cmp.Or(e.Pinned, version)
 	p, ok := e.Find(version)
@@ -189,7 +186,7 @@ func (c *Catalog) Register(ctx context.Context, tx *storage.Tx, id ID, p Plugin)
 	return save(tx, id, e)
 }
 
-// Deregister removes one version. It is no error if there is none.
+// Deregister removes one version, if it exists.
 func (c *Catalog) Deregister(ctx context.Context, tx *storage.Tx, id ID, version string) error {
 	e, err := stored(ctx, tx, id)
 	if err = cmp.Or(err, c.refuseDeclared(id, version)); err != nil {

@@ -18,7 +18,7 @@ import (
 
 var validName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$`)
 
-// CheckName refuses a name that does not fit into a path and an accessor.
+// CheckName rejects a name that cannot be used in a path or an accessor.
 func CheckName(name string) error {
 	if !validName.MatchString(name) {
 		return engine.Invalidf("the plugin name %.140q is invalid: use up to 128 letters, digits, dots, - and _, and begin with a letter or digit", name)
@@ -26,7 +26,6 @@ func CheckName(name string) error {
 	return nil
 }
 
-// CheckType refuses what is not a type of plugin.
 func CheckType(kind string) error {
 	if !slices.Contains(Types(), kind) {
 		return engine.Invalidf("%q is not a plugin type: use auth, database or secret", kind)
@@ -34,8 +33,7 @@ func CheckType(kind string) error {
 	return nil
 }
 
-// CheckEnv checks variables that come from the API. They may not read the server's variables, and may not load code
-// that has no checksum.
+// CheckEnv validates variables set through the API. They must not read the server's environment, or load code that has no checksum.
 func CheckEnv(env []string) error {
 	for i, entry := range env {
 		name, _, ok := strings.Cut(entry, "=")
@@ -67,7 +65,7 @@ func IsBuiltinVersion(version string) bool {
 	return slices.Contains(strings.Split(metadata, "."), "builtin")
 }
 
-// compareVersions orders canonical versions. "" is the first.
+// compareVersions orders canonical versions. "" sorts first.
 func compareVersions(a, b string) int {
 	x, errA := semver.NewVersion(a)
 	y, errB := semver.NewVersion(b)
@@ -77,13 +75,13 @@ func compareVersions(a, b string) int {
 	return strings.Compare(a, b)
 }
 
-// Command returns how to start p on this node. The file must be in the plugin directory, also behind symbolic links.
+// Command returns the command that starts p on this node. The file must be in the plugin directory after symlinks are resolved.
 func (c *Catalog) Command(p Plugin) (pluginhost.Command, error) {
 	path, err := c.locate(p.Command)
 	if err == nil && len(p.SHA256) != sha256.Size {
 		err = errors.New("the registration has no SHA-256: register the plugin again")
 	}
-	if err == nil && !p.Declared { // also what an import has stored
+	if err == nil && !p.Declared { // imported registrations need this check too
 		err = CheckEnv(p.Env)
 	}
 	return pluginhost.Command{Path: path, Args: p.Args, Env: p.Env, SHA256: p.SHA256, TempDir: c.TempDir, File: c.File, Version: p.Version, Isolated: true}, err

@@ -8,8 +8,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Adopt stores e, which another server has made, with its aliases, its times and the
-// groups that it says it is in. It refuses a name with a *NameError, and an alias that is taken.
+// Adopt stores an imported entity with its aliases, timestamps and group memberships. It fails if an alias is taken, and returns a
+// *NameError if the name is invalid or taken.
 func (s *Entities) Adopt(ctx context.Context, tx *storage.Tx, e *Entity) error {
 	if err := s.free(ctx, tx, e.Name, e.ID, "entity"); err != nil {
 		return err
@@ -37,7 +37,7 @@ func (s *Entities) Adopt(ctx context.Context, tx *storage.Tx, e *Entity) error {
 	return storage.PutJSON(tx, s.idKey(e.ID), e)
 }
 
-// Adopt stores g, which another server has made, as Entities.Adopt does. Its members stand with the entities.
+// Adopt stores an imported group, like Entities.Adopt. Memberships are stored with the entities.
 func (s *Groups) Adopt(ctx context.Context, tx *storage.Tx, g *Group) error {
 	if err := s.free(ctx, tx, g.Name, g.ID, "group"); err != nil {
 		return err
@@ -57,12 +57,12 @@ func (s *Groups) Adopt(ctx context.Context, tx *storage.Tx, g *Group) error {
 	return storage.PutJSON(tx, s.idKey(g.ID), g)
 }
 
-// NameError says that Adopt stored nothing because the name is invalid or taken.
+// NameError means that Adopt stored nothing because the name is invalid or taken.
 type NameError struct{ error }
 
 func (e *NameError) Unwrap() error { return e.error }
 
-// free refuses a name that is invalid, or that belongs to another than id.
+// free rejects a name that is invalid or belongs to a record other than id.
 func (x index) free(ctx context.Context, tx *storage.Tx, name, id, what string) error {
 	if err := CheckName(name); err != nil {
 		return &NameError{err}
@@ -74,8 +74,8 @@ func (x index) free(ctx context.Context, tx *storage.Tx, name, id, what string) 
 	return err
 }
 
-// freeAlias refuses an alias whose logins would reach another than id. Names that differ only in case are the same here.
-// An invalid name does no harm: Bind refuses its logins.
+// freeAlias rejects an alias that belongs to a record other than id, ignoring case. An invalid name is harmless, because Bind rejects its
+// logins.
 func (x index) freeAlias(ctx context.Context, tx *storage.Tx, a Alias, id, what string) error {
 	other, err := x.aliasOwner(ctx, tx, a.Accessor, a.Name)
 	if err == nil && other != "" && other != id {

@@ -9,8 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// SameAlias reports whether two names in an auth method are the same alias. They may differ in case, as in Vault, and in
-// nothing else.
+// SameAlias reports whether two names in an auth method are the same alias. As in Vault, they may differ only in case.
 func SameAlias(a, b string) bool {
 	return utf8.ValidString(a) && utf8.ValidString(b) && engine.FoldCase(a) == engine.FoldCase(b)
 }
@@ -38,7 +37,7 @@ func (x index) aliasOwner(ctx context.Context, tx *storage.Tx, accessor, name st
 	return "", nil
 }
 
-// aliasesAt returns the ID that key holds, and that owner's aliases whose legacy or current key it is.
+// aliasesAt returns the owner ID stored at key, and those of the owner's aliases that map to key, in its current or legacy form.
 func (x index) aliasesAt(ctx context.Context, tx *storage.Tx, key string) (owner string, found []Alias, err error) {
 	if owner, err = x.pointer(ctx, tx, key); err != nil || owner == "" {
 		return "", nil, err
@@ -63,7 +62,7 @@ func (x index) indexAlias(ctx context.Context, tx *storage.Tx, a Alias, owner st
 				tx.Put(x.loginKey(other.Accessor, other.Name), []byte(holder))
 			}
 		}
-	case holder == "": // for a rollback
+	case holder == "": // earlier releases need this key after a rollback
 		tx.Put(legacy, []byte(owner))
 	}
 	tx.Put(key, []byte(owner))

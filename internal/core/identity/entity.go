@@ -17,13 +17,13 @@ type Entities struct {
 
 func (s *Entities) mergedKey(id string) string { return s.prefix + "merged/" + id }
 
-// Entity returns the entity with that ID, or what it was merged into; nil for none.
+// Entity returns the entity with that ID, following a merge, or nil.
 func (s *Entities) Entity(ctx context.Context, tx *storage.Tx, id string) (*Entity, error) {
 	e, _, err := s.entity(ctx, tx, id)
 	return e, err
 }
 
-// entity is Entity with the versions that the answer depends on.
+// entity is like Entity, but also returns the storage versions that the result depends on.
 func (s *Entities) entity(ctx context.Context, tx *storage.Tx, id string) (*Entity, []uint64, error) {
 	if id == "" {
 		return nil, nil, nil
@@ -42,7 +42,7 @@ func (s *Entities) entity(ctx context.Context, tx *storage.Tx, id string) (*Enti
 	return e, []uint64{version}, err
 }
 
-// EntityByName returns the entity of that name; nil for none.
+// EntityByName returns nil if no entity has the name.
 func (s *Entities) EntityByName(ctx context.Context, tx *storage.Tx, name string) (*Entity, error) {
 	e, err := s.pointed(ctx, tx, s.nameKey(name))
 	if err != nil || e == nil || !sameName(e.Name, name) { // see checkNameFree
@@ -51,13 +51,12 @@ func (s *Entities) EntityByName(ctx context.Context, tx *storage.Tx, name string
 	return e, nil
 }
 
-// EntityByAlias returns the entity that has the alias with that ID; nil for none.
+// EntityByAlias returns the entity that owns the alias with that ID, or nil.
 func (s *Entities) EntityByAlias(ctx context.Context, tx *storage.Tx, id string) (*Entity, error) {
 	return s.pointed(ctx, tx, s.aliasKey(id))
 }
 
-// EntityByLogin returns the entity that is called name in the mount with that
-// accessor; nil for none.
+// EntityByLogin returns the entity that has the alias name in the given mount, or nil.
 func (s *Entities) EntityByLogin(ctx context.Context, tx *storage.Tx, accessor, name string) (*Entity, error) {
 	id, err := s.aliasOwner(ctx, tx, accessor, name)
 	if err != nil {
@@ -82,7 +81,7 @@ func (s *Entities) pointed(ctx context.Context, tx *storage.Tx, key string) (*En
 	return s.Entity(ctx, tx, id)
 }
 
-// NewEntity is an entity to fill and put. Without a name it gets one.
+// NewEntity returns an unsaved entity. An empty name is replaced with a generated one.
 func NewEntity(name string) *Entity {
 	e := &Entity{ID: newID(), Name: name, Created: now()}
 	if name == "" {
@@ -91,9 +90,8 @@ func NewEntity(name string) *Entity {
 	return e
 }
 
-// PutEntity stores e, which was old before; nil: it is new. It refuses a name
-// that another has. The aliases and groups of e must be as they were: PutAlias
-// and the groups' members change those.
+// PutEntity replaces old with e; old is nil for a new entity. It rejects a name that is taken. The caller must not change e's aliases or
+// groups: use PutAlias and SetMembers for those.
 func (s *Entities) PutEntity(ctx context.Context, tx *storage.Tx, old, e *Entity) error {
 	if err := CheckName(e.Name); err != nil {
 		return err
@@ -117,7 +115,7 @@ func (s *Entities) PutEntity(ctx context.Context, tx *storage.Tx, old, e *Entity
 	return s.save(tx, e)
 }
 
-// save writes the record of e alone.
+// save writes e's record without updating the indexes.
 func (s *Entities) save(tx *storage.Tx, e *Entity) error {
 	e.Updated = now()
 	return storage.PutJSON(tx, s.idKey(e.ID), e)
@@ -144,9 +142,8 @@ func (s *Entities) DeleteEntity(ctx context.Context, tx *storage.Tx, e *Entity) 
 	return nil
 }
 
-// Merge makes the entities with the IDs from part of to: their aliases and
-// groups become its own, and so do their tokens. Of two aliases in one mount
-// only one can stay: that which keep names, by its ID.
+// Merge moves the aliases, groups and tokens of the entities in from to the entity to. If two aliases share a mount, keep must contain
+// the ID of the one to retain.
 func (s *Entities) Merge(ctx context.Context, tx *storage.Tx, to *Entity, from, keep []string) error {
 	next := to.Clone()
 	seen := map[string]bool{}
@@ -175,7 +172,7 @@ func (s *Entities) Merge(ctx context.Context, tx *storage.Tx, to *Entity, from, 
 	return s.save(tx, next)
 }
 
-// absorb puts into next what e has, which is deleted already.
+// absorb adds the aliases, groups and IDs of the deleted entity e to next.
 func (s *Entities) absorb(ctx context.Context, tx *storage.Tx, next, e *Entity, keep []string) error {
 	for _, a := range e.Aliases {
 		if i := slices.IndexFunc(next.Aliases, func(x Alias) bool { return x.Accessor == a.Accessor }); i >= 0 {
@@ -210,12 +207,10 @@ func (s *Entities) absorb(ctx context.Context, tx *storage.Tx, next, e *Entity, 
 	return nil
 }
 
-// EntityIDs lists all entities.
 func (s *Entities) EntityIDs(ctx context.Context, tx *storage.Tx) ([]string, error) {
 	return s.list(ctx, tx, "id/")
 }
 
-// EntityNames lists the names of all entities.
 func (s *Entities) EntityNames(ctx context.Context, tx *storage.Tx) ([]string, error) {
 	return s.listNames(ctx, tx, func(id string) (string, error) {
 		e, err := s.Entity(ctx, tx, id)
@@ -226,7 +221,6 @@ func (s *Entities) EntityNames(ctx context.Context, tx *storage.Tx) ([]string, e
 	})
 }
 
-// EntityAliasIDs lists all aliases of entities.
 func (s *Entities) EntityAliasIDs(ctx context.Context, tx *storage.Tx) ([]string, error) {
 	return s.list(ctx, tx, "alias/")
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// CheckExternal refuses an external_id or issuer that is too long. name is the parameter.
+// CheckExternal rejects an external_id or issuer that is too long. name is the parameter name for the error.
 func CheckExternal(name, value string) error {
 	if len(value) > 4*maxName {
 		return engine.Invalidf("%s is longer than %d bytes", name, 4*maxName)

@@ -11,11 +11,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// index finds the records of a kind. What entities and groups have alike is stored
-// alike, below its prefix.
+// index looks up entities or groups by ID, name or alias. Both use the same key layout under their own prefix.
 type index struct {
 	prefix string                 // "ns/root/identity/entity/"
-	names  *storage.Cache[string] // of keys whose value is an ID
+	names  *storage.Cache[string] // caches the keys whose value is an ID
 	// aliasesOf returns the aliases in the record with that ID.
 	aliasesOf func(ctx context.Context, tx *storage.Tx, id string) ([]Alias, error)
 }
@@ -23,7 +22,7 @@ type index struct {
 func (x index) idKey(id string) string    { return x.prefix + "id/" + id }
 func (x index) aliasKey(id string) string { return x.prefix + "alias/" + id }
 
-// nameKey holds the ID of the record with that name. A name with a slash is hashed, so that it adds no folders to the storage.
+// nameKey holds the ID of the record with that name. A name with a slash is hashed, so that it adds no path segments to the key.
 func (x index) nameKey(name string) string {
 	if strings.Contains(name, "/") {
 		return x.prefix + "hashed-name/" + digest(Fold(name))
@@ -31,10 +30,10 @@ func (x index) nameKey(name string) string {
 	return x.prefix + "name/" + Fold(name)
 }
 
-// checkNameFree refuses a name whose key belongs to the record that is called holder.
+// checkNameFree rejects name if its key belongs to the record named holder.
 func checkNameFree(kind, name, holder string) error {
 	switch {
-	case Fold(holder) != Fold(name): // an earlier release leaves the key of a name with a slash behind
+	case Fold(holder) != Fold(name): // earlier releases leave a stale key for a name with a slash
 		return nil
 	case sameName(holder, name):
 		return engine.Invalidf("%s name is already in use", kind)
@@ -56,12 +55,11 @@ func (x index) pointer(ctx context.Context, tx *storage.Tx, key string) (string,
 	return id, err
 }
 
-// list lists what is stored by ID, by name or by alias.
 func (x index) list(ctx context.Context, tx *storage.Tx, by string) ([]string, error) {
 	return tx.View(x.prefix+by).List(ctx, "", "", 0)
 }
 
-// listNames returns the sorted names of all records, as name reads them.
+// listNames returns the sorted names of all records. name maps an ID to its name.
 func (x index) listNames(ctx context.Context, tx *storage.Tx, name func(id string) (string, error)) ([]string, error) {
 	names, err := x.list(ctx, tx, "id/")
 	for i := 0; err == nil && i < len(names); i++ {

@@ -11,17 +11,17 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// memberKeys is where the members of groups stand, a key each.
+// memberKeys is the storage prefix of group memberships. Each membership has its own key.
 type memberKeys string
 
 func (k memberKeys) key(group, id string) string { return string(k) + group + "/" + id }
 
-// Members lists the entities that are members of the group themselves.
+// Members returns the IDs of the group's direct member entities.
 func (s *Store) Members(ctx context.Context, tx *storage.Tx, group string) ([]string, error) {
 	return tx.View(s.members.key(group, "")).List(ctx, "", "", 0)
 }
 
-// SetMembers makes exactly these entities members of g, which the caller has put.
+// SetMembers replaces the member entities of g. The caller must have stored g.
 func (s *Store) SetMembers(ctx context.Context, tx *storage.Tx, g *Group, ids []string) error {
 	have, err := s.Members(ctx, tx, g.ID)
 	if err != nil {
@@ -76,8 +76,8 @@ func (s *Store) leave(ctx context.Context, tx *storage.Tx, id, group string) err
 	return s.save(tx, next)
 }
 
-// Sweep tidies the records of entities that were members of deleted groups, a
-// bounded batch a transaction, and says how many.
+// Sweep removes deleted groups from their members' records, one bounded batch per transaction. It returns the number of memberships
+// removed.
 func (s *Store) Sweep(ctx context.Context, store storage.Store) (int, error) {
 	tidied := 0
 	for key, err := range store.Keys(ctx, gone, "") {

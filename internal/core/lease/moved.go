@@ -10,8 +10,8 @@ import (
 
 const movedPrefix = "lease/moved/"
 
-// Moved is a mount that has left a path, and whose leases and tokens under that path are still to be revoked.
-// It names the mount, because another one may already issue leases at the same path.
+// Moved is a queued revocation of the leases and tokens under a mount's former path. It identifies the mount, because another mount may
+// already issue leases at that path.
 type Moved struct {
 	Namespace string
 	ID        string // of the move
@@ -26,10 +26,8 @@ func (m Moved) key() string {
 // Add queues the revocation.
 func (m Moved) Add(tx *storage.Tx) { tx.Put(m.key(), nil) }
 
-// Remove takes it from the queue.
 func (m Moved) Remove(tx *storage.Tx) { tx.Delete(m.key()) }
 
-// Pending reports whether it is in the queue.
 func (m Moved) Pending(ctx context.Context, tx *storage.Tx) (bool, error) {
 	e, err := tx.Get(ctx, m.key())
 	return e.Exists(), err

@@ -11,11 +11,10 @@ import (
 // Requests records clients' requests to revoke the leases of one namespace.
 type Requests struct{ book *Book }
 
-// OpenRequests returns the Requests of namespace ns.
 func OpenRequests(ns string) Requests { return Requests{Open(ns)} }
 
-// ExpireAndRetry expires l now, for a caller that revokes it itself. The sweeper takes over after delay at the latest.
-// A lease that has already expired keeps its schedule.
+// ExpireAndRetry expires l now, for a caller that will revoke it. The sweeper takes over after at most delay. A lease that has already
+// expired keeps its schedule.
 func (r Requests) ExpireAndRetry(tx *storage.Tx, l *Lease, delay time.Duration) error {
 	now := time.Now()
 	if l.Over(now) {
@@ -25,7 +24,7 @@ func (r Requests) ExpireAndRetry(tx *storage.Tx, l *Lease, delay time.Duration) 
 	return r.book.put(tx, l, min(l.Due, now.Add(delay).Unix()))
 }
 
-// Requeue is Book.End, and also clears the last error. An error in the record then means that the next attempt has failed too.
+// Requeue is like Book.End, but clears the last error. Any error in the record then comes from a later attempt.
 func (r Requests) Requeue(tx *storage.Tx, l *Lease) error {
 	l.Error = ""
 	if err := r.book.put(tx, l, l.Due); err != nil {
@@ -37,7 +36,7 @@ func (r Requests) Requeue(tx *storage.Tx, l *Lease) error {
 // PrefixRequest is a request to revoke a prefix whose leases and tokens are not all queued yet.
 type PrefixRequest struct {
 	Version uint64    // of its record; 0 if there is none
-	Time    time.Time // zero in a record of an earlier release
+	Time    time.Time // zero if an earlier release wrote the record
 }
 
 // EndLater records a PrefixRequest. It replaces an earlier one for the same prefix.

@@ -33,8 +33,7 @@ func (b *Book) End(tx *storage.Tx, l *Lease) error {
 	return b.put(tx, l, now.Unix())
 }
 
-// Failed records that the queued attempt to revoke l has failed, and queues the next one. An attempt that End brought
-// forward counts as a client's request.
+// Failed records a failed attempt to revoke l, and queues the next one. An attempt that End moved up is treated as in RequestFailed.
 func (b *Book) Failed(tx *storage.Tx, l *Lease, cause error) error {
 	latest := l.Retry
 	if l.Retry = 0; latest <= time.Now().Unix() {
@@ -61,7 +60,6 @@ func (l *Lease) recordFailure(cause error) int64 {
 	return now.Add(rotation.Backoff(l.Tries)).Unix()
 }
 
-// Irrevocables yields the IDs of the irrevocable leases.
 func (b *Book) Irrevocables(ctx context.Context, tx *storage.Tx) iter.Seq2[string, error] {
 	return trimmed(tx.Keys(ctx, b.stuckKey(""), ""), b.stuckKey(""))
 }
@@ -84,7 +82,7 @@ func AllIrrevocable(ctx context.Context, store storage.Store, queues []MountQueu
 	}
 }
 
-// RequeuePostponed queues for now the irrevocable leases that an earlier release postponed by a day. It returns their number.
+// RequeuePostponed makes irrevocable leases due now if an earlier release postponed them by a day. It returns their number.
 func RequeuePostponed(ctx context.Context, store storage.Store) (n int, err error) {
 	queues, err := Queues(ctx, store)
 	if err != nil {

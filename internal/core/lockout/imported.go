@@ -18,7 +18,6 @@ type Lock struct {
 	Until     time.Time `json:"until"`
 }
 
-// PutImported stores imported lockouts until LoadImported loads them.
 func PutImported(ctx context.Context, tx *storage.Tx, locks []Lock) error {
 	var existing []Lock
 	if _, err := storage.GetJSON(ctx, tx, importedKey, &existing); err != nil {

@@ -9,7 +9,7 @@ import (
 // response to the challenge.
 type Codes map[string]string
 
-// Add records the code for a method. It strips the optional prefix "passcode=".
+// Add records the code for a method, without the optional prefix "passcode=".
 func (c Codes) Add(method, code string) {
 	c[method] = strings.TrimPrefix(strings.TrimSpace(code), "passcode=")
 }

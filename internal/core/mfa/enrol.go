@@ -7,8 +7,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// enroller describes the caller who wants to add a factor for a user. The zero value describes a caller who is authenticated with
-// that user's own token. The caller may have obtained that token with only a password.
+// enroller describes the caller who wants to add a factor for a user. The zero value is a caller with only that user's token, which a
+// password alone may have obtained.
 type enroller struct {
 	admin       bool         // a policy lets the caller enrol any entity
 	proved      bool         // the caller has just verified one of the user's factors
@@ -48,9 +48,8 @@ func (p Person) mayEnrol(ctx context.Context, m Method, requester enroller) erro
 	return engine.Errorf(engine.Denied, "login MFA: this user already has a second factor (method %s): to add another, verify the existing factor in the same request, or ask an administrator", methodIDs(enrolled))
 }
 
-// enrol stores a factor after a new secret or passkey has been added to it. It calls mayEnrol in the transaction that stores the
-// factor, so the check sees the user's current factors. If the user had no factor when this enrolment started but has one now,
-// the check can reject the enrolment.
+// enrol stores a factor that has a new secret or passkey. It calls mayEnrol in the same transaction, so the check sees any factor that
+// the user gained after this enrolment started.
 func (p Person) enrol(ctx context.Context, f *factor, requester enroller) error {
 	if err := p.mayEnrol(ctx, f.method, requester); err != nil {
 		return err

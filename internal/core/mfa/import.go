@@ -19,8 +19,8 @@ func (m *TOTPConfig) CheckSupported() error {
 	return nil
 }
 
-// ImportSecret stores an entity's base32 secret for the TOTP method m. The secret comes from another server. The settings argument is
-// the method's configuration at the time the secret was generated.
+// ImportSecret stores an entity's imported base32 secret for the TOTP method m. settings is the method's configuration at the time the
+// secret was generated.
 func ImportSecret(tx *storage.Tx, m Method, entity, encodedKey string, settings *TOTPConfig) error {
 	if err := settings.CheckSupported(); err != nil {
 		return err

@@ -59,7 +59,6 @@ func (n Constraint) canEnrol() bool {
 	return slices.ContainsFunc(n.Options, func(o Option) bool { return o.CanEnrol })
 }
 
-// trueFirst orders true before false.
 func trueFirst(a, b bool) int {
 	switch {
 	case a == b:
@@ -70,9 +69,8 @@ func trueFirst(a, b bool) int {
 	return 1
 }
 
-// Constraints returns the MFA constraints that the login l must satisfy. The namespaces argument lists the IDs of the login's
-// namespace and its ancestors. The enforcements of all these namespaces apply. Constraints that the user can satisfy with an existing
-// factor come first.
+// Constraints returns the MFA constraints that l must satisfy, starting with those that an existing factor can satisfy. namespaces lists
+// the IDs of the login's namespace and its ancestors, whose enforcements all apply.
 func (g *Guard) Constraints(ctx context.Context, tx *storage.Tx, namespaces []string, l Login) ([]Constraint, error) {
 	var constraints []Constraint
 	for _, ns := range namespaces {

@@ -10,7 +10,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// These are the supported types of MFA method.
 const (
 	TOTP     = "totp"
 	WebAuthn = "webauthn"
@@ -34,7 +33,6 @@ func checkName(name string) error {
 	return nil
 }
 
-// Type returns TOTP or WebAuthn.
 func (m *Method) Type() string {
 	if m.Passkeys != nil {
 		return WebAuthn
@@ -65,7 +63,6 @@ func FindMethod(ctx context.Context, tx *storage.Tx, namespaces []string, id str
 	return nil, nil
 }
 
-// Methods returns all MFA methods in the given namespaces.
 func Methods(ctx context.Context, tx *storage.Tx, namespaces ...string) ([]Method, error) {
 	var all []Method
 	for _, ns := range namespaces {
@@ -88,7 +85,6 @@ func Methods(ctx context.Context, tx *storage.Tx, namespaces ...string) ([]Metho
 	return all, nil
 }
 
-// Put stores m.
 func (m *Method) Put(tx *storage.Tx) error {
 	if m.Passkeys != nil {
 		return storage.PutJSON(namespaceView(tx, m.Namespace), passkeyMethodPrefix+m.ID, m.Passkeys)
@@ -96,15 +92,14 @@ func (m *Method) Put(tx *storage.Tx) error {
 	return storage.PutJSON(namespaceView(tx, m.Namespace), totpMethodPrefix+m.ID, m.TOTP)
 }
 
-// DeleteMethod deletes a method. A background task deletes the users' secrets for the method, because there may be many. That task
-// starts immediately. The req argument must be a request to the identity/ mount.
+// DeleteMethod deletes a method. Users may have many secrets for it, so a background task deletes those, starting immediately. req must
+// be a request to the identity/ mount.
 func DeleteMethod(req *engine.Request, id string) {
 	req.Storage.Delete(totpMethodPrefix + id)
 	req.Storage.Delete(passkeyMethodPrefix + id)
 	req.Due.Add(time.Now().Unix(), factorPrefix+id+"/")
 }
 
-// UsedBy returns the names of the enforcements that use the method.
 func UsedBy(all []Enforcement, method string) []string {
 	var names []string
 	for _, e := range all {

@@ -45,7 +45,7 @@ type Guard struct {
 	lockouts *lockout.Guard
 }
 
-// maxTrackedEntities limits the number of entities whose failed attempts are tracked.
+// maxTrackedEntities limits the entities whose failed attempts are tracked.
 const maxTrackedEntities = 10_000
 
 // NewGuard returns a Guard. Each active.Session has its own.
@@ -53,7 +53,6 @@ func NewGuard() *Guard {
 	return &Guard{storage.NewCache[*enforcements](512), lockout.New(maxTrackedEntities)}
 }
 
-// namespaceView returns the part of tx that belongs to namespace ns.
 func namespaceView(tx *storage.Tx, ns string) storage.View { return tx.View("ns/" + ns + "/") }
 
 // Enforcements returns the enforcements of namespace ns, sorted by name. The caller must not modify them.
@@ -71,7 +70,6 @@ func (g *Guard) Enforcements(ctx context.Context, tx *storage.Tx, ns string) ([]
 	return e.All, nil
 }
 
-// HasEnforcements reports whether at least one of the namespaces has an enforcement.
 func (g *Guard) HasEnforcements(ctx context.Context, tx *storage.Tx, namespaces []string) (bool, error) {
 	for _, ns := range namespaces {
 		if all, err := g.Enforcements(ctx, tx, ns); err != nil || len(all) > 0 {

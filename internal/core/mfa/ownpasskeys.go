@@ -22,7 +22,6 @@ type addChallenge struct {
 	Expires int64 `json:"expires"` // Unix
 }
 
-// OwnedPasskey is a user's passkey, with the method that it belongs to.
 type OwnedPasskey struct {
 	Method Method
 	passkey.Key

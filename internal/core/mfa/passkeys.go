@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/core/passkey"
 )
 
-// PasskeyConfig is the stored configuration of a passkey method.
 type PasskeyConfig struct {
 	passkey.RelyingParty
 	Name      string `json:"name,omitempty" param:"method_name" help:"Name that logins can use instead of the method's ID."`
@@ -38,7 +37,7 @@ type keyring struct {
 	Merged       bool          `json:"merged,omitempty"` // see Person.factor
 }
 
-// maxPasskeys is the maximum number of passkeys that a user can have for one MFA method.
+// maxPasskeys applies per user and MFA method.
 const maxPasskeys = 20
 
 // passkeys returns the user's factor for the passkey method m. If the user has not enrolled, it returns a factor with no passkeys.

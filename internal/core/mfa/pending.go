@@ -20,11 +20,11 @@ type Pending struct {
 	Grant   engine.Grant `json:"grant"`   // properties of the token to issue
 	Expires int64        `json:"expires"` // Unix
 
-	// Challenges holds the latest challenge for each passkey method, by method ID. The challenges are deleted when the pending login is
-	// deleted, so each challenge can be used successfully only once.
+	// Challenges holds the latest challenge for each passkey method, by method ID. They are deleted with the pending login, so each can
+	// succeed only once.
 	Challenges map[string]passkey.Challenge `json:"asked,omitempty"`
-	// Secrets holds the TOTP secrets of the enrolments that this login started, by method ID. No other login can use these secrets. The
-	// secrets expire when this login does.
+	// Secrets holds the TOTP secrets of the enrolments that this login started, by method ID. No other login can use them, and they
+	// expire with this login.
 	Secrets map[string]*secret `json:"secrets,omitempty"`
 }
 
@@ -47,5 +47,4 @@ func LoadPending(ctx context.Context, v storage.View, id string) (*Pending, erro
 	return p, nil
 }
 
-// DeletePending deletes a pending login.
 func DeletePending(v storage.View, id string) { v.Delete(pendingPrefix + id) }

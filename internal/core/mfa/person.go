@@ -21,8 +21,8 @@ type Person struct {
 // factor is a user's enrolment in one MFA method: a TOTP secret or a set of passkeys.
 type factor struct {
 	method Method
-	// owner is the ID of the entity that enrolled. The factor is stored under this ID. The user's device stores the ID with
-	// each passkey and returns it whenever the passkey is used. For that reason, owner does not change when entities are merged.
+	// owner is the ID of the entity that enrolled, and the factor is stored under it. It does not change when entities are merged,
+	// because the user's device stores this ID with each passkey and returns it on every use.
 	owner string
 
 	// One of these is set, depending on the method's type.
@@ -100,7 +100,6 @@ func (p Person) factors(ctx context.Context) ([]*factor, error) {
 	return all, nil
 }
 
-// EnrolledMethods returns the methods for which the user has a factor.
 func (p Person) EnrolledMethods(ctx context.Context) ([]Method, error) {
 	factors, err := p.factors(ctx)
 	var methods []Method
@@ -110,7 +109,6 @@ func (p Person) EnrolledMethods(ctx context.Context) ([]Method, error) {
 	return methods, err
 }
 
-// HasFactor reports whether the user has a factor for m.
 func (p Person) HasFactor(ctx context.Context, m Method) (bool, error) {
 	f, err := p.factor(ctx, m)
 	return f != nil, err
@@ -125,9 +123,8 @@ func (p Person) Reset(methods ...Method) {
 	}
 }
 
-// MergeFactors decides which factors to keep when this transaction merges other entities into p. The resulting entity can keep only
-// one factor per MFA method. If several entities have a factor for the same method, MergeFactors rejects the merge. If force is set,
-// MergeFactors instead keeps the first factor that it finds, looking at p before the other entities.
+// MergeFactors decides which factors to keep when this transaction merges other entities into p. An entity can have only one factor per
+// method, so a conflict fails the merge. With force, the first factor wins, starting with p's.
 func (p Person) MergeFactors(ctx context.Context, from []*identity.Entity, force bool) error {
 	methods, err := Methods(ctx, p.Tx, p.Namespaces...)
 	if err != nil {

@@ -18,7 +18,6 @@ import (
 	"github.com/strongroom/strongroom/internal/core/lockout"
 )
 
-// TOTPConfig is the stored configuration of a TOTP method.
 type TOTPConfig struct {
 	Name        string `json:"name,omitempty" param:"method_name" help:"Name that logins can use instead of the method's ID."`
 	Issuer      string `json:"issuer" help:"Name that authenticator apps show for this server."`
@@ -60,8 +59,7 @@ func (m *TOTPConfig) Validate() error {
 
 var algorithms = map[string]otp.Algorithm{"SHA1": otp.AlgorithmSHA1, "SHA256": otp.AlgorithmSHA256, "SHA512": otp.AlgorithmSHA512}
 
-// secret is the TOTP key that the server shares with a user's authenticator app. The struct also holds a copy of the method's
-// settings from the time the key was generated.
+// secret is the TOTP key shared with a user's authenticator app, and the method's settings at the time the key was generated.
 type secret struct {
 	Key         string `json:"secret"` // base32
 	Algorithm   string `json:"algorithm"`

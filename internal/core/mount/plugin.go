@@ -8,26 +8,25 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Plugin marks an Entry whose Type names a plugin of the catalog.
+// Plugin marks an Entry whose Type names a plugin in the catalog.
 type Plugin struct {
 	Version string `json:"version,omitempty"`
-	Backend string `json:"backend"` // a UUID for the plugin's own use; some put it into their keys
+	Backend string `json:"backend"` // a UUID for the plugin's own use; some plugins put it in their keys
 }
 
-// Plugins makes the engines that run in other processes. None of its methods does I/O.
+// Plugins creates the engines that run in other processes. None of its methods does I/O.
 type Plugins interface {
 	// Engine returns the engine.Plugin of e. It does not fail if the plugin is missing, so that other mounts keep working.
 	Engine(ns string, e Entry) engine.Engine
 	// Databases returns the database plugins for the mount with that UUID.
 	Databases(ns, uuid string) engine.DatabasePlugins
-	// Drop stops the plugin of a mount that is gone.
+	// Drop stops the plugin of a removed mount.
 	Drop(uuid string)
 }
 
 // UsePlugins must be called before the first mount is opened.
 func (m *Manager) UsePlugins(p Plugins) { m.plugins = p }
 
-// typeOf returns the type of a mount in namespace ns.
 func (m *Manager) typeOf(ns string, e Entry) (Type, bool) {
 	if e.Plugin == nil {
 		return m.Type(e.Type, e.Auth())
@@ -35,7 +34,6 @@ func (m *Manager) typeOf(ns string, e Entry) (Type, bool) {
 	return Type{Auth: e.Auth(), Factory: func(engine.Env) (engine.Engine, error) { return m.plugins.Engine(ns, e), nil }}, m.plugins != nil
 }
 
-// env returns what the engine of a mount in namespace ns gets.
 func (m *Manager) env(ns string, e Entry) engine.Env {
 	env := engine.Env{Mount: m.Describe(e), Logger: m.logger.Named(e.Type)}
 	if m.plugins != nil {
@@ -44,7 +42,7 @@ func (m *Manager) env(ns string, e Entry) engine.Env {
 	return env
 }
 
-// ByUUID returns a mount, also if it is disabled and still has its data; otherwise nil.
+// ByUUID returns the mount, or nil. It also finds a disabled mount whose data has not been deleted yet.
 func (m *Manager) ByUUID(ctx context.Context, tx *storage.Tx, ns, uuid string) (*Mounted, error) {
 	routing, err := m.Routing(ctx, tx, ns)
 	if errors.Is(err, ErrNoNamespace) {

@@ -11,15 +11,15 @@ const (
 	pluginPrefix  = "plugin/"
 )
 
-// SecretsKey is the key, in a table of types, of a secrets engine that has the name of an auth method, such as ldap.
-// Every other type's key is its name.
+// SecretsKey returns the key in the type table for a secrets engine that shares its name with an auth method, such as ldap. Every other
+// type is keyed by its name.
 func SecretsKey(name string) string { return secretsPrefix + name }
 
 // TypeName is the name by which users enable the type with that key.
 func TypeName(key string) string { return strings.TrimPrefix(key, secretsPrefix) }
 
-// findType returns the auth method or secrets engine of that name. If only the other of the two exists, it returns
-// that one, so that the caller can name the mistake.
+// findType returns the named auth method or secrets engine. If only the other kind exists, it returns that, so that the caller can
+// explain the mistake.
 func findType(types map[string]Type, name string, auth bool) (Type, bool) {
 	if TypeName(name) != name {
 		return Type{}, false
@@ -35,7 +35,7 @@ func findType(types map[string]Type, name string, auth bool) (Type, bool) {
 	return t, ok
 }
 
-// Reserved reports whether a secrets or auth plugin must not have that name, given the types that can be enabled.
+// Reserved reports whether a built-in type has the name, so that no secrets or auth plugin may use it.
 func Reserved(types map[string]Type, name string) bool {
 	_, builtin := findType(types, name, false)
 	return builtin || slices.Contains([]string{"cubbyhole", "generic", "identity", "kv-v1", "kv-v2", "plugin", "system", "token"}, name)
@@ -44,9 +44,9 @@ func Reserved(types map[string]Type, name string) bool {
 // storedEntry is an Entry without its JSON methods.
 type storedEntry Entry
 
-// MarshalJSON stores the secrets engines kubernetes and ldap by their SecretsKey. A build that lacks them then refuses
-// the table. By name alone, it would serve the auth method's login there, with the engine's configuration.
-// A plugin's name gets a prefix too: a build without plugins would drop Entry.Plugin when it saves the table.
+// MarshalJSON stores the kubernetes and ldap secrets engines under their SecretsKey, so that a build without them rejects the table.
+// Given the bare name, that build would serve the auth method's login with the engine's configuration. Plugin names get a prefix too,
+// because a build without plugins would drop Entry.Plugin when it saves the table.
 func (e Entry) MarshalJSON() ([]byte, error) {
 	if e.Plugin != nil {
 		e.Type = pluginPrefix + e.Type
@@ -56,7 +56,6 @@ func (e Entry) MarshalJSON() ([]byte, error) {
 	return json.Marshal(storedEntry(e))
 }
 
-// UnmarshalJSON reads what MarshalJSON writes.
 func (e *Entry) UnmarshalJSON(data []byte) error {
 	err := json.Unmarshal(data, (*storedEntry)(e))
 	e.Type = strings.TrimPrefix(TypeName(e.Type), pluginPrefix)

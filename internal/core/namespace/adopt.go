@@ -7,13 +7,13 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Adopted is a namespace that another server has made.
+// Adopted is a namespace imported from another server.
 type Adopted struct {
 	Namespace
 	Record
 }
 
-// Adopt adds namespaces with the ids that they have. The tree was loaded in tx.
+// Adopt adds imported namespaces, keeping their IDs. t must have been loaded in tx.
 func (t *Tree) Adopt(tx *storage.Tx, adopted []Adopted) error {
 	if len(adopted) == 0 {
 		return nil

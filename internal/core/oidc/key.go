@@ -35,7 +35,6 @@ const (
 	maxRetiredPairs        = 100
 )
 
-// Algorithms returns the supported signing algorithms.
 func Algorithms() []string {
 	return []string{"RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "EdDSA"}
 }
@@ -67,7 +66,6 @@ type Pair struct {
 // KeyCache loads and caches the named keys of all namespaces. It is safe for concurrent use.
 type KeyCache struct{ cache *storage.Cache[*Key] }
 
-// NewKeyCache returns a cache that holds up to 256 parsed keys.
 func NewKeyCache() *KeyCache { return &KeyCache{storage.NewCache[*Key](256)} }
 
 const keyPrefix = "oidc/key/"
@@ -109,7 +107,6 @@ func decodeKey(b []byte) (*Key, error) {
 // HasPairs reports whether k's key pairs have been generated.
 func (k *Key) HasPairs() bool { return k.Current.ID != "" }
 
-// Validate returns an error if k's settings are invalid or inconsistent.
 func (k *Key) Validate() error {
 	period, verificationTTL := time.Duration(k.RotationPeriod)*time.Second, time.Duration(k.VerificationTTL)*time.Second
 	switch {
@@ -168,18 +165,14 @@ func (k *Key) Rotated(next Pair, verificationTTL time.Duration, now time.Time) (
 	return &r, nil
 }
 
-// Put stores k under name in the namespace storage v.
 func (k *Key) Put(v storage.View, name string) error { return storage.PutJSON(v, keyPrefix+name, k) }
 
-// DeleteKey deletes the named key.
 func DeleteKey(v storage.View, name string) { v.Delete(keyPrefix + name) }
 
-// Allows reports whether the client may use k.
 func (k *Key) Allows(clientID string) bool {
 	return slices.Contains(k.AllowedClients, "*") || slices.Contains(k.AllowedClients, clientID)
 }
 
-// Sign returns a signed JWT with the given claims.
 func (k *Key) Sign(claims map[string]any) (string, error) {
 	if k.signer == nil {
 		return "", engine.Errorf(engine.Internal, "the OIDC key has no key pair to sign with")

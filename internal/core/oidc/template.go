@@ -23,13 +23,11 @@ const (
 // a crafted name.
 type Template struct{ claims map[string]any }
 
-// paramFunc computes the value of a template parameter.
 type paramFunc func(c *identity.Caller, now time.Time) any
 
 // paramMarker is the prefix of the placeholder strings that replace a template's parameters.
 const paramMarker = "\x00"
 
-// ReservedClaims returns the claims that a template may not set.
 func ReservedClaims() []string {
 	return []string{"iss", "sub", "aud", "exp", "iat", "auth_time", "nonce", "at_hash", "c_hash", "azp", "namespace"}
 }

@@ -77,7 +77,6 @@ type Key struct {
 	Name       string   `json:"name,omitempty"`       // a name that the user chose for the passkey
 }
 
-// User is the owner of a set of passkeys.
 type User struct {
 	ID, Name string
 	Keys     []Key
@@ -96,10 +95,8 @@ type Options struct {
 	Origins   []string       `json:"origins" help:"Web origins from which a browser may use these WebAuthn options."`
 }
 
-// ErrCloned is returned if a device's signature counter did not increase.
 var ErrCloned = errors.New("the passkey may have been cloned: its signature counter did not increase")
 
-// BeginRegistration returns the challenge that the user p needs to create a passkey.
 func (s RelyingParty) BeginRegistration(p User) (*Options, *Challenge, error) {
 	server, err := s.server()
 	if err != nil {
@@ -113,7 +110,6 @@ func (s RelyingParty) BeginRegistration(p User) (*Options, *Challenge, error) {
 	return s.buildOptions(creation.Response, session.Challenge, true)
 }
 
-// BeginLogin returns the challenge that the user p must sign with an existing passkey.
 func (s RelyingParty) BeginLogin(p User) (*Options, *Challenge, error) {
 	server, err := s.server()
 	if err != nil {

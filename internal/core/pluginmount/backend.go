@@ -24,7 +24,7 @@ type backend struct {
 	id catalog.ID
 }
 
-// Routes implements engine.Engine. Only the plugin knows its routes.
+// Routes returns nil, because only the plugin knows its routes.
 func (b *backend) Routes() []engine.Route { return nil }
 
 // Running implements engine.Plugin.
@@ -39,7 +39,7 @@ func (b *backend) Running() (version, sha256 string) {
 	return c.Version, hex.EncodeToString(c.SHA256)
 }
 
-// use runs do on the plugin. It gives the errors of calls a kind and a text for the client.
+// use runs do on the plugin, and converts a failed call into an error for the client.
 func (b *backend) use(ctx context.Context, do func(*pluginhost.Attachment) error) error {
 	if b.host.Standby {
 		return storage.ErrNotLeader
@@ -60,7 +60,7 @@ func accessTo(a *pluginhost.Attachment, path string) access {
 	return access{public: slices.ContainsFunc(special.Public, matches), sudo: slices.ContainsFunc(special.Sudo, matches)}
 }
 
-// matchesPath matches a plugin's pattern: "+" stands for one segment, and a final "*" for any rest.
+// matchesPath matches path against a plugin's pattern. "+" matches one segment, and a final "*" matches the rest.
 func matchesPath(pattern, path string) bool {
 	pattern, isPrefix := strings.CutSuffix(pattern, "*")
 	want, have := strings.Split(pattern, "/"), strings.Split(path, "/")
@@ -95,7 +95,7 @@ func (b *backend) Route(ctx context.Context, op engine.Operation, path string) (
 	return route, nil
 }
 
-// pluginPath is the path that the plugin expects: that of a list ends in a slash.
+// pluginPath adds the trailing slash that plugins expect on a list path.
 func pluginPath(op engine.Operation, path string) string {
 	if op.Lists() && path != "" && !strings.HasSuffix(path, "/") {
 		return path + "/"
@@ -103,13 +103,12 @@ func pluginPath(op engine.Operation, path string) string {
 	return path
 }
 
-// handle sends one request.
 func handle(ctx context.Context, a *pluginhost.Attachment, req *pluginwire.Request) (*pluginwire.RequestReply, error) {
 	var reply pluginwire.RequestReply
 	return &reply, a.Call(ctx, backendService+"HandleRequest", &pluginwire.RequestArgs{Request: req}, &reply)
 }
 
-// send sends a request that does not come from a client, and returns the plugin's error as its own.
+// send sends a request that the server originates. It also returns an error if the reply contains one.
 func (b *backend) send(ctx context.Context, req *pluginwire.Request) (resp *pluginwire.Response, err error) {
 	err = b.use(ctx, func(a *pluginhost.Attachment) error {
 		reply, err := handle(ctx, a, req)

@@ -15,7 +15,7 @@ func (h *Host) Databases(ns, uuid string) engine.DatabasePlugins {
 	return databases{h, place{ns, uuid}}
 }
 
-// databases are the database plugins, for one mount.
+// databases gives one mount access to the database plugins.
 type databases struct {
 	host *Host
 	place
@@ -81,10 +81,10 @@ func (c setupConn) Call(ctx context.Context, method string, in, out any) error {
 	return pluginError(c.id, c.attachment.Call(ctx, method, in, out))
 }
 
-// setupError is what an engine's setup function returned.
+// setupError wraps an error from an engine's setup function.
 type setupError struct{ error }
 
-// pluginError converts the error of a call.
+// pluginError converts a *pluginhost.CallError to an *engine.PluginError. Other errors pass through.
 func pluginError(id catalog.ID, err error) error {
 	failed, ok := errors.AsType[*pluginhost.CallError](err)
 	if !ok {

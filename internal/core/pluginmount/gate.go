@@ -11,8 +11,8 @@ import (
 // drainTimeout bounds how long a plugin can delay a step-down, a seal or a shutdown.
 const drainTimeout = 10 * time.Second
 
-// Gate counts the calls in flight, each until its result is stored. A node drains them before it stops being
-// active, because a secret would otherwise be left without a lease. The zero Gate is open. Safe for concurrent use.
+// Gate tracks each plugin call until its result is stored. A node drains the calls before it steps down, because a secret would otherwise
+// be left without a lease. The zero Gate is open. Safe for concurrent use.
 type Gate struct {
 	mu       sync.Mutex
 	calls    map[string]int // by the UUID of their mount
@@ -22,8 +22,8 @@ type Gate struct {
 	changed  chan struct{} // closed at the next change; nil if nobody waits
 }
 
-// Enter counts a call until leave is called. During a drain, it waits for the drain's end and returns
-// storage.ErrNotLeader, so that the request starts again on the node that is active by then.
+// Enter tracks a call until leave is called. During a drain, it waits for the drain to finish and returns storage.ErrNotLeader, so that
+// the request is retried on the active node.
 func (g *Gate) Enter(ctx context.Context, mountUUID string) (leave func(), err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -49,7 +49,7 @@ func (g *Gate) Enter(ctx context.Context, mountUUID string) (leave func(), err e
 	}, nil
 }
 
-// Drain holds new calls until resume is called, and waits for those in flight. Overlapping drains share one timeout.
+// Drain blocks new calls until resume is called, and waits for those in flight. Overlapping drains share one timeout.
 func (g *Gate) Drain(ctx context.Context) (resume func()) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -58,14 +58,13 @@ func (g *Gate) Drain(ctx context.Context) (resume func()) {
 	}
 	ctx, cancel := context.WithDeadline(ctx, g.deadline)
 	defer cancel()
-	_ = g.await(ctx, func() bool { return len(g.calls) == 0 }) // a call that is then interrupted logs that itself
+	_ = g.await(ctx, func() bool { return len(g.calls) == 0 }) // an interrupted call logs its own error
 	return func() { g.update(func() { g.drains-- }) }
 }
 
 // close makes Enter fail with err.
 func (g *Gate) close(err error) { g.update(func() { g.err = err }) }
 
-// closedError returns the error of close, or nil.
 func (g *Gate) closedError() error {
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package pluginmount runs the plugins of the catalog for mounts and database connections (ADR 38).
-// It makes a secrets or auth plugin an engine.Engine, and serves the plugin's calls to storage and to the server.
+// Package pluginmount runs catalog plugins for mounts and database connections (ADR 38). It adapts a secrets or auth plugin to
+// engine.Engine, and serves the plugin's storage and system callbacks. Only the active node runs plugins.
 package pluginmount
 
 import (
@@ -17,7 +17,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Config is what a Host is built from.
 type Config struct {
 	Store      storage.Store // an open barrier
 	Catalog    *catalog.Catalog
@@ -41,7 +40,7 @@ type Host struct {
 	databases map[*database]bool
 }
 
-// New returns a Host, and has c.Mounts use it. It starts nothing.
+// New returns a Host and registers it with c.Mounts. It starts no plugins.
 func New(c Config) *Host {
 	h := &Host{Config: c, pool: pluginhost.NewPool(pluginhost.DefaultTimeouts()), backends: map[string]*running{}, databases: map[*database]bool{}}
 	c.Mounts.UsePlugins(h)
@@ -69,7 +68,7 @@ func (h *Host) Drop(uuid string) {
 	}
 }
 
-// place identifies a mount, also after it has moved.
+// place identifies a mount, even after a remount.
 type place struct{ ns, uuid string }
 
 func pluginID(e mount.Entry) catalog.ID {
@@ -78,7 +77,7 @@ func pluginID(e mount.Entry) catalog.ID {
 
 var errStandby = errors.New("only the active node runs plugins")
 
-// errDisabled is the error of a plugin's call after its mount is gone.
+// errDisabled is returned to a plugin whose mount no longer exists.
 var errDisabled = errors.New("the mount has been disabled")
 
 // mounted returns the mount as tx sees it. A disabled mount is found until its leases are revoked.
@@ -90,7 +89,7 @@ func (h *Host) mounted(ctx context.Context, tx *storage.Tx, at place) (*mount.Mo
 	return m, err
 }
 
-// transact runs do on the mount, and commits if the mount is still there. It repeats do after a conflict.
+// transact runs do in a transaction that commits only if the mount still exists. It retries on conflict.
 func (h *Host) transact(ctx context.Context, at place, do func(tx *storage.Tx, m *mount.Mounted) error) error {
 	for {
 		tx := storage.Begin(h.Store)
@@ -107,7 +106,6 @@ func (h *Host) transact(ctx context.Context, at place, do func(tx *storage.Tx, m
 	}
 }
 
-// current returns the mount as it is now.
 func (h *Host) current(ctx context.Context, at place) (current *mount.Mounted, err error) {
 	err = h.transact(ctx, at, func(_ *storage.Tx, m *mount.Mounted) error {
 		current = m
@@ -116,7 +114,6 @@ func (h *Host) current(ctx context.Context, at place) (current *mount.Mounted, e
 	return current, err
 }
 
-// command returns how to start a version of a plugin.
 func (h *Host) command(ctx context.Context, id catalog.ID, version string) (pluginhost.Command, error) {
 	c, err := h.Catalog.Resolve(ctx, h.Store, id, version)
 	c.Log = h.logger(id)

@@ -20,7 +20,7 @@ type secret struct {
 	MaxTTL   time.Duration   `json:"max_ttl,omitempty"`
 }
 
-// times returns a lease's limits, which may be missing or negative.
+// times returns a lease's limits, treating missing or negative ones as 0.
 func times(l *pluginwire.Lease) (ttl, maxTTL time.Duration, renewable bool) {
 	if l == nil {
 		return 0, 0, false
@@ -28,12 +28,11 @@ func times(l *pluginwire.Lease) (ttl, maxTTL time.Duration, renewable bool) {
 	return time.Duration(max(l.TTL, 0)), time.Duration(max(l.MaxTTL, 0)), l.Renewable
 }
 
-// newLease converts the secret of a response at path.
 func newLease(path string, resp *pluginwire.Response) (l *engine.Lease, err error) {
 	l = &engine.Lease{}
 	l.TTL, l.MaxTTL, l.Renewable = times(resp.Secret.Lease)
 	s := secret{Path: path, Internal: object(resp.Secret.Internal), Data: object(resp.Data), TTL: l.TTL, MaxTTL: l.MaxTTL}
-	if s.Internal == nil { // the SDK could not revoke it: it only says when to read again, as in a key-value store
+	if s.Internal == nil { // the SDK cannot revoke such a secret; its TTL is only a refresh hint, as in a KV store
 		l.Renewable = false
 		return l, nil
 	}
@@ -52,7 +51,7 @@ func secretRequest(req *engine.Request, operation string, stored []byte) (secret
 	return s, out, nil
 }
 
-// sendOnce is send for a handler that is repeated after a conflict. Later attempts get the first one's result.
+// sendOnce is send for a handler that may be retried after a conflict. Retries get the first attempt's result.
 func (b *backend) sendOnce(ctx context.Context, req *engine.Request, out *pluginwire.Request) (*pluginwire.Response, error) {
 	return engine.Act(req, "plugin "+out.Operation+" "+origin(req).LeaseID, func() (*pluginwire.Response, error) { return b.send(ctx, out) })
 }
@@ -66,8 +65,7 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, stored []byte
 	return err
 }
 
-// RenewLease implements engine.LeaseRenewer. It calculates the TTL as the SDK does, because the plugin has extended
-// the secret by that.
+// RenewLease calculates the TTL as the SDK does, because the plugin has extended the secret by that amount.
 func (b *backend) RenewLease(ctx context.Context, req *engine.Request, l engine.Lease) (engine.Lease, error) {
 	s, out, err := secretRequest(req, "renew", l.Revoke)
 	if err != nil {

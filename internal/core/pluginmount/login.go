@@ -23,7 +23,6 @@ type login struct {
 	Period      time.Duration   `json:"period,omitempty"`
 }
 
-// newGrant converts the result of a login at path.
 func newGrant(path string, auth *pluginwire.Auth) (*engine.Grant, error) {
 	g := &engine.Grant{Policies: auth.Policies, NoDefaultPolicy: auth.NoDefaultPolicy, DisplayName: auth.DisplayName, Metadata: auth.Metadata, Role: auth.Metadata["role"],
 		Period: time.Duration(auth.Period), ExplicitMaxTTL: time.Duration(auth.ExplicitMaxTTL), NumUses: int(auth.NumUses), BoundCIDRs: auth.BoundCIDRs}
@@ -53,7 +52,7 @@ func newGrant(path string, auth *pluginwire.Auth) (*engine.Grant, error) {
 	return g, err
 }
 
-// fromLogin marks the groups in a request to renew. If they come back, the plugin has not looked them up again.
+// fromLogin marks the groups in a renew request. If the response still has the mark, the plugin did not look the groups up again.
 const fromLogin = "from-login"
 
 // Renew implements engine.Renewer.
@@ -84,13 +83,13 @@ func (b *backend) Renew(ctx context.Context, req *engine.Request, granted *engin
 		return nil, err
 	}
 	unchanged := len(l.Groups) > 0 && slices.EqualFunc(resp.Auth.Groups, l.Groups, func(a *pluginwire.Alias, name string) bool { return a.ID == fromLogin && a.Name == name })
-	if now.Alias = l.Alias; unchanged { // they may be outdated
+	if now.Alias = l.Alias; unchanged { // the groups may be stale
 		now.Alias = ""
 	}
 	return now, nil
 }
 
-// role names the role of a login at path, for quotas.
+// role resolves the role of a login at path, for quotas.
 func (b *backend) role(ctx context.Context, req *engine.Request, path string) string {
 	data, err := requestData(req.Body, nil)
 	if err != nil {

@@ -13,8 +13,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Run starts the plugins of all mounts, and calls their rollback and periodic functions: now, and then every minute.
-// It returns when ctx is done. The calls themselves stop when the Host is closed.
+// Run starts the plugins of all mounts, and calls their rollback and periodic functions immediately and then every minute. It returns
+// when ctx is done. Calls in flight stop only when the Host is closed.
 func (h *Host) Run(ctx context.Context) {
 	for {
 		if err := h.round(ctx); err != nil && ctx.Err() == nil {

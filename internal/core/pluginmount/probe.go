@@ -16,10 +16,10 @@ import (
 // probeTimeout bounds a probe, which a client waits for.
 const probeTimeout = 25 * time.Second
 
-// Description is what a plugin says of itself.
+// Description is what a plugin reports about itself.
 type Description struct {
-	Type    string // "" if it names none
-	Version string // "" if it names none, or one that is not semantic
+	Type    string // "" if not reported
+	Version string // "" if not reported, or not a semantic version
 }
 
 // Describe starts a binary to ask for its type and version. id.Type may be "".
@@ -61,7 +61,7 @@ func (h *Host) Try(ctx context.Context, e mount.Entry) error {
 	return nil
 }
 
-// probe runs ask on a temporary instance. The instance has storage of its own in memory, and is not initialized.
+// probe runs ask on a temporary, uninitialized instance with its own in-memory storage.
 func (h *Host) probe(ctx context.Context, kind string, c pluginhost.Command, e mount.Entry, ask func(context.Context, *pluginhost.Attachment) error) error {
 	if h.Standby {
 		return errStandby

@@ -10,13 +10,12 @@ import (
 	"github.com/strongroom/strongroom/internal/pluginhost"
 )
 
-// Selection says which plugins to reload.
 type Selection func(id catalog.ID, ns, mountUUID string) bool
 
 func all(catalog.ID, string, string) bool { return true }
 
-// Reload restarts the selected plugins with what the catalog has now.
-// If one of them could not start from its file, it restarts none.
+// Reload restarts the selected plugins from their current catalog entries. It verifies all binaries first, and restarts nothing if one
+// fails.
 func (h *Host) Reload(ctx context.Context, selected Selection) error {
 	backends, databases := h.selectInstances(selected)
 	checked := map[string]bool{}
@@ -43,7 +42,7 @@ func (h *Host) Reload(ctx context.Context, selected Selection) error {
 		}
 		instances = append(instances, d.instance)
 	}
-	for _, i := range instances { // all of them first, so that they share the new process
+	for _, i := range instances { // stop all before starting any, so that they share the new process
 		i.Restart()
 	}
 	var errs []error

@@ -18,7 +18,7 @@ func newRequest(m engine.Mount, operation, path string) *pluginwire.Request {
 		MountPoint: m.Path, MountType: m.Type, MountAccessor: m.Accessor, Connection: &pluginwire.Connection{}}
 }
 
-// text makes s valid UTF-8, which the protocol demands. Decoding JSON would replace the same bytes.
+// text makes s valid UTF-8, as the protocol requires. JSON decoding would replace the same bytes.
 func text(s string) string { return strings.ToValidUTF8(s, "\ufffd") }
 
 func origin(req *engine.Request) engine.Origin {
@@ -26,9 +26,8 @@ func origin(req *engine.Request) engine.Origin {
 	return o
 }
 
-// clientRequest converts a client's request.
 func clientRequest(req *engine.Request) (*pluginwire.Request, error) {
-	// A plugin may drop the slash or replace the bytes, and so reach a path that the policies did not see.
+	// A plugin may drop a trailing slash or replace invalid bytes, and so reach a path that the ACL check did not see.
 	switch {
 	case !utf8.ValidString(req.Path):
 		return nil, engine.Invalidf("the path is not valid UTF-8")
@@ -59,7 +58,7 @@ func clientRequest(req *engine.Request) (*pluginwire.Request, error) {
 	return out, nil
 }
 
-// requestData merges body and query as the policies' parameter rules did: the last member of a name counts, and the query overrides it.
+// requestData merges body and query as the ACL's parameter check does: the last duplicate wins, and the query overrides the body.
 func requestData(body []byte, query map[string][]string) (string, error) {
 	var members map[string]json.RawMessage
 	if len(strings.TrimSpace(string(body))) > 0 && json.Unmarshal(body, &members) != nil {
@@ -96,13 +95,12 @@ func connection(req *engine.Request) *pluginwire.Connection {
 	return c
 }
 
-// leaseTimes describes a secret or token that is renewed or revoked.
 func leaseTimes(o engine.Origin, ttl, maxTTL time.Duration) *pluginwire.Lease {
 	return &pluginwire.Lease{TTL: int64(ttl), MaxTTL: int64(maxTTL), Renewable: true, Increment: int64(o.Increment),
 		Issued: &pluginwire.Timestamp{Seconds: o.Issued.Unix(), Nanos: int32(o.Issued.Nanosecond())}}
 }
 
-// object returns a JSON object of the plugin, or nil if it sent none.
+// object returns encoded if it is a JSON object, or nil.
 func object(encoded string) json.RawMessage {
 	if !strings.HasPrefix(encoded, "{") || !json.Valid([]byte(encoded)) {
 		return nil
@@ -110,7 +108,7 @@ func object(encoded string) json.RawMessage {
 	return json.RawMessage(encoded)
 }
 
-// orEmpty returns the text of an object. The SDK cannot decode "".
+// orEmpty returns "{}" for an empty or null object, because the SDK cannot decode "".
 func orEmpty(object json.RawMessage) string {
 	if len(object) == 0 || string(object) == "null" {
 		return "{}"

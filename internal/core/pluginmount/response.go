@@ -13,15 +13,14 @@ import (
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 )
 
-// members returns the members of a response's data.
 func members(resp *pluginwire.Response) (data map[string]json.RawMessage) {
 	if resp != nil {
-		_ = json.Unmarshal([]byte(resp.Data), &data) // anything but an object counts as no data
+		_ = json.Unmarshal([]byte(resp.Data), &data) // anything but an object means no data
 	}
 	return data
 }
 
-// failure returns the HTTP status and the text of a reply's error, or 0.
+// failure returns the HTTP status and message of a reply's error. The status is 0 if there is no error.
 func failure(reply *pluginwire.RequestReply) (status int, message string) {
 	data := members(reply.Response)
 	if raw := data["error"]; raw != nil && string(raw) != "null" && (len(data) == 1 || len(data) == 2 && data["data"] != nil) {
@@ -55,7 +54,6 @@ func failure(reply *pluginwire.RequestReply) (status int, message string) {
 	return status, cmp.Or(message, e.Text)
 }
 
-// errorKind returns the kind that has an HTTP status, or false.
 func errorKind(status int) (engine.Kind, bool) {
 	kind, ok := map[int]engine.Kind{
 		http.StatusBadRequest: engine.Invalid, http.StatusForbidden: engine.Denied, http.StatusNotFound: engine.NotFound,
@@ -65,7 +63,6 @@ func errorKind(status int) (engine.Kind, bool) {
 	return kind, ok
 }
 
-// replyError returns the error that a plugin replied with, or nil.
 func replyError(reply *pluginwire.RequestReply) error {
 	status, message := failure(reply)
 	if status == 0 {
@@ -75,7 +72,6 @@ func replyError(reply *pluginwire.RequestReply) error {
 	return &engine.Error{Kind: kind, Text: cmp.Or(message, "the plugin returned an error without a message")}
 }
 
-// clientResponse converts the reply to a client's request at path.
 func clientResponse(req *engine.Request, path string, reply *pluginwire.RequestReply) (*engine.Response, error) {
 	resp := reply.Response
 	header := allowedHeaders(req.Mount, resp)
@@ -162,7 +158,7 @@ func rawResponse(resp *pluginwire.Response, data map[string]json.RawMessage, hea
 			header.Set(to, value)
 		}
 	}
-	// JSON does not tell a plugin's bytes from its strings, so a body that is valid base64 is taken for bytes.
+	// JSON does not distinguish a plugin's bytes from its strings, so a body that is valid base64 is treated as bytes.
 	body, err := base64.StdEncoding.DecodeString(member("http_raw_body"))
 	if err != nil || string(data["http_raw_body_already_json_decoded"]) == "true" {
 		body = []byte(member("http_raw_body"))

@@ -12,11 +12,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// retireTimeout bounds AwaitRetired.
 const retireTimeout = 10 * time.Second
 
-// AwaitRetired waits until no disabled mount needs a plugin to revoke its leases. Every database mount may need
-// every database plugin. The error is Invalid if such a mount remains.
+// AwaitRetired waits until no disabled mount needs the plugin to revoke its leases. Any database mount may need any database plugin. It
+// returns an Invalid error after retireTimeout.
 func (h *Host) AwaitRetired(ctx context.Context, id catalog.ID) error {
 	var ns string
 	needsPlugin := func(in string, e mount.Entry) bool {
@@ -39,7 +38,7 @@ func (h *Host) AwaitRetired(ctx context.Context, id catalog.ID) error {
 	}
 }
 
-// stillNeeded returns the error of AwaitRetired. It does not advise revoking the path, which may have a new mount by now.
+// stillNeeded builds AwaitRetired's error. It does not suggest revoking by path, because a new mount may use that path by now.
 func (h *Host) stillNeeded(ctx context.Context, id catalog.ID, ns, path string) error {
 	tree, err := namespace.Load(ctx, storage.Begin(h.Store))
 	if err != nil {
@@ -63,7 +62,7 @@ func (h *Host) Retire(ns string, e mount.Entry) bool {
 	if !r.rolledBack.Load() && r.working.CompareAndSwap(false, true) {
 		go func() {
 			defer r.working.Store(false)
-			// With "immediate", the SDK includes recent log entries. No request can complete them any more.
+			// With "immediate", the SDK also rolls back recent WAL entries, which no request can complete any more.
 			_, err := r.rollback(`{"immediate":true}`)
 			if errors.Is(err, storage.ErrNotLeader) || h.Gate.closedError() != nil { // the active node tries again
 				return

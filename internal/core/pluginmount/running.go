@@ -15,7 +15,6 @@ import (
 
 const backendService = "/pb.Backend/"
 
-// protocol returns the handshake of a type of plugin.
 func (h *Host) protocol(kind string) pluginhost.Protocol {
 	env := []string{"VAULT_VERSION=" + h.Version, "VAULT_PLUGIN_AUTOMTLS_ENABLED=true", "VAULT_PLUGIN_METADATA_MODE=false"}
 	if kind == catalog.Database {
@@ -24,7 +23,7 @@ func (h *Host) protocol(kind string) pluginhost.Protocol {
 	return pluginhost.Protocol{CookieKey: "VAULT_BACKEND_PLUGIN", CookieValue: "6669da05-b1c8-4f49-97d9-c8e5bed98e20", Versions: []int{5}, Env: env, Callbacks: true}
 }
 
-// running is the plugin instance of one mount. It outlives changes of the mount, such as tuning.
+// running is the plugin instance of one mount. It survives changes to the mount, such as tuning.
 type running struct {
 	*pluginhost.Instance
 	place
@@ -59,7 +58,7 @@ func (r *running) start(ctx context.Context) error {
 	return r.use(ctx, func(*pluginhost.Attachment) error { return nil })
 }
 
-// use is Use, and logs why the plugin does not start, once for each reason.
+// use wraps Use, and logs a failed start unless the previous one had the same error.
 func (r *running) use(ctx context.Context, use func(*pluginhost.Attachment) error) error {
 	started := false
 	err := r.Use(ctx, func(a *pluginhost.Attachment) error {
@@ -116,7 +115,7 @@ func (r *running) setup(ctx context.Context, a *pluginhost.Attachment) error {
 	return nil
 }
 
-// createBackend has the plugin create its instance for e.
+// createBackend asks the plugin to create its instance for e.
 func createBackend(ctx context.Context, a *pluginhost.Attachment, e mount.Entry, callbacks map[string]pluginhost.Callback) error {
 	broker, err := a.Serve(callbacks)
 	if err != nil {
@@ -135,7 +134,7 @@ func createBackend(ctx context.Context, a *pluginhost.Attachment, e mount.Entry,
 	return nil
 }
 
-// reportedType returns the type that a secrets or auth plugin says it has, or "" if it names none.
+// reportedType returns the type that a secrets or auth plugin reports, or "".
 func reportedType(ctx context.Context, a *pluginhost.Attachment) (string, error) {
 	var kind pluginwire.Number
 	if err := a.Call(ctx, backendService+"Type", &pluginwire.Empty{}, &kind); err != nil {

@@ -65,7 +65,7 @@ func errorText(err error) string {
 	return strings.ToValidUTF8(err.Error(), "?")
 }
 
-// checkKey refuses keys that would mean something else as a path, such as in an export.
+// checkKey rejects keys that would be misread as a file path, for example in an export.
 func checkKey(key string) error {
 	switch {
 	case key == "" || len(key) > maxKey:
@@ -76,7 +76,7 @@ func checkKey(key string) error {
 	return nil
 }
 
-// mountStorage is the data of a mount. Each write is a commit of its own (ADR 38).
+// mountStorage is the storage of a mount. Each write commits separately (ADR 38).
 type mountStorage struct {
 	host *Host
 	place
@@ -90,7 +90,7 @@ func (s mountStorage) list(ctx context.Context, folder string) ([]string, error)
 	return storage.Begin(s.host.Store).View(mount.DataPrefix(s.uuid)).List(ctx, folder, "", 0)
 }
 
-// write is not cancelled with its call. A write that committed after its caller had moved on could overtake a later one.
+// write ignores ctx's cancellation. Otherwise, a write could commit after its caller has moved on, and overwrite a later one.
 func (s mountStorage) write(ctx context.Context, w storage.Write) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pluginhost.DefaultTimeouts().Call)
 	defer cancel()

@@ -12,7 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// systemView is what a plugin may ask the server. It sees only the namespace of its mount.
+// systemView serves a plugin's queries to the server. It exposes only the mount's namespace.
 type systemView struct {
 	host *Host
 	place
@@ -34,7 +34,7 @@ func (s systemView) callbacks() map[string]pluginhost.Callback {
 		service + "EntityInfo":                 pluginhost.Handle(s.entity),
 		service + "GroupsForEntity":            pluginhost.Handle(s.groups),
 		service + "GeneratePasswordFromPolicy": pluginhost.Handle(s.password),
-		// Plugins cancel their scheduled rotation whenever a configuration has none. Scheduling one is refused.
+		// Plugins deregister their rotation job whenever a configuration has no schedule. Registering a job is not supported.
 		service + "DeregisterRotationJob": pluginhost.Handle(nothing),
 		// Plugins fail or warn if these return an error.
 		"/pb.Events/SendEvent":               pluginhost.Handle(nothing),

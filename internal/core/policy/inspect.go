@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Operations returns an operation for each capability that allows one.
+// Operations returns the operations that capabilities can grant.
 func Operations() (ops []engine.Operation) {
 	for bit := Create; bit != 0; bit <<= 1 {
 		if bit&modifiers == 0 && bit.Names() != nil {
@@ -19,7 +19,7 @@ func Operations() (ops []engine.Operation) {
 	return ops
 }
 
-// Grants is Decide for a request whose parameters meet the rule's constraints.
+// Grants is like Decide, but assumes that the parameters meet the rule's constraints.
 func (a *ACL) Grants(op engine.Operation, path string) Decision {
 	return a.decide(op, path, nil, false)
 }
@@ -44,7 +44,7 @@ func (r *Rule) Allows(op engine.Operation) bool {
 	return r.Capabilities&Deny == 0 && r.Capabilities&operationBit(op) != 0
 }
 
-// Written returns the rule's path as its policy spells it, also after Fill.
+// Written returns the rule's path as written in the policy, even after Fill.
 func (r *Rule) Written() string { return cmp.Or(r.filledFrom, r.Path) }
 
 // Templated reports whether the rule's path depends on the caller's identity.
@@ -60,7 +60,7 @@ func (r *Rule) Accessors() (accessors []string) {
 	return accessors
 }
 
-// Templates returns the names of the rule's templates, as Bindings has them.
+// Templates returns the names of the rule's templates, as used in Bindings.
 func (r *Rule) Templates() (names []string) {
 	for _, p := range r.template {
 		if p.parts != nil {
@@ -96,7 +96,7 @@ func (r *Rule) Prefix() string {
 	if i := strings.IndexAny(prefix, "+*"); i >= 0 {
 		prefix = prefix[:i]
 	}
-	return strings.TrimSuffix(prefix, "/") // a list may leave the slash out
+	return strings.TrimSuffix(prefix, "/") // a list request may omit the slash
 }
 
 // Matches reports whether the rule's Pattern matches a request for op on path.
@@ -118,7 +118,7 @@ func (r *Rule) SameConstraints(o *Rule) bool {
 		r.MinWrappingTTL == o.MinWrappingTTL && r.MaxWrappingTTL == o.MaxWrappingTTL && slices.EqualFunc(r.ListFilters, o.ListFilters, ListFilter.equal)
 }
 
-// Only returns p with the rules whose Prefix keep accepts, or nil if the result would have no effect.
+// Only returns a copy of p with the rules whose Prefix satisfies keep, or nil if that copy would have no effect.
 func (p *Policy) Only(keep func(prefix string) bool) *Policy {
 	out := &Policy{Name: p.Name, DeniesAll: p.DeniesAll}
 	for _, r := range p.Rules {

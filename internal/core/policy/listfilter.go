@@ -25,7 +25,7 @@ type ListFilter struct {
 	template *template.Template
 }
 
-// parseListFilter accepts text, .path, .key and a few functions. Loops could take any amount of time.
+// parseListFilter accepts only text, .path, .key and a few functions, because a loop could run indefinitely.
 func parseListFilter(text string) (ListFilter, error) {
 	if len(text) > maxFilterText {
 		return ListFilter{}, fmt.Errorf("it is over %d bytes long", maxFilterText)

@@ -9,17 +9,16 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Param is a parameter as a request gives it.
+// Param is a request parameter.
 type Param struct {
 	Value json.RawMessage
-	Type  engine.Type // as which the handler reads it; Any: as it stands
-	Same  []string    // further names of the same parameter
+	Type  engine.Type // the type that the handler decodes it as; Any: unconverted
+	Same  []string    // other names of the same parameter
 	// Paging marks "after" and "limit" of a list, and "read_snapshot_id". They grant nothing, so only a rule that names them applies.
 	Paging bool
-	Zero   bool // Value is the field's word for 0; see engine.Field.Zero
+	Zero   bool // Value is a keyword that means 0; see engine.Field.Zero
 }
 
-// hasRequired reports whether params has all of the rule's required parameters.
 func (r *Rule) hasRequired(params map[string]Param) bool {
 	return !slices.ContainsFunc(r.Required, func(name string) bool { return !hasName(params, name) })
 }
@@ -45,7 +44,7 @@ func (r *Rule) permits(params map[string]Param) bool {
 	return true
 }
 
-// permitsValue says whether the constraints of the name let the value pass.
+// permitsValue reports whether p passes the rule's constraints on name.
 func (r *Rule) permitsValue(name string, p Param) bool {
 	if denied, ok := r.Denied[name]; ok && (len(denied) == 0 || denies(denied, p)) {
 		return false
@@ -66,8 +65,8 @@ func hasName(params map[string]Param, name string) bool {
 	return false
 }
 
-// allows: the value, or each element of a list that has any, is among values. Of
-// a text that the handler splits each part must be, lest "dev-*" allow "dev-a,admin".
+// allows reports whether p, or every element of a non-empty list, is in values. If the handler splits a string, every part must match, so
+// that "dev-*" does not allow "dev-a,admin".
 func allows(values []any, p Param) bool {
 	given, ok := decode(p.Value)
 	if !ok {
@@ -90,8 +89,8 @@ func allows(values []any, p Param) bool {
 	return len(list) > 0
 }
 
-// denies: the value, or any element of a list, is among values, or cannot be
-// read. So is what the handler makes of it, however it is spelled.
+// denies reports whether p, or any element of a list, is in values or cannot be decoded. It also checks the value as the handler would
+// parse it, so that another spelling cannot bypass the rule.
 func denies(values []any, p Param) bool {
 	given, ok := decode(p.Value)
 	if !ok || among(values, given) {
@@ -103,7 +102,7 @@ func denies(values []any, p Param) bool {
 			return true
 		}
 	}
-	if text, ok := given.(string); ok { // as in Vault, whatever the type: a handler, or whoever reads the value later, may split it
+	if text, ok := given.(string); ok { // as in Vault, for every type: the handler or a later reader may split the string
 		for part := range strings.SplitSeq(text, ",") {
 			if among(values, strings.TrimSpace(part)) {
 				return true
@@ -123,7 +122,7 @@ func denies(values []any, p Param) bool {
 	return false
 }
 
-// understood says whether the handler takes a rule's value for text.
+// understood reports whether a rule's value matches text, as a handler of type t would parse it.
 func understood(t engine.Type, value any, text string) bool {
 	text = strings.ToLower(strings.TrimSpace(text))
 	if pattern, ok := value.(string); ok && globs(strings.ToLower(pattern), text) {
@@ -153,7 +152,7 @@ func among(values []any, given any) bool {
 	return false
 }
 
-// globs matches a text to a value that may begin or end with "*".
+// globs matches text against a pattern that may begin or end with "*".
 func globs(pattern, text string) bool {
 	inner, head := strings.CutPrefix(pattern, "*")
 	if pattern == "*" {
@@ -208,7 +207,7 @@ func equal(a, b any) bool {
 	return a == nil && b == nil
 }
 
-// equalNumbers compares by value; whole numbers exactly, others as float64.
+// equalNumbers compares integers exactly, and other numbers as float64.
 func equalNumbers(a, b json.Number) bool {
 	if a == b {
 		return true

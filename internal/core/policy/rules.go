@@ -2,8 +2,7 @@ package policy
 
 import "github.com/strongroom/strongroom/engine"
 
-// Rules are the rules of all policies together, one a path, of highest priority
-// first; root has none and everything.
+// Rules returns the merged rules of all policies, one per path, highest priority first. A root ACL allows everything and has no rules.
 func (a *ACL) Rules() (rules []Rule, root bool) {
 	if a == nil || a.root {
 		return nil, a != nil

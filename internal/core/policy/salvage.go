@@ -6,17 +6,16 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// Salvaged is what Salvage makes of a policy.
 type Salvaged struct {
 	*Policy
-	// Denied are the paths whose rules were not understood. They deny instead.
+	// Denied lists the paths whose rules could not be parsed and now deny access.
 	Denied []string
 }
 
-// Salvage reads a policy that another server accepted, even if Parse refuses it. Its holders never get more than they had there.
+// Salvage parses a policy that another server accepted, even if Parse rejects it. It never grants more than that server did.
 //
-// A rule that is not understood denies its path. It keeps its priority, so it hides the same rules of other policies as before.
-// If a path itself is not understood, any request could be affected, so the policy has DeniesAll.
+// A rule that cannot be parsed denies its path. It keeps its priority, so it still shadows the same rules of other policies. If the path
+// itself cannot be parsed, any request could be affected, so Salvage sets DeniesAll.
 func Salvage(name, text string) Salvaged {
 	s := Salvaged{Policy: &Policy{Name: name}}
 	unreadable := Salvaged{Policy: &Policy{Name: name, DeniesAll: true}}
@@ -36,7 +35,7 @@ func Salvage(name, text string) Salvaged {
 	return s
 }
 
-// decodeRule fails only if it does not understand the path.
+// decodeRule fails only if it cannot parse the path.
 func (s *Salvaged) decodeRule(entry item) (Rule, error) {
 	path, template, err := checkTemplate(entry.key)
 	if err != nil {

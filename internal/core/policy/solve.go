@@ -13,7 +13,7 @@ const (
 	maxSolutions  = 256
 )
 
-// Bindings are values of templates, by names such as "identity.entity.name".
+// Bindings maps template names, such as "identity.entity.name", to values.
 type Bindings map[string]string
 
 func templateName(parts []string) string { return "identity." + strings.Join(parts, ".") }
@@ -24,8 +24,8 @@ func (b Bindings) Value(parts []string) (string, bool) {
 	return value, ok
 }
 
-// Solve returns the values of templates with which r matches a request for op on path.
-// complete is false if there were too many combinations to try.
+// Solve returns the template values that make r match a request for op on path. complete is false if there were too many combinations to
+// try.
 func (r *Rule) Solve(op engine.Operation, path string) (solutions []Bindings, complete bool) {
 	if r.template == nil || !r.Matches(op, path) {
 		return nil, true

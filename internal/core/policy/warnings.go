@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Warnings describes what is valid in p, but probably not what its author meant.
+// Warnings describes parts of p that are valid, but probably mistakes.
 func (p *Policy) Warnings() []string {
 	if len(p.Rules) == 0 {
 		return []string{"the policy allows nothing: it has no path \"…\" { … } block"}

@@ -6,11 +6,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// IDOf is the ID under which the token raw stands.
+// IDOf returns the keyed hash of the token raw, which is its ID unless the token is custom.
 func (s *Store) IDOf(raw string) string { return s.hash(raw) }
 
-// Adopt stores t, which another server made, as the record of the token raw. parent
-// is the token that made it, and "" for an orphan; over is the store of that.
+// Adopt stores the imported record t for the token raw. parent is the parent token, or "" for an orphan. over is the parent's store.
 func (s *Store) Adopt(tx *storage.Tx, raw string, t *Token, parent string, over *Store) error {
 	t.ID = s.hash(raw)
 	if !strings.Contains(raw, ".") { // a custom token: its index entry makes the import fail if this cluster has one with that value
@@ -22,7 +21,7 @@ func (s *Store) Adopt(tx *storage.Tx, raw string, t *Token, parent string, over 
 	return s.put(tx, t)
 }
 
-// AdoptAnswer stores what the adopted wrapping token t stands for; see Wrap.
+// AdoptAnswer stores the response that the imported token t wraps; see Wrap.
 func (s *Store) AdoptAnswer(tx *storage.Tx, t *Token, payload []byte) {
 	tx.Put(s.wrapKey(t.ID), payload)
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// A custom token has a value that its creator chose, so the same value can return after a revocation. Children, batch tokens,
-// leases, cubbyholes, quotas and the cleanup queues all refer to a token by Token.ID. A custom token therefore gets a random ID,
-// and an index maps its hash to that ID. Nothing that refers to an earlier token can then reach a later one.
+// A custom token's creator chooses its value, so the value can be reused after a revocation. Children, batch tokens, leases, cubbyholes,
+// quotas and the cleanup queues all refer to a token by Token.ID. A custom token therefore gets a random ID, and an index maps its hash
+// to that ID. No reference to an earlier token can then reach a later one.
 
 // CustomPrefix returns the storage prefix of the index of custom tokens in namespace ns.
 func CustomPrefix(ns string) string { return prefixOf(ns) + "custom/" }
@@ -47,7 +47,7 @@ func (s *Store) assignID(ctx context.Context, tx *storage.Tx, t *Token, spec *Sp
 		if err != nil {
 			return "", err
 		}
-		if e.Exists() { // an import carries this token into an export that has it too: one value must not have two records
+		if e.Exists() { // the imported data already has this token: one value must not have two records
 			t.ID, t.Hash = string(e.Value), t.ID
 		}
 	default:

@@ -14,23 +14,22 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Spec is what a token is issued from: a login's grant or a call of
-// auth/token/create.
+// Spec describes a token to issue, for a login or for auth/token/create.
 type Spec struct {
 	engine.Grant
 	Parent       *Token // nil: an orphan
-	Parents      *Store // of Parent, if that is of another namespace; nil: this one
+	Parents      *Store // Parent's store, if it is in another namespace; otherwise nil
 	Path         string // of the request: "auth/kubernetes/login"
 	Mount        engine.Mount
 	NeverExpires bool   // for root tokens only
 	Raw          string // the value of a new store's root token; "" generates one
 	Custom       string // the value that a client chose, which an earlier token may have had
-	EntityID     string // whom it stands for; a child stands for whom its parent does
+	EntityID     string // "": inherited from a parent in the same namespace
 	wraps        bool   // see Wrap
 }
 
-// Issue makes a token in tx and returns its record, the token, and what the
-// caller should know about its times. spec.Type is "" or a result of KindFor.
+// Issue creates a token in tx. It returns the record, the token itself, and warnings about its TTL. spec.Type must be "" or a result of
+// KindFor.
 func (s *Store) Issue(ctx context.Context, tx *storage.Tx, spec Spec) (t *Token, raw string, warnings []string, err error) {
 	for _, c := range spec.BoundCIDRs {
 		if _, err := parseCIDR(c); err != nil {
@@ -50,7 +49,7 @@ func (s *Store) Issue(ctx context.Context, tx *storage.Tx, spec Spec) (t *Token,
 	}
 	if spec.Parent != nil {
 		over := cmp.Or(spec.Parents, s)
-		if t.Parent = over.from(s.ns, spec.Parent.ID); over.ns == s.ns { // an entity is nobody outside its namespace
+		if t.Parent = over.from(s.ns, spec.Parent.ID); over.ns == s.ns { // an entity is valid only in its own namespace
 			t.EntityID = cmp.Or(spec.EntityID, spec.Parent.EntityID)
 		}
 		if err := over.adopt(ctx, tx, spec.Parent, spec.Type); err != nil {
@@ -78,7 +77,7 @@ func (s *Store) Issue(ctx context.Context, tx *storage.Tx, spec Spec) (t *Token,
 	return t, raw, warnings, s.put(tx, t)
 }
 
-// whole is d in seconds, rounded up; the longest duration there is does not overflow.
+// whole rounds d up to seconds, without overflowing for the maximum duration.
 func whole(d time.Duration) int64 {
 	n := int64(d / time.Second)
 	if d%time.Second > 0 {
@@ -87,8 +86,8 @@ func whole(d time.Duration) int64 {
 	return n
 }
 
-// setTimes bounds the token's life by the grant's, the mount's and the explicit
-// maximum (https://developer.hashicorp.com/vault/docs/concepts/tokens).
+// setTimes caps the token's lifetime at the grant's, the mount's and the explicit maximum TTL
+// (https://developer.hashicorp.com/vault/docs/concepts/tokens).
 func (t *Token) setTimes(spec Spec, now time.Time) (warnings []string) {
 	limit := spec.Mount.MaxTTL
 	if spec.MaxTTL > 0 {
@@ -119,13 +118,12 @@ func (t *Token) setTimes(spec Spec, now time.Time) (warnings []string) {
 	return warnings
 }
 
-// seconds is n seconds as a duration. It does not overflow for what whole returns.
+// seconds converts n to a duration, without overflowing for any result of whole.
 func seconds(n int64) time.Duration {
 	return time.Duration(min(n, math.MaxInt64/int64(time.Second))) * time.Second
 }
 
-// Policies brings a list of policy names to the form a token carries: lower
-// case, sorted, each once, "default" added unless refused; root stands alone.
+// Policies lowercases, sorts and deduplicates policy names, and adds "default" unless noDefault is set. "root" replaces all others.
 func Policies(names []string, noDefault bool) []string {
 	out := make([]string, 0, len(names)+1)
 	for _, n := range names {

@@ -4,20 +4,19 @@ import "github.com/strongroom/strongroom/internal/core/lease"
 
 func prefixOf(ns string) string { return "ns/" + ns + "/token/" }
 
-// queues is where the background work on the tokens of all namespaces stands: those
-// at rest cost nothing.
+// queues is the prefix of the background work queues for tokens. All namespaces share it, so idle namespaces cost nothing.
 const queues = "ns/" + lease.Root + "/token/"
 
-// keys is where the records of one namespace stand.
+// keys builds the storage keys of one namespace.
 type keys struct {
 	ns     string
-	suffix string // of its tokens, accessors, and of their IDs outside of it: ".<ns>", or nothing
+	suffix string // ".<ns>", or "" for root; appended to tokens, accessors, and IDs used outside the namespace
 	prefix string // "ns/root/token/"
 }
 
 func keysOf(ns string) keys { return keys{ns: ns, suffix: lease.Suffix(ns), prefix: prefixOf(ns)} }
 
-// from is the ID id of k as the namespace ns stores it.
+// from returns one of k's token IDs in the form that namespace ns stores.
 func (k keys) from(ns, id string) string {
 	if ns == k.ns {
 		return id

@@ -12,23 +12,22 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/secret"
 )
 
-// Vault and OpenBao encrypt batch tokens by the keys of their whole storage. After an import these are kept, for such tokens alone, until nobody
-// shows one any more: whoever deletes them ends the tokens. The forms are specified in docs/format/foreign.md.
+// Vault and OpenBao encrypt batch tokens with their barrier keys. An import keeps those keys only to decrypt such tokens, until the
+// tokens are no longer in use. Deleting the keys invalidates the tokens. See docs/format/foreign.md for the formats.
 
-// OldKeys open the batch tokens of the server that a namespace was imported from.
+// OldKeys decrypt the batch tokens of the server that a namespace was imported from.
 type OldKeys struct {
-	Keys    map[uint32][]byte `json:"keys"`    // by the terms that the tokens name
-	Issuers map[string]string `json:"issuers"` // UUIDs of the auth methods, by the paths that they had there
+	Keys    map[uint32][]byte `json:"keys"`    // by key term
+	Issuers map[string]string `json:"issuers"` // auth mount UUIDs, by their paths on that server
 }
 
 func (k keys) oldKeysKey() string { return k.prefix + "old-keys" }
 
-// AdoptKeys stores the keys of the server that the namespace is imported from.
 func (s *Store) AdoptKeys(tx *storage.Tx, k OldKeys) error {
 	return storage.PutJSON(tx, s.oldKeysKey(), k)
 }
 
-// Issuer is the auth method that answers path, by the longest of the paths in issuers. What is below none is auth/token/'s.
+// Issuer returns the UUID of the auth mount in issuers with the longest prefix of path. It falls back to auth/token/.
 func Issuer(issuers map[string]string, path string) string {
 	for end := len(path); end > 0 && strings.HasPrefix(path, "auth/"); end = strings.LastIndexByte(path[:end], '/') {
 		if uuid, ok := issuers[path[:end]+"/"]; ok {
@@ -38,7 +37,7 @@ func Issuer(issuers map[string]string, path string) string {
 	return issuers["auth/token/"]
 }
 
-// openOld is the record in a batch token of another server, or ErrInvalid.
+// openOld decrypts a batch token from another server, or returns ErrInvalid.
 func (s *Store) openOld(ctx context.Context, tx *storage.Tx, raw, body string) (*Token, error) {
 	var k OldKeys
 	if found, err := storage.GetJSON(ctx, tx, s.oldKeysKey(), &k); err != nil || !found {
@@ -68,10 +67,10 @@ func (k OldKeys) BatchParent(raw string) (parent string, expires int64, ok bool)
 	return t.Parent, t.Expires, true
 }
 
-// open decrypts the body of an old batch token, or returns ErrInvalid. The record has no ID, and its Parent is the token itself, unhashed.
+// open decrypts the body of an old batch token, or returns ErrInvalid. The record has no ID, and Parent is the raw parent token.
 func (k OldKeys) open(body string) (*Token, error) {
 	box, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(body, "="))
-	const head = 5 // the key's term and the version of the form
+	const head = 5 // key term and format version
 	if err != nil || len(box) < head {
 		return nil, ErrInvalid
 	}
@@ -106,7 +105,7 @@ func (k OldKeys) open(body string) (*Token, error) {
 			t.EntityID = text
 		case 15:
 			t.BoundCIDRs = append(t.BoundCIDRs, text)
-		case 20, 21: // policies of its own, or none of its entity: nothing here holds to that
+		case 20, 21: // an inline policy, or no identity policies: this server cannot enforce either
 			err = ErrInvalid
 		}
 		return err

@@ -15,10 +15,10 @@ type Records struct {
 	keys
 	cache   *storage.Cache[*Token]
 	leases  *lease.Book
-	counter Counter // nil: none
+	counter Counter // may be nil
 }
 
-// At is the records of namespace ns, which share the memory of s.
+// At returns the records of namespace ns, which share the cache of s.
 func (s *Records) At(ns string) *Records {
 	if ns == s.ns {
 		return s
@@ -26,7 +26,7 @@ func (s *Records) At(ns string) *Records {
 	return &Records{keys: keysOf(ns), cache: s.cache, leases: lease.Open(ns), counter: s.counter}
 }
 
-// far is the store and the ID there of a token by its ID as s stores it.
+// far resolves an ID that may have a namespace suffix. It returns that namespace's records and the bare ID.
 func (s *Records) far(id string) (*Records, string) {
 	if bare, ns, ok := strings.Cut(id, "."); ok {
 		return s.At(ns), bare
@@ -34,7 +34,7 @@ func (s *Records) far(id string) (*Records, string) {
 	return s, id
 }
 
-// Mounts says which mounts, by UUID, exist.
+// Mounts reports which mounts exist.
 type Mounts interface{ Has(uuid string) bool }
 
 // AnyMount makes a lookup skip the check that a token's auth mount exists.
@@ -43,9 +43,8 @@ type AnyMount struct{}
 // Has implements Mounts.
 func (AnyMount) Has(string) bool { return true }
 
-// ByID returns the token record of id, or ErrInvalid. Revoking a parent, or
-// disabling an auth method, ends what came of it at once: a token is invalid if
-// it or an ancestor is gone, is over, or was issued by a mount that is gone.
+// ByID returns the token with that ID, or ErrInvalid. A token is invalid if it or an ancestor is revoked, has expired, or came from a
+// disabled mount. Revoking a parent or disabling an auth method therefore takes effect immediately.
 func (s *Records) ByID(ctx context.Context, tx *storage.Tx, id string, mounts Mounts) (*Token, error) {
 	t, err := s.alone(ctx, tx, id)
 	if err != nil {
@@ -54,7 +53,7 @@ func (s *Records) ByID(ctx context.Context, tx *storage.Tx, id string, mounts Mo
 	return s.whole(ctx, tx, t, mounts)
 }
 
-// whole returns t if it and all its ancestors are alive.
+// whole returns t if its ancestors are valid, and the mounts of t and its ancestors exist.
 func (s *Records) whole(ctx context.Context, tx *storage.Tx, t *Token, mounts Mounts) (*Token, error) {
 	for a, err := range s.Line(ctx, tx, t) {
 		if err != nil {
@@ -67,7 +66,7 @@ func (s *Records) whole(ctx context.Context, tx *storage.Tx, t *Token, mounts Mo
 	return t, nil
 }
 
-// alone is ByID without regard to ancestors.
+// alone is like ByID, but checks neither ancestors nor mounts.
 func (s *Records) alone(ctx context.Context, tx *storage.Tx, id string) (*Token, error) {
 	key := s.recordKey(id)
 	t, version, err := s.cache.Get(ctx, tx, key, key, decode)
@@ -80,7 +79,7 @@ func (s *Records) alone(ctx context.Context, tx *storage.Tx, id string) (*Token,
 	return t, nil
 }
 
-// Line yields t, what made it, and so on to an orphan; ErrInvalid where that is gone or over.
+// Line yields t and then its ancestors. It yields ErrInvalid for an ancestor that is revoked or has expired.
 func (s *Records) Line(ctx context.Context, tx *storage.Tx, t *Token) iter.Seq2[*Token, error] {
 	return func(yield func(*Token, error) bool) {
 		err, at, id := error(nil), s, ""
@@ -103,8 +102,8 @@ func (s *Records) ByAccessor(ctx context.Context, tx *storage.Tx, accessor strin
 	return s.ByID(ctx, tx, string(e.Value), mounts)
 }
 
-// Accessors lists the accessors of valid tokens, greater than after, at most limit (0: all). The index also has
-// those of tokens that have expired or lost their parent, until the sweep reaches them.
+// Accessors lists up to limit (0: all) accessors of valid tokens, greater than after. It checks each token, because expired tokens and
+// those of a revoked parent stay in the index until the sweep.
 func (s *Records) Accessors(ctx context.Context, tx *storage.Tx, after string, limit int, mounts Mounts) ([]string, error) {
 	var valid []string
 	for {
@@ -113,7 +112,7 @@ func (s *Records) Accessors(ctx context.Context, tx *storage.Tx, after string, l
 			return nil, err
 		}
 		for _, accessor := range page {
-			// In a transaction of its own, so that tx does not collect a condition for every token.
+			// Use a separate transaction, so that tx does not collect a condition for every token.
 			if _, err := s.ByAccessor(ctx, storage.Begin(tx.Store()), accessor, mounts); err == ErrInvalid {
 				continue
 			} else if err != nil {
@@ -130,9 +129,9 @@ func (s *Records) Accessors(ctx context.Context, tx *storage.Tx, after string, l
 	}
 }
 
-// Use takes one of a use-limited token's uses; the last one ends it.
+// Use consumes one use of a use-limited token. The last use revokes the token.
 func (s *Records) Use(ctx context.Context, tx *storage.Tx, t *Token) error {
-	if t.Wraps { // its one use is to be unwrapped
+	if t.Wraps { // only unwrapping consumes its single use
 		return nil
 	}
 	switch t.Uses {
@@ -146,9 +145,8 @@ func (s *Records) Use(ctx context.Context, tx *storage.Tx, t *Token) error {
 	return storage.PutJSON(tx, s.recordKey(t.ID), next)
 }
 
-// Lend notes that something is lent in namespace ns to who shows t, and returns the
-// token with which it is to end, as a lease there names it: t, a batch token's
-// parent, or "" for none. ErrInvalid says that it has just ended.
+// Lend records that t is getting a lease in namespace ns. It returns the ID of the lease's owner, in the form that ns stores: t, a batch
+// token's parent, or "" for none. It returns ErrInvalid if the owner has just expired or been revoked.
 func (s *Records) Lend(ctx context.Context, tx *storage.Tx, t *Token, ns string) (owner string, err error) {
 	at, id := s, t.ID
 	if t.Type == Batch {
@@ -204,8 +202,7 @@ func (s *Records) Revoke(ctx context.Context, tx *storage.Tx, t *Token) error {
 	return s.Revoke(ctx, tx, older)
 }
 
-// RevokeOrphan ends t alone: its children live on without a parent. It refuses
-// with storage.ErrTooLarge when there are too many of them for one write.
+// RevokeOrphan revokes t and orphans its children. It fails with storage.ErrTooLarge if they do not fit in one write.
 func (s *Records) RevokeOrphan(ctx context.Context, tx *storage.Tx, t *Token) error {
 	for child, err := range tx.Keys(ctx, s.childKey(t.ID, ""), "") {
 		if err != nil {
@@ -230,13 +227,13 @@ func (s *Records) RevokeOrphan(ctx context.Context, tx *storage.Tx, t *Token) er
 	return s.Revoke(ctx, tx, &alone)
 }
 
-// ownKey is where t is found among its parent's children.
+// ownKey returns t's key in its parent's index of children.
 func (s *Records) ownKey(t *Token) string {
 	over, parent := s.far(t.Parent)
 	return over.childKey(parent, s.from(over.ns, t.ID))
 }
 
-// stored is the record of id, over or not; nil if there is none.
+// stored returns the record of id, even if it has expired, or nil.
 func (s *Records) stored(ctx context.Context, tx *storage.Tx, id string) (*Token, error) {
 	key := s.recordKey(id)
 	t, _, err := s.cache.Get(ctx, tx, key, key, decode)
@@ -252,8 +249,8 @@ func CreatedAt(ctx context.Context, tx *storage.Tx, s *Records, id string) (time
 	return time.Unix(t.Created, -t.CreatedEarly), nil
 }
 
-// End revokes the token of id, which was made at path, if it was issued by the
-// mount with that UUID ("": whichever), and says whether it was.
+// End revokes the token id, created at path, unless it came from a mount other than mount ("": any). It reports whether the token is
+// gone.
 func (s *Records) End(ctx context.Context, tx *storage.Tx, path, id, mount string) (bool, error) {
 	t, err := s.stored(ctx, tx, id)
 	switch {

@@ -15,8 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Role is a stored role of auth/token/: what tokens made by auth/token/create/NAME
-// may be, whoever makes them. Times are in seconds; 0 is none.
+// Role constrains the tokens created through auth/token/create/NAME, whoever the caller is. Durations are in seconds; 0 means unset.
 // https://developer.hashicorp.com/vault/api-docs/auth/token#create-update-token-role
 type Role struct {
 	AllowedPolicies        []string `json:"allowed_policies,omitempty" help:"Policies that tokens may have. The caller that creates a token does not need to have these policies."`
@@ -39,8 +38,7 @@ type Role struct {
 	NullAliases bool `json:"null_aliases,omitempty" param:"-"`
 }
 
-// Complete brings what was written of r into the form that is stored, and checks the whole; before is the type
-// that the role had, or "".
+// Complete normalizes r for storage and validates it. before is the role's previous type, or "".
 func (r *Role) Complete(before string) error {
 	if r.Type == "" {
 		r.Type = cmp.Or(before, "default-service")
@@ -48,8 +46,8 @@ func (r *Role) Complete(before string) error {
 		r.Type = "default-service"
 	}
 	for _, list := range []*[]string{&r.AllowedPolicies, &r.AllowedPoliciesGlob, &r.DisallowedPolicies, &r.DisallowedPoliciesGlob} {
-		*list = slices.Clone(*list)  // the role before is shared
-		for i, name := range *list { // as a token carries its policies
+		*list = slices.Clone(*list)  // the previous role shares this slice
+		for i, name := range *list { // a token's policies are lower case
 			(*list)[i] = strings.ToLower(name)
 		}
 	}
@@ -62,7 +60,6 @@ func (r *Role) Complete(before string) error {
 
 var suffix = regexp.MustCompile(`^\w[\w.-]*$`)
 
-// Validate says what is wrong with r.
 func (r *Role) Validate() error {
 	switch {
 	case !slices.Contains(mountTypes, r.Type):
@@ -79,7 +76,7 @@ func (r *Role) Validate() error {
 	return auth.CheckCIDRs("token_bound_cidrs", r.BoundCIDRs)
 }
 
-// Path is what tokens made by role name are said to be made at.
+// Path returns the creation path of the role's tokens.
 func (r *Role) Path(name string) string {
 	path := "auth/token/create/" + name
 	if r.PathSuffix != "" {
@@ -88,28 +85,27 @@ func (r *Role) Path(name string) string {
 	return path
 }
 
-// Listed says whether the role lists what it allows.
+// Listed reports whether the role has a list of allowed policies.
 func (r *Role) Listed() bool { return len(r.AllowedPolicies)+len(r.AllowedPoliciesGlob) > 0 }
 
-// Decides says whether the role says which policies tokens may have, by what it allows or by what it does not; if not, a maker's own
-// policies are the limit.
+// Decides reports whether the role lists allowed or disallowed policies. If it does not, the creator's own policies are the limit.
 func (r *Role) Decides() bool {
 	return r.Listed() || len(r.DisallowedPolicies)+len(r.DisallowedPoliciesGlob) > 0
 }
 
-// Kind is the type of a token that the role makes, where asked is the maker's choice.
+// Kind returns the type of a new token, given the type that the caller asked for.
 func (r *Role) Kind(asked string) (string, error) {
 	kind, err := KindFor(r.Type, asked)
 	if kind == Batch && r.Type == "default-batch" && asked != Batch && (r.Period > 0 || r.NumUses > 0) {
-		return Service, err // a batch token can be neither renewed nor counted
+		return Service, err // a batch token cannot be renewed or have a use limit
 	}
 	return kind, err
 }
 
-// AddsDefault says whether tokens get the policy "default" unasked.
+// AddsDefault reports whether tokens get the "default" policy automatically.
 func (r *Role) AddsDefault() bool { return !r.NoDefaultPolicy && !r.disallows("default") }
 
-// Check refuses what r does not let a token have.
+// Check rejects policies that r does not allow.
 func (r *Role) Check(policies []string) error {
 	for _, p := range policies {
 		switch {
@@ -135,7 +131,7 @@ func matches(names, globs []string, policy string) bool {
 	return slices.Contains(names, policy) || slices.ContainsFunc(globs, func(g string) bool { return glob(g, policy) })
 }
 
-// glob says whether text is pattern, in which each '*' stands for any text.
+// glob reports whether text matches pattern, in which '*' is a wildcard.
 func glob(pattern, text string) bool {
 	head, rest, found := strings.Cut(pattern, "*")
 	if !found {
@@ -175,15 +171,15 @@ func (s RoleRecords) Role(ctx context.Context, tx *storage.Tx, name string) (*Ro
 	return r, err
 }
 
-// PutRole stores r, which is valid.
+// PutRole stores r. The caller must have validated it.
 func (s RoleRecords) PutRole(tx *storage.Tx, name string, r *Role) error {
 	return storage.PutJSON(tx, s.below+name, r)
 }
 
-// DeleteRole deletes the role; tokens made by it live on.
+// DeleteRole deletes the role. Its tokens stay valid.
 func (s RoleRecords) DeleteRole(tx *storage.Tx, name string) { tx.Delete(s.below + name) }
 
-// Roles lists the names of all roles, greater than after, at most limit (0: all).
+// Roles lists up to limit (0: all) role names greater than after.
 func (s RoleRecords) Roles(ctx context.Context, tx *storage.Tx, after string, limit int) ([]string, error) {
 	return tx.View(s.below).List(ctx, "", after, limit)
 }

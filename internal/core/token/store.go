@@ -13,8 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Store keeps the tokens of one namespace. It alone knows a token by what its caller
-// shows. Safe for concurrent use.
+// Store holds the tokens of one namespace. Unlike Records, it can look a token up by its raw value. Safe for concurrent use.
 type Store struct {
 	*Records
 	RoleRecords
@@ -24,23 +23,22 @@ type Store struct {
 	box    cipher.AEAD
 }
 
-// How many records are kept decoded: up to twice as many, of about 800 bytes each.
+// Cache sizes. A cache holds up to twice this many decoded records, of about 800 bytes each.
 const (
 	cachedTokens = 10_000
 	cachedRoles  = 1_000
 )
 
-// HashKey is where the key of the tokens of namespace ns is stored; see In.
+// HashKey returns where the token HMAC key of namespace ns is stored; see In.
 func HashKey(ns string) string { return prefixOf(ns) + "key" }
 
-// Initialize prepares namespace ns for tokens.
+// Initialize generates the token HMAC key of namespace ns.
 func Initialize(tx *storage.Tx, ns string) {
 	key := make([]byte, sha256.Size)
 	rand.Read(key)
 	tx.Put(HashKey(ns), key)
 }
 
-// Open returns the token store of namespace ns.
 func Open(ctx context.Context, store storage.Store, ns string) (*Store, error) {
 	e, err := store.Get(ctx, HashKey(ns))
 	if err != nil {
@@ -51,8 +49,7 @@ func Open(ctx context.Context, store storage.Store, ns string) (*Store, error) {
 	return first.In(ns, "", e.Value)
 }
 
-// In returns the store of namespace ns at path, which shares the memory of s; key is
-// the value of HashKey.
+// In returns the store of namespace ns at path, which shares the caches of s. key is the value stored at HashKey.
 func (s *Store) In(ns, path string, key []byte) (*Store, error) {
 	if len(key) != sha256.Size {
 		return nil, fmt.Errorf("token: namespace %s has no hash key", ns)
@@ -68,8 +65,7 @@ func (s *Store) In(ns, path string, key []byte) (*Store, error) {
 	}, nil
 }
 
-// Namespace is the id of the namespace that raw says it is of, by its suffix; that
-// of the root if it has none.
+// Namespace returns the namespace ID in raw's suffix, or the root's ID if there is no suffix.
 func Namespace(raw string) string {
 	body := canonical(raw)
 	for _, prefix := range []string{Prefix, BatchPrefix} {
@@ -81,8 +77,8 @@ func Namespace(raw string) string {
 	return lease.Root
 }
 
-// canonical returns the one spelling of a token that is hashed. It has the prefix of Vault 1.10 and later, where older
-// versions and OpenBao use "s." and "b.", and it is never Vault's long form.
+// canonical returns the form of a token that is hashed. It unwraps Vault's long form, and replaces the "s." and "b." prefixes of OpenBao
+// and older Vault with those of Vault 1.10.
 func canonical(raw string) string {
 	if body, ok := strings.CutPrefix(raw, "s."); ok {
 		return Prefix + body
@@ -93,11 +89,10 @@ func canonical(raw string) string {
 	return shortForm(raw)
 }
 
-// hash is what a token is looked up by: HMAC-SHA256, so that not even a guessable token
-// of a development server can be found from a disk.
+// hash returns a token's lookup key. It uses HMAC-SHA256, so that even a dev server's guessable token cannot be recovered from disk.
 func (s *Store) hash(raw string) string { return s.hasher.of(canonical(raw)) }
 
-// Lookup returns the token that raw is, or ErrInvalid.
+// Lookup returns the record of the token raw, or ErrInvalid.
 func (s *Store) Lookup(ctx context.Context, tx *storage.Tx, raw string, mounts Mounts) (*Token, error) {
 	if raw == "" || len(raw) > maxRaw {
 		return nil, ErrInvalid
@@ -120,7 +115,7 @@ func (s *Store) Lookup(ctx context.Context, tx *storage.Tx, raw string, mounts M
 
 const alphabet = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
 
-// random makes n characters of base 62 (5.95 bits each).
+// random returns n base-62 characters (5.95 bits each).
 func random(n int) string {
 	out := make([]byte, 0, n)
 	var buf [64]byte

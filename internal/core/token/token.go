@@ -1,7 +1,5 @@
-// Package token owns tokens: what a caller shows to be known. A token is a
-// lease with a caller: it stands in the due index, and its record says what it
-// may do. The token itself is never stored, only a keyed hash of it. It does
-// not judge policies.
+// Package token issues, looks up, renews and revokes tokens. A service token expires through the due index, like a lease. Storage holds
+// only a keyed hash of the token, with a record of its policies and limits. The package does not evaluate policies.
 package token
 
 import (
@@ -25,9 +23,9 @@ type Token struct {
 	ID             string            `json:"id"`             // keyed hash of the token; random for a custom token
 	Hash           string            `json:"hash,omitempty"` // keyed hash of a custom token; see custom.go
 	Accessor       string            `json:"accessor"`
-	Parent         string            `json:"parent,omitempty"` // ID, with ".<ns>" behind it where that is of another namespace; none: an orphan
+	Parent         string            `json:"parent,omitempty"` // ID, with ".<ns>" if in another namespace; "" for an orphan
 	Policies       []string          `json:"policies"`
-	Path           string            `json:"path"` // the request that made it
+	Path           string            `json:"path"` // of the request that created it
 	Mount          string            `json:"mount"`
 	DisplayName    string            `json:"display_name"`
 	Role           string            `json:"role,omitempty"`
@@ -40,28 +38,26 @@ type Token struct {
 	Max            int64             `json:"max,omitempty"`     // Created+Max bounds renewal
 	ExplicitMaxTTL int64             `json:"explicit_max_ttl,omitempty"`
 	Period         int64             `json:"period,omitempty"`
-	Uses           int               `json:"uses,omitempty"` // left; 0: no limit
+	Uses           int               `json:"uses,omitempty"` // remaining; 0: no limit
 	Renewable      bool              `json:"renewable,omitempty"`
-	Cubbyhole      bool              `json:"cubbyhole,omitempty"` // holds something; see Fill
-	Elsewhere      []string          `json:"elsewhere,omitempty"` // the same, below these prefixes: in other namespaces
-	Wraps          bool              `json:"wraps,omitempty"`     // stands for an answer; see Wrap
+	Cubbyhole      bool              `json:"cubbyhole,omitempty"` // its cubbyhole has data; see Fill
+	Elsewhere      []string          `json:"elsewhere,omitempty"` // prefixes of its cubbyholes in other namespaces
+	Wraps          bool              `json:"wraps,omitempty"`     // wraps a response; see Wrap
 	EntityID       string            `json:"entity_id,omitempty"`
 	BoundCIDRs     []string          `json:"bound_cidrs,omitempty"`
 	MaxUses        int               `json:"max_uses,omitempty"` // Uses at creation
-	Proof          string            `json:"proof,omitempty"`    // of the login, for the renewal
-	// HasChildren is set with the first child, in the same commit, so that
-	// ending a token without any costs nothing more.
+	Proof          string            `json:"proof,omitempty"`    // what the auth method needs to renew the login
+	// HasChildren is set in the commit that creates the first child, so that revoking a childless token needs no extra work.
 	HasChildren bool   `json:"has_children,omitempty"`
-	Quota       string `json:"quota,omitempty"`      // the mark of what counts it; see Counter
-	HasLeases   bool   `json:"has_leases,omitempty"` // the same, of secrets lent to it
-	Type        string `json:"type,omitempty"`       // Batch; nothing: a service token
-	// The nanoseconds by which the exact times are before Created, Renewed and Expires; see engine.RoundUp.
+	Quota       string `json:"quota,omitempty"`      // the mark from Counter.Hold
+	HasLeases   bool   `json:"has_leases,omitempty"` // like HasChildren, for leases
+	Type        string `json:"type,omitempty"`       // Batch, or "" for a service token
+	// Nanoseconds to subtract from Created, Renewed and Expires to get the exact times; see engine.RoundUp.
 	CreatedEarly int64 `json:"created_early,omitempty"`
 	RenewedEarly int64 `json:"renewed_early,omitempty"`
 	ExpiresEarly int64 `json:"expires_early,omitempty"`
 }
 
-// Kind is the token's type.
 func (t *Token) Kind() string {
 	if t.Type == "" {
 		return Service
@@ -69,7 +65,6 @@ func (t *Token) Kind() string {
 	return t.Type
 }
 
-// Root says whether the token may do everything.
 func (t *Token) Root() bool { return len(t.Policies) == 1 && t.Policies[0] == "root" }
 
 // CreatedAt is the exact time at which the token was created.
@@ -100,7 +95,7 @@ func (t *Token) Granted() time.Duration {
 	return seconds(t.TTL)
 }
 
-// Allows says whether a caller at addr may use the token.
+// Allows reports whether the token's bound CIDRs allow addr.
 func (t *Token) Allows(addr netip.Addr) bool {
 	return len(t.BoundCIDRs) == 0 || slices.ContainsFunc(t.BoundCIDRs, func(c string) bool {
 		p, err := parseCIDR(c)
@@ -117,7 +112,7 @@ func parseCIDR(text string) (netip.Prefix, error) {
 
 func (t *Token) over(now time.Time) bool { return t.Expires != 0 && !now.Before(t.ExpiresAt()) }
 
-// ErrInvalid: there is no such token, or it has ended. The text is what clients match.
+// ErrInvalid means that the token does not exist, has expired or was revoked. Clients match on its text.
 var ErrInvalid error = &engine.Error{Kind: engine.Denied, Text: "2 errors occurred:\n\t* permission denied\n\t* invalid token\n\n"}
 
 func decode(b []byte) (*Token, error) {

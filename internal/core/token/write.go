@@ -10,11 +10,11 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// maxDepth is the most ancestors a token can have.
+// maxDepth is the maximum number of ancestors of a token.
 const maxDepth = 64
 
-// adopt notes in the parent's record that it has children of that type. Ending
-// the parent meanwhile is a conflict, so no child is ever left behind.
+// adopt checks that parent may create a token of that kind, and marks it as having children. A concurrent revocation of the parent
+// conflicts with tx, so no child is left behind.
 func (s *Records) adopt(ctx context.Context, tx *storage.Tx, parent *Token, kind string) error {
 	if parent.Type == Batch {
 		return engine.Invalidf("batch tokens cannot create more tokens")
@@ -31,7 +31,7 @@ func (s *Records) adopt(ctx context.Context, tx *storage.Tx, parent *Token, kind
 	if parent.MaxUses > 0 {
 		return engine.Invalidf("a token with num_uses cannot create tokens, because its child tokens would bypass the use limit: use a token without num_uses")
 	}
-	if parent.HasChildren || kind == Batch { // a batch token is not stored: nothing is to be found again
+	if parent.HasChildren || kind == Batch { // batch tokens are not stored, so there is nothing to clean up
 		return nil
 	}
 	next := *parent
@@ -57,8 +57,7 @@ func (s *Records) put(tx *storage.Tx, t *Token) error {
 	return nil
 }
 
-// Renew gives t a new life of increment, or of its first one if that is 0, as
-// far as its limits allow, and returns the new record.
+// Renew resets t's TTL to increment, or to its initial TTL if increment is 0, within the token's limits. It returns the new record.
 func (s *Records) Renew(tx *storage.Tx, t *Token, increment time.Duration) (*Token, []string, error) {
 	if !t.Renewable || t.Expires == 0 {
 		return nil, nil, engine.Invalidf("lease is not renewable")

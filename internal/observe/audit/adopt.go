@@ -7,9 +7,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// change stores what edit makes of the state in tx. It bypasses the Journal's cache, because tx may be of an import's staging store.
+// change applies edit to the state in tx. It bypasses the Journal's cache, because tx may belong to an import's staging store.
 func (j *Journal) change(ctx context.Context, tx *storage.Tx, edit func(s *State) error) error {
-	if err := initialize(ctx, tx, j.key); err != nil { // an import in place runs before the first active node has done so
+	if err := initialize(ctx, tx, j.key); err != nil { // an in-place import runs before any active node has initialized the state
 		return err
 	}
 	var s State
@@ -22,9 +22,8 @@ func (j *Journal) change(ctx context.Context, tx *storage.Tx, edit func(s *State
 	return storage.PutJSON(tx, j.key, s)
 }
 
-// AdoptDevice enables a device that another server used on this machine. Its ID is set.
-// Unlike Enable it accepts every type, since no API client chose it. Files must still be in Options.Folders.
-// An *Invalid says why this node cannot record with it.
+// AdoptDevice enables a device that another server used on this machine. device.ID must be set. Unlike Enable, it accepts every type,
+// because no API client chose it. Files must still be in Options.Folders. It returns an *Invalid if this node cannot use the device.
 func (j *Journal) AdoptDevice(ctx context.Context, tx *storage.Tx, device Spec) (err error) {
 	if device.Path, err = CleanPath(device.Path); err != nil {
 		return invalidf("%v", err)
@@ -47,8 +46,8 @@ func (j *Journal) Declares(path string) bool {
 	return taken
 }
 
-// AdoptHeader records a request header as another server did. A header that is hashed here stays so, and a token is always hashed.
-// It returns whether the header is hashed.
+// AdoptHeader imports the setting for an audited request header, and reports whether the header is hashed. A header that is already
+// hashed stays hashed, and a token is always hashed.
 func (j *Journal) AdoptHeader(ctx context.Context, tx *storage.Tx, name string, h Header) (hashed bool, err error) {
 	name = HeaderName(name)
 	h.HMAC = h.HMAC || slices.Contains(notHeaders(), name)

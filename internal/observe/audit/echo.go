@@ -53,7 +53,7 @@ func (r *recorder) redactMessages(q *Request, messages ...string) []string {
 	return []string{string(r.hash.append(nil, strings.Join(messages, "\n")))}
 }
 
-// eachValue calls visit with each value of q that a record hashes, and with the items of those that are lists.
+// eachValue calls visit with each value of q that the audit log hashes, and with each item of a list.
 func (r *recorder) eachValue(q *Request, visit func(string)) {
 	withItems := func(value string) {
 		visit(value)

@@ -6,29 +6,28 @@ import (
 	"sync"
 )
 
-// listings keeps the recorded form of the latest long answers to LIST. The server gives
-// the same bytes until a name comes or goes, and each name takes a hash: of 10,000 they
-// cost forty times as much as the answer.
+// listings caches the audit form of recent long LIST responses. A response stays the same until a key is added or removed, and each key
+// needs a hash. For 10,000 keys, hashing costs forty times as much as the response.
 type listings struct {
 	mu   sync.Mutex
 	kept [4]recorded
 	next int // the one to be replaced
 }
 
-// recorded is an answer, which nobody changes, and its form in records.
+// recorded is an immutable response and its audit form.
 type recorded struct {
 	data, text []byte
 	plain      []string
-	numbers    bool // in clear
+	numbers    bool // numbers are not hashed
 }
 
-// The shortest answer that is worth keeping, and the longest answer or recorded form that is kept, in bytes.
+// Size limits of the cache, in bytes. The upper limit applies to both a response and its audit form.
 const (
 	shortestListing = 1 << 10
 	longestRecorded = 2 << 20
 )
 
-// append appends the form of data that w makes.
+// append appends the audit form of data, as w produces it.
 func (l *listings) append(dst, data []byte, w *walker) []byte {
 	if len(data) < shortestListing {
 		return w.append(dst, data)
@@ -49,7 +48,7 @@ func (l *listings) find(data []byte, w *walker) []byte {
 	kept := l.kept
 	l.mu.Unlock()
 	for _, k := range kept {
-		if bytes.Equal(k.data, data) && slices.Equal(k.plain, w.plain) && k.numbers == w.keepNumbers { // at once, if it is the same memory
+		if bytes.Equal(k.data, data) && slices.Equal(k.plain, w.plain) && k.numbers == w.keepNumbers { // O(1) for the same slice
 			return k.text
 		}
 	}

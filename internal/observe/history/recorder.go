@@ -1,6 +1,5 @@
-// Package history owns the last hour of a node's requests, leases and replication lag.
-// Each node keeps its own samples in memory, and Merge combines them into a report of the cluster.
-// The samples do not depend on the telemetry settings, which only decide what is exported.
+// Package history records the last hour of a node's requests, leases and replication lag. Each node keeps its own samples in memory, and
+// Merge combines them into a cluster report. The samples do not depend on the telemetry settings, which only control what is exported.
 package history
 
 import (
@@ -16,7 +15,7 @@ import (
 )
 
 const (
-	// Interval is the time between two samples of a server. All nodes of a cluster must use the same.
+	// Interval is the time between samples. It must be the same on all nodes of a cluster.
 	Interval = 10 * time.Second
 	// points is the number of intervals in a report: one hour.
 	points = 360
@@ -41,13 +40,12 @@ type Gauges struct {
 	Lag    map[string]uint64 `json:"lag,omitempty"` // committed Raft entries that a standby lacks, by node ID
 }
 
-// Leases is a count of the cluster's leases.
 type Leases struct {
 	Total  int `json:"total"` // includes Tokens
 	Tokens int `json:"tokens"`
 }
 
-// Series is the history of one node, as it sends it to another.
+// Series is one node's history, as sent to other nodes.
 type Series struct {
 	Now     int64    `json:"now"`     // the node's clock, in Unix milliseconds
 	Samples []Sample `json:"samples"` // oldest first
@@ -81,7 +79,7 @@ func (r *Recorder) Observe(status int, took time.Duration) {
 	}
 }
 
-// Run takes samples until ctx ends. The context that it passes to read ends after gaugeTimeout.
+// Run takes samples until ctx is done. Each call of read times out after gaugeTimeout.
 func (r *Recorder) Run(ctx context.Context, read func(context.Context) Gauges) {
 	var last int64
 	for {
@@ -90,7 +88,7 @@ func (r *Recorder) Run(ctx context.Context, read func(context.Context) Gauges) {
 			return
 		case <-beat.Next(r.interval):
 		}
-		// A timer can fire just before its time on the wall clock, and then again.
+		// A timer can fire slightly early by the wall clock, and so fire twice for one interval.
 		if end := time.Now().Add(r.interval / 10).Truncate(r.interval).Unix(); end != last {
 			last = end
 			r.add(r.sample(ctx, end, read))
@@ -109,7 +107,7 @@ func (r *Recorder) sample(ctx context.Context, end int64, read func(context.Cont
 	return s
 }
 
-// add appends s and drops the oldest sample. After the clock was set back, it also drops those that now lie ahead.
+// add appends s, and drops the oldest sample when full. If the clock was set back, it also drops samples that are now in the future.
 func (r *Recorder) add(s Sample) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -70,7 +70,6 @@ func (r *Recorder) Merge(nodes []Node) Report {
 	return m.finish()
 }
 
-// merger builds a Report.
 type merger struct {
 	Report
 	nodes   map[string]NodeReport

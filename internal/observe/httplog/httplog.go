@@ -14,7 +14,6 @@ func New(logger hclog.Logger) *log.Logger { return log.New(writer{logger}, "", 0
 
 type writer struct{ logger hclog.Logger }
 
-// Write implements io.Writer.
 func (w writer) Write(p []byte) (int, error) {
 	message := strings.TrimSpace(string(p))
 	if strings.HasPrefix(message, "http: panic serving ") || strings.HasPrefix(message, "http2: panic serving ") {

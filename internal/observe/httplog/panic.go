@@ -10,8 +10,8 @@ import (
 	"github.com/hashicorp/go-hclog"
 )
 
-// LogPanic logs a recovered panic as an error, with the calls that led to it. Call it in the deferred function that recovered.
-// It logs neither the arguments of those calls nor a value that the program passed to panic: both could contain a secret.
+// LogPanic logs a recovered panic and its stack. Call it from the deferred function that recovered. It omits function arguments and any
+// value passed to panic, because both could contain a secret.
 func LogPanic(logger hclog.Logger, value any, args ...any) {
 	cause := fmt.Sprintf("a value of type %T", value)
 	if err, ok := value.(runtime.Error); ok {
@@ -29,8 +29,8 @@ func LogPanic(logger hclog.Logger, value any, args ...any) {
 	logger.Error("a request handler panicked; please report this bug", append(args, "panic", cause, "stack", stack.String())...)
 }
 
-// Recover, when deferred in a handler, logs a panic and responds with status 500.
-// If the response has begun, it breaks the connection instead, so that a part does not look complete.
+// Recover, when deferred in a handler, logs a panic and responds with status 500. If the response has started, it aborts the connection
+// instead, so that a partial response does not look complete.
 func Recover(logger hclog.Logger, w http.ResponseWriter) {
 	value := recover()
 	if value == nil {
@@ -47,7 +47,7 @@ func Recover(logger hclog.Logger, w http.ResponseWriter) {
 	_, _ = io.WriteString(w, `{"errors":["internal error: the log has the details"]}`+"\n") // the client may be gone
 }
 
-// Recovering returns next with Recover.
+// Recovering wraps next with Recover.
 func Recovering(logger hclog.Logger, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		defer Recover(logger, w)

@@ -5,8 +5,7 @@ package metrics
 // Nodes send them to each other, so the ranges are a wire format (docs/format/cluster.md).
 type Histogram map[int]uint64
 
-// Drain returns what s has counted since the last call, and resets these counts.
-// Use it only on a Summary that is in no Registry.
+// Drain returns and resets the counts of s. Do not use it on a Summary that belongs to a Registry.
 func (s *Summary) Drain() Histogram {
 	h := Histogram{}
 	for i := range s.parts {
@@ -19,7 +18,6 @@ func (s *Summary) Drain() Histogram {
 	return h
 }
 
-// Count returns the number of durations in h.
 func (h Histogram) Count() (total uint64) {
 	for _, n := range h {
 		total += n

@@ -19,12 +19,12 @@ const (
 	flushInterval  = time.Second
 	gaugeInterval  = 10 * time.Second
 	sendTimeout    = time.Second      // for a connection, and for all writes of one flush
-	redialInterval = time.Minute      // for datagrams, which do not show that a name now has another address
+	redialInterval = time.Minute      // datagram sinks must redial to notice a DNS change
 	warnInterval   = 10 * time.Minute // between reports of a failing sink
 	maxPacket      = 1400             // bytes, so that a datagram is not fragmented
 )
 
-// Push sends metrics to the configured sinks until ctx is done, and then flushes. It drops metrics that a sink does not accept in time, and reports that to warn.
+// Push sends metrics to the sinks until ctx is done, then flushes. It drops what a sink does not accept in time, and calls warn.
 func (r *Registry) Push(ctx context.Context, warn func(error)) {
 	var sinks sync.WaitGroup
 	for _, sink := range r.options.Sinks {

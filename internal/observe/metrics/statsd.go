@@ -10,7 +10,7 @@ import (
 // maxSamples limits the lines for one timer in one flush. Above it, lines carry a sample rate.
 const maxSamples = 200
 
-// statsdEncoder turns what a Registry has counted since the last call into StatsD lines. Requests only ever touch the Registry.
+// statsdEncoder converts a Registry's changes since the last call into StatsD lines. Requests touch only the Registry.
 type statsdEncoder struct {
 	registry *Registry
 	sink     Sink
@@ -36,7 +36,8 @@ func (e *statsdEncoder) changes() (lines []string) {
 	return lines
 }
 
-// samples reports each duration as the middle of its range. If there are too many, it picks evenly spaced ranks, which keeps the quantiles.
+// samples reports each duration as the midpoint of its range. If there are too many, it picks evenly spaced ranks, which preserves the
+// quantiles.
 func (e *statsdEncoder) samples(name string, s *series) (lines []string) {
 	if e.timed[s.summary] == nil {
 		e.timed[s.summary] = new([ranges]uint64)
@@ -63,7 +64,6 @@ func (e *statsdEncoder) samples(name string, s *series) (lines []string) {
 	return lines
 }
 
-// gauges returns a line for each gauge.
 func (e *statsdEncoder) gauges() (lines []string) {
 	o := e.registry.options
 	if e.sink.Dog {
@@ -77,7 +77,7 @@ func (e *statsdEncoder) gauges() (lines []string) {
 		if math.IsNaN(g.value) || math.IsInf(g.value, 0) {
 			continue
 		}
-		if g.value < 0 && !e.sink.Dog { // StatsD reads a sign as a change
+		if g.value < 0 && !e.sink.Dog { // StatsD treats a signed value as a delta
 			lines = append(lines, e.line(g.name, g.labels, "0|g"))
 		}
 		lines = append(lines, e.line(g.name, g.labels, formatValue(g.value)+"|g"))
@@ -106,7 +106,7 @@ func (e *statsdEncoder) line(name string, labels []Label, value string) string {
 	return escape(name, ":") + ":" + value
 }
 
-// escape replaces the protocol's separators, and those in also. Users choose the names of mounts and quotas, and must not be able to forge lines.
+// escape replaces the protocol's separators and those in also, so that a user-chosen mount or quota name cannot forge lines.
 func escape(s, also string) string {
 	return strings.Map(func(r rune) rune {
 		if r <= ' ' || strings.ContainsRune("|@#,", r) || strings.ContainsRune(also, r) {

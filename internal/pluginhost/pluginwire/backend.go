@@ -70,7 +70,6 @@ type Request struct {
 	Connection      *Connection        `protobuf:"bytes,20,opt,name=connection,proto3"`
 }
 
-// Response is a plugin's response.
 type Response struct {
 	Message
 	Secret   *Secret            `protobuf:"bytes,1,opt,name=secret,proto3"`
@@ -82,13 +81,11 @@ type Response struct {
 	Headers  map[string]*Header `protobuf:"bytes,7,rep,name=headers,proto3" protobuf_key:"bytes,1,opt,name=key,proto3" protobuf_val:"bytes,2,opt,name=value,proto3"`
 }
 
-// Header has the values of one HTTP header.
 type Header struct {
 	Message
 	Values []string `protobuf:"bytes,1,rep,name=values,proto3"`
 }
 
-// Error is an error that a plugin returned.
 type Error struct {
 	Message
 	Type   uint32 `protobuf:"varint,1,opt,name=type,proto3"`
@@ -107,7 +104,6 @@ const (
 	ErrorPermissionDenied     = 8
 )
 
-// Secret is a leased secret.
 type Secret struct {
 	Message
 	Lease    *Lease `protobuf:"bytes,1,opt,name=lease,proto3"`
@@ -125,7 +121,6 @@ type Lease struct {
 	MaxTTL    int64      `protobuf:"varint,5,opt,name=max_ttl,proto3"`
 }
 
-// Timestamp is a Unix time.
 type Timestamp struct {
 	Message
 	Seconds int64 `protobuf:"varint,1,opt,name=seconds,proto3"`
@@ -178,13 +173,11 @@ type TLS struct {
 	Peer              *Chain `protobuf:"bytes,8,opt,name=peer,proto3"`
 }
 
-// Chain is a chain of certificates.
 type Chain struct {
 	Message
 	Certificates []*Certificate `protobuf:"bytes,1,rep,name=certificates,proto3"`
 }
 
-// Certificate is an X.509 certificate.
 type Certificate struct {
 	Message
 	DER []byte `protobuf:"bytes,1,opt,name=der,proto3"`

@@ -29,7 +29,6 @@ type EntityReply struct {
 	Entity *Entity `protobuf:"bytes,1,opt,name=entity,proto3"` // nil: there is none
 }
 
-// Entity is an identity.
 type Entity struct {
 	Message
 	ID          string            `protobuf:"bytes,1,opt,name=id,proto3"`
@@ -46,7 +45,6 @@ type Groups struct {
 	Groups []*Group `protobuf:"bytes,1,rep,name=groups,proto3"`
 }
 
-// Group is a group of identities.
 type Group struct {
 	Message
 	ID          string            `protobuf:"bytes,1,opt,name=id,proto3"`

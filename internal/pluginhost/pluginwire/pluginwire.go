@@ -13,7 +13,6 @@ func (*Message) Reset() {}
 // String shows no field, because messages hold secrets.
 func (*Message) String() string { return "a plugin's message" }
 
-// ProtoMessage marks the type.
 func (*Message) ProtoMessage() {}
 
 // Empty is a message without fields.

@@ -1,4 +1,4 @@
-// Package reconnecttest owns a Service with a sealed pod, for the tests of clients.
+// Package reconnecttest simulates a Kubernetes Service with a sealed pod, for client tests.
 package reconnecttest
 
 import (
@@ -25,8 +25,8 @@ type Service struct {
 
 type sealedKey struct{}
 
-// Run runs test with HTTP/1.1, with HTTP/1.1 over TLS, and with HTTP/2. In each run the first sealed connections of a new
-// Service lead to the sealed pod, and the handler unsealed serves the others.
+// Run runs test with HTTP/1.1, HTTP/1.1 over TLS, and HTTP/2, each against a new Service. sealed is the number of initial connections
+// that reach the sealed pod. unsealed serves the rest.
 func Run(t *testing.T, sealed int32, unsealed http.Handler, test func(*testing.T, *Service)) {
 	t.Helper()
 	for _, protocol := range []string{"http", "https", "h2"} {

@@ -26,8 +26,8 @@ func Allocated(run func()) int {
 	return int(sample[0].Value.Uint64() - before)
 }
 
-// Walk calls each function with each combination of arguments that multiply one another. It fails if a call returns
-// a string above the limit, or allocates far more. functions must return a new map, with a new budget.
+// Walk calls each function with every combination of arguments that could amplify its output. It fails if a call returns a string above
+// the limit, or allocates far more. functions must return a new map, with a new budget.
 func Walk(t *testing.T, limit templatelimit.Limit, functions func() template.FuncMap) {
 	t.Helper()
 	all := functions()
