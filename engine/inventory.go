@@ -23,22 +23,22 @@ type Role struct {
 	Name            string
 	Policies        []string
 	NoDefaultPolicy bool
-	// Alias is set if every login gets this entity alias. It is never shown, because an AppRole's is a credential.
+	// Alias is set if every login gets this entity alias. It is never shown, because an AppRole alias is a credential.
 	Alias string
 	// Login describes what a login adds to the caller's identity. If it is nil, a login may add anything.
 	Login *Login
 	// Wildcards names the parameters that are set to "*", and so restrict nothing.
 	Wildcards []string
-	// Subjects describes who can log in by this role and get the alias. It returns false if nobody can.
-	// A nil Subjects has no description, and rules out no alias.
+	// Subjects describes who can log in with this role and get the alias. It returns false if nobody can.
+	// If Subjects is nil, any alias is possible.
 	Subjects func(Alias) ([]string, bool)
 }
 
-// Login is what the logins by one role store with the caller's alias. auth.DescribeLogin derives it from a method's login code.
+// Login is what a role's logins store on the caller's alias. auth.DescribeLogin derives it from the method's login code.
 type Login struct {
 	Metadata       map[string]string // the values that are the same for every login
 	VariableKeys   []string          // the metadata keys whose values are known only at login
-	Sources        map[string]string // for the variable keys whose source the role chooses: that source, such as a claim
+	Sources        map[string]string // the source of a variable key, such as a claim, if the role chooses it
 	AnyKey         bool              // a login can also add any other metadata key
 	CustomMetadata map[string]string // of an alias that the login creates
 	Groups         bool              // a login names the caller's external groups

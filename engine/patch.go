@@ -30,8 +30,8 @@ func (d *Data) ResetNulls(body []byte) error {
 // IsNull reports whether a PATCH set the field to null.
 func (d Data) IsNull(name string) bool { return slices.Contains(d.nulls, name) }
 
-// Cleared returns the value that null in a PATCH stands for: the zero value of the field's type, as in Vault. It is not the default,
-// which may grant access, as the defaults of allow_localhost and of an issuer's usage do. Only a check that is on by default stays on.
+// Cleared returns the value that null sets in a PATCH: the zero value, as in Vault. The default could grant access,
+// as those of allow_localhost and an issuer's usage do. Only a check that is on by default stays on.
 func (f Field) Cleared() json.RawMessage {
 	if f.Default == true && (strings.HasPrefix(f.Name, "enforce_") || strings.HasPrefix(f.Name, "require_")) {
 		return json.RawMessage("true")

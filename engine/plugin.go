@@ -33,9 +33,9 @@ type PluginInstance interface {
 // PluginError is why a call to a plugin failed.
 type PluginError struct {
 	Text string // may quote the plugin
-	// NotSent: the plugin did not get the call, because it is missing, did not start, or failed its setup.
+	// NotSent means that the plugin did not get the call: it is missing, did not start, or failed its setup.
 	NotSent bool
-	// Responded: the plugin itself returned the error. If neither is set, it crashed or timed out, and the outcome is unknown.
+	// Responded means that the plugin returned the error. If neither is set, it crashed or timed out with an unknown outcome.
 	Responded bool
 	Err       error // what setup returned, if that is the cause
 }
@@ -45,19 +45,19 @@ func (e *PluginError) Error() string { return e.Text }
 // Unwrap returns the cause.
 func (e *PluginError) Unwrap() error { return e.Err }
 
-// Plugin is an engine that runs in another process, which decides its routes and keeps its own storage calls apart from
-// the request's transaction (ADR 38). Only the active node serves it. Its requests have an Origin as Request.Server.
+// Plugin is an engine in another process. It defines its own routes, and its storage calls are outside the request's
+// transaction (ADR 38). Only the active node serves it. In its requests, Request.Server is an Origin.
 type Plugin interface {
 	Engine
 	// Route returns the route of a path. It starts the plugin if necessary.
 	Route(ctx context.Context, op Operation, path string) (*Route, error)
-	// Running returns the version and the hexadecimal checksum of the plugin's process, or "" twice if it has none.
+	// Running returns the version and hex checksum of the running plugin, or empty strings if it is not running.
 	Running() (version, sha256 string)
 	// Help returns the plugin's own help for req.Path.
 	Help(ctx context.Context, req *Request) (*Response, error)
 }
 
-// Origin is what a Plugin knows of a request besides the Request itself.
+// Origin is the extra request data that a Plugin gets.
 type Origin struct {
 	RequestID string
 	Query     map[string][]string
@@ -65,5 +65,5 @@ type Origin struct {
 	// The lease that is renewed or revoked. For a token's renewal, ID is "".
 	LeaseID   string
 	Issued    time.Time
-	Increment time.Duration // that the client asks for; 0: none
+	Increment time.Duration // requested by the client; 0 if none
 }

@@ -19,13 +19,13 @@ type Recoverer interface {
 
 // Recovery describes how a route is recovered. With the zero value it can only be read.
 type Recovery struct {
-	// Recover writes to req.Storage what the source has. Like a Handler, it may run more than once.
+	// Recover copies the source to req.Storage. Like a Handler, it may run more than once.
 	Recover func(ctx context.Context, req *Request, from Source) (Recovered, error)
 	Copies  bool     // the source may be another path of the route
-	Fields  []string // those of the route's fields that the body may have
+	Fields  []string // the route's fields that the body may contain
 }
 
-// Source is what a recover reads: a request for the source path, whose Storage is the snapshot.
+// Source is a request for the path to recover from. Its Storage is the snapshot.
 type Source struct {
 	*Request
 	Copy         bool // the path differs from the target's
@@ -38,7 +38,7 @@ type Source struct {
 	Compared func(live, old []byte)
 }
 
-// Recovered is the result of a recover.
+// Recovered is the result of a recovery.
 type Recovered struct {
 	Outcome  Outcome  `json:"outcome"`
 	Version  uint64   `json:"version,omitempty"` // of a KV 2 secret: the live version that has the value
@@ -50,7 +50,7 @@ type Recovered struct {
 	NotCompared bool `json:"not_compared,omitempty"`
 }
 
-// Outcome says what a recover did.
+// Outcome says what a recovery did.
 type Outcome string
 
 // The outcomes.
@@ -64,13 +64,13 @@ const (
 // Writes reports whether the live data changes.
 func (r Recovered) Writes() bool { return r.Outcome == Created || r.Outcome == Updated }
 
-// NothingToRecover begins every error that means that the snapshot lacks the path. It is part of the API: clients match it.
+// NothingToRecover prefixes every error for a path that the snapshot lacks. It is part of the API: clients match it.
 const NothingToRecover = "nothing to recover: "
 
 // ErrNothingToRecover means that the snapshot has no value at the path.
 var ErrNothingToRecover = Invalidf(NothingToRecover + "the snapshot has no value at this path. Check the path by listing its folder in the snapshot, or load an earlier snapshot")
 
-// Compare returns the result of replacing live with old, by their JSON forms. live is ignored unless it exists.
+// Compare returns the outcome of replacing live with old, by comparing their JSON. live is ignored unless exists is set.
 func (s Source) Compare(exists bool, live, old any) (Recovered, error) {
 	var a []byte
 	b, err := json.Marshal(old)
@@ -94,7 +94,7 @@ func (s Source) Compare(exists bool, live, old any) (Recovered, error) {
 	return Recovered{Outcome: Updated, NotCompared: s.Unreadable}, nil
 }
 
-// CopyEntry recovers a record that stands alone: it writes the snapshot's entry at sourceKey to key.
+// CopyEntry recovers a self-contained record by copying sourceKey in the snapshot to key.
 func (s Source) CopyEntry(ctx context.Context, sourceKey string, req *Request, key string) (Recovered, error) {
 	old, err := s.Storage.Get(ctx, sourceKey)
 	if err != nil {
@@ -114,7 +114,7 @@ func (s Source) CopyEntry(ctx context.Context, sourceKey string, req *Request, k
 	return result, err
 }
 
-// RecoverEntry is the Recovery of records that stand alone, in folder, under the name that the path parameter param has.
+// RecoverEntry returns the Recovery for self-contained records whose key is folder plus the path parameter param.
 func RecoverEntry(folder, param string) Recovery {
 	return Recovery{Recover: func(ctx context.Context, req *Request, from Source) (Recovered, error) {
 		return from.CopyEntry(ctx, folder+from.Data.String(param), req, folder+req.Data.String(param))

@@ -7,13 +7,13 @@ import (
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
 
-// volatileServer is a server that does not save its users by itself.
+// volatileServer is a database that does not persist its users automatically.
 type volatileServer interface {
-	// Check reports what a restart or failover would lose. It fails if users cannot be managed as the settings say.
+	// Check reports what a restart or failover would lose. It fails if the settings are unusable for this database.
 	Check(ctx context.Context) (dbms.Durability, error)
 	// Save saves the users, if the server can.
 	Save(ctx context.Context) error
-	// MaySave reports whether the database has allowed this server to save.
+	// MaySave reports whether the database has ever permitted this connection to save.
 	MaySave() bool
 }
 
@@ -35,7 +35,7 @@ func requireSaving(ctx context.Context, req *engine.Request, c *connection) erro
 	return now.save(req.Storage)
 }
 
-// probeSaving finds out whether c may save, before it creates a user. The creation itself cannot write to storage.
+// probeSaving checks whether c may save. It runs before a user is created, because the creation cannot write to storage.
 func probeSaving(ctx context.Context, b *backend, req *engine.Request, c *connection) error {
 	if !c.Redis.SaveOptional {
 		return nil
@@ -55,7 +55,7 @@ func probeSaving(ctx context.Context, b *backend, req *engine.Request, c *connec
 	return requireSaving(ctx, req, c)
 }
 
-// checkDurability checks the database of c, if that is a volatileServer. c may be nil.
+// checkDurability does nothing unless c is a Redis connection. c may be nil.
 func (b *backend) checkDurability(ctx context.Context, c *connection) (dbms.Durability, error) {
 	if c == nil || c.params() != (redisParams{}) {
 		return dbms.Durability{}, nil
@@ -69,10 +69,10 @@ func (b *backend) checkDurability(ctx context.Context, c *connection) (dbms.Dura
 	return dbms.Durability{}, err
 }
 
-// warnOfDurability returns the response to a rotation that has succeeded: warnings, or nil.
+// warnOfDurability returns the warnings for a successful rotation, or nil.
 func (b *backend) warnOfDurability(ctx context.Context, c *connection) *engine.Response {
 	durability, err := b.checkDurability(ctx, c)
-	if err != nil { // the rotation is stored, so this is no error for the client
+	if err != nil { // the rotation is already stored, so the request succeeds
 		b.logger.Warn("could not check whether the database saves its users to disk", "connection", c.name, "error", err)
 	}
 	return warn(durability.Warnings)

@@ -10,7 +10,6 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// importer imports a database mount from Vault's or OpenBao's storage.
 type importer struct {
 	plugins engine.DatabasePlugins // nil if plugins are disabled
 }
@@ -18,14 +17,14 @@ type importer struct {
 // credentialTypes lists the credential types, indexed by the number that the old server stores.
 var credentialTypes = []string{"password", "rsa_private_key", "client_certificate"}
 
-// Import implements takeover.Importer. It does not connect to any database.
+// Import implements takeover.Importer. It connects to no database. Each step needs the records that the previous ones stored.
 func (i importer) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	refused := map[string]*connection{} // the plugin and allowed roles of each connection that was not imported
 	if err := takeover.EachRecord(ctx, from, "config/", func(name string, r takeover.Record) error {
 		stored, err := i.importConnection(ctx, into, name, r)
 		if !stored {
 			refused[name] = &connection{Plugin: r.Text("plugin_name")}
-			_ = json.Unmarshal(r["allowed_roles"], &refused[name].AllowedRoles) // if decoding fails, the list stays empty and allows no roles
+			_ = json.Unmarshal(r["allowed_roles"], &refused[name].AllowedRoles) // a malformed list allows no roles
 		}
 		return err
 	}); err != nil {
@@ -67,7 +66,7 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 		importRedis(r)
 	}
 	var seconds json.Number
-	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // Vault stores the client's input unconverted, so a number is in seconds, not nanoseconds
+	if json.Unmarshal(r["max_connection_lifetime"], &seconds) == nil { // Vault stores the client's raw input: seconds, not nanoseconds
 		r.Set("max_connection_lifetime", seconds.String())
 	}
 	var stored bool
@@ -103,7 +102,6 @@ func (i importer) importConnection(ctx context.Context, into takeover.Target, na
 	})
 }
 
-// convertCredentialType replaces a numeric credential type with its name.
 func convertCredentialType(r takeover.Record) takeover.Record {
 	var kind int
 	if json.Unmarshal(r["credential_type"], &kind) == nil && kind >= 0 && kind < len(credentialTypes) {

@@ -10,9 +10,8 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// importPluginConnection stores a connection whose plugin is not built in, and reports whether the connection was stored. It does
-// not start the plugin. The parameters that this server handles are in r, and the plugin's own
-// parameters are in details.
+// importPluginConnection is importConnection for an external plugin, which it does not start.
+// r holds this server's parameters, and details holds the plugin's.
 func (i importer) importPluginConnection(ctx context.Context, into takeover.Target, name string, r takeover.Record, details json.RawMessage) (stored bool, err error) {
 	path, plugin := "config/"+name, r.Text("plugin_name")
 	body, unknown := r.RequestBody(commonFields())

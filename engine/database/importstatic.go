@@ -31,8 +31,8 @@ type oldStatic struct {
 	}
 }
 
-// importStaticRoles imports the static roles. A role and its password can be imported even if the role's connection was not.
-// This requires that the old connection allows the role (allowed_roles) and uses a plugin that is built into this server.
+// importStaticRoles imports a role and its password even if its connection was not imported,
+// provided that the connection allows the role and uses a built-in plugin.
 func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.Target, refused map[string]*connection) error {
 	var all []*oldStatic
 	if err := takeover.EachRecord(ctx, from, "static-role/", func(name string, r takeover.Record) error {
@@ -60,8 +60,7 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 	}); err != nil {
 		return err
 	}
-	// This server allows only one static role per user. If several roles share a user, import the most recently rotated role
-	// first, because it has the valid password.
+	// Only one static role may manage a user. The most recently rotated role has the valid password, so it goes first.
 	slices.SortStableFunc(all, func(a, b *oldStatic) int { return b.account.Last.Compare(a.account.Last) })
 	for _, old := range all {
 		if err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error { return old.store(ctx, req, into) }); err != nil {
@@ -71,8 +70,7 @@ func importStaticRoles(ctx context.Context, from takeover.Source, into takeover.
 	return nil
 }
 
-// store imports the role, including its current password and next rotation time. An overdue rotation runs as soon as the
-// imported mount is active.
+// store keeps the role's password and next rotation time. An overdue rotation runs as soon as the mount is active.
 func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeover.Target) error {
 	a := old.account
 	s := &static{name: old.name, Connection: old.Text("db_name"), Username: a.Username, Password: a.Password}
@@ -84,7 +82,7 @@ func (old *oldStatic) store(ctx context.Context, req *engine.Request, into takeo
 	var statements struct {
 		Rotation []string `json:"rotation"`
 	}
-	_ = json.Unmarshal(old.Record["statements"], &statements) // if the value is missing or null, statements stays empty
+	_ = json.Unmarshal(old.Record["statements"], &statements) // the value may be missing or null
 	plugin := old.plugin
 	if c, err := loadConnection(ctx, req.Storage, s.Connection); err != nil {
 		return err
@@ -138,7 +136,7 @@ type oldRotation struct {
 	OldPassword string `json:"OldPassword"`
 }
 
-// importRotations resumes the latest unfinished password rotation of each static role or connection. It skips finished rotations.
+// importRotations resumes the latest unfinished rotation of each static role and connection.
 func importRotations(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	var all []*oldRotation
 	if err := takeover.EachRecord(ctx, from, "wal/", func(id string, r takeover.Record) error {

@@ -12,7 +12,7 @@ import (
 
 var errFixedLogin = errors.New("connection_url lacks {{username}} or {{password}}")
 
-// login logs in to the database of c as user, outside the pool. Any error that a plugin returns counts as a refusal.
+// login opens a new connection as user, outside the pool. Any error from a plugin counts as a refusal.
 func (k kind) login(ctx context.Context, c *connection, user, password string) error {
 	settings := c.settings(password)
 	if user != c.Username {

@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// formerAccountsPrefix holds, by role, the MySQL accounts that the role's earlier versions named. Leases from Vault and
+// formerAccountsPrefix stores the MySQL accounts that earlier versions of each role named. Leases from Vault and
 // from earlier releases do not store their accounts, and can outlive their role.
 const formerAccountsPrefix = "former-accounts/"
 
@@ -105,8 +105,8 @@ func (l *lent) inferAccounts(ctx context.Context, v storage.View, c *connection)
 	return nil
 }
 
-// chooseAccounts stores which MySQL accounts the default rotation changes, so that accounts added later change nothing.
-// A new role gets one. A role of an earlier release gets all, because clients of any of them may read its password.
+// chooseAccounts pins the MySQL accounts that the default rotation changes, so that accounts added later are not affected.
+// A new role gets one account. A role from an earlier release gets all, because clients of any of them may read its password.
 // Missing accounts are removed, but never replaced here: the user's other accounts may belong to someone else.
 func (s *static) chooseAccounts(ctx context.Context, committer engine.Committer, srv server) (err error) {
 	m, ok := srv.(*mysql.Server)
@@ -125,7 +125,7 @@ func (s *static) chooseAccounts(ctx context.Context, committer engine.Committer,
 	return s.saveAccounts(ctx, committer, chosen)
 }
 
-// replaceAccounts gives a MySQL role that was just written another account, if all of its own are gone.
+// replaceAccounts picks a new account after a write of a MySQL role, if none of its pinned accounts exists.
 // A failure is only a warning, because the write has succeeded.
 func (s *static) replaceAccounts(ctx context.Context, b *backend, committer engine.Committer, c *connection) (replaced bool, warnings []string) {
 	if !isMySQL(c) || len(s.Rotation) > 0 || len(s.Accounts) == 0 {
@@ -165,7 +165,7 @@ func (s *static) saveAccounts(ctx context.Context, committer engine.Committer, c
 	})
 }
 
-// warnOfOtherAccounts adds to resp, which may be nil, what a successful default rotation on MySQL left unchanged.
+// warnOfOtherAccounts warns about MySQL accounts that a default rotation left unchanged. resp may be nil.
 // staticRole is "" after a rotation of the connection's own password.
 func warnOfOtherAccounts(ctx context.Context, b *backend, req *engine.Request, resp *engine.Response, c *connection, staticRole string) *engine.Response {
 	if !isMySQL(c) {

@@ -14,13 +14,13 @@ const (
 	mysqlLegacyPlugin = "mysql-legacy-database-plugin"
 )
 
-// The default templates. MySQL allows names of 32 characters, and before 5.7 of 16.
+// The default templates. MySQL limits usernames to 32 characters, or 16 before 5.7.
 const (
 	mysqlTemplate      = `{{ printf "v-%s-%s-%s" (.DisplayName | truncate 10) (.RoleName | truncate 10) (random 20) | truncate 32 }}`
 	mysqlShortTemplate = `{{ printf "v-%s-%s" (.RoleName | truncate 4) (random 20) | truncate 16 }}`
 )
 
-// mysqlKind is MySQL or MariaDB with a default template. maxName is MariaDB's limit: a server with a lower one refuses the name itself.
+// mysqlKind uses MariaDB's limit as maxName. A server with a lower limit rejects the name itself.
 func mysqlKind(template string) kind {
 	return kind{
 		open:     func(s dbms.Settings) (server, error) { return mysql.Open(s) },
@@ -28,8 +28,8 @@ func mysqlKind(template string) kind {
 	}
 }
 
-// importedRotation returns the rotation statements of an imported connection or static role of that plugin. Vault's
-// default for MySQL always changes the host %. Ours may choose another.
+// importedRotation makes Vault's default rotation for MySQL explicit on import.
+// Vault always changes the account for host %, while our default may choose another.
 func importedRotation(plugin string, statements []string) []string {
 	if len(statements) > 0 || paramsOf(plugin) != (mysqlParams{}) {
 		return statements
@@ -57,7 +57,6 @@ func mysqlFields() []engine.Field {
 	}
 }
 
-// mysqlParams are the parameters of MySQL and MariaDB.
 type mysqlParams struct{ sqlParams }
 
 func (p mysqlParams) names() []string {

@@ -10,12 +10,12 @@ import (
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
 
-// params handles the connection parameters that depend on the kind of database. A kind with parameters of its own
-// implements it in one file, and adds a line to each of kindParams, kindFields, paramsOf and Details.
+// params handles the connection parameters that depend on the kind of database. To add a kind, implement params
+// in one file, and extend kindParams, kindFields, paramsOf and Details.
 type params interface {
-	// names lists the parameters of sqlFields and kindFields that the kind takes.
+	// names lists the sqlFields and kindFields that the kind accepts.
 	names() []string
-	// take copies those that d has into c, and validates the result. It does no I/O.
+	// take copies the kind's parameters from d into c, and validates the result. It does no I/O.
 	take(c *connection, d engine.Data) error
 	// apply adds the kind's own settings to s.
 	apply(c *connection, s *dbms.Settings)
@@ -27,7 +27,7 @@ type params interface {
 type kindParams struct {
 	Redis redisConfig `json:"redis,omitzero"`
 	MySQL mysqlConfig `json:"mysql,omitzero"`
-	// External is nil unless the connection uses a plugin, which has no params.
+	// External is set only for an external plugin, which has no params implementation.
 	External *externalConfig `json:"external,omitempty"`
 }
 
@@ -39,7 +39,6 @@ func kindFields() []engine.Field {
 	)
 }
 
-// paramsOf returns the params of a plugin_name.
 func paramsOf(plugin string) params {
 	switch plugin {
 	case mysqlPlugin, mysqlAuroraPlugin, mysqlRDSPlugin, mysqlLegacyPlugin:
@@ -73,8 +72,8 @@ func pluginNames(kinds map[string]kind) string {
 	return strings.Join(slices.Sorted(maps.Keys(kinds)), ", ")
 }
 
-// takeKind stores plugin_name in c and returns its kind. A connection keeps its type of database,
-// because its stored TLS settings and its leases would mean nothing to another.
+// takeKind stores plugin_name in c and returns its kind. A connection cannot change its type of database,
+// because its TLS settings and leases would be invalid for another type.
 func (c *connection) takeKind(kinds map[string]kind, d engine.Data) (kind, error) {
 	before := c.Plugin
 	takeStrings(d, map[string]*string{"plugin_name": &c.Plugin})
@@ -108,7 +107,7 @@ func (c *connection) takeCommon(d engine.Data) (err error) {
 	return err
 }
 
-// take copies the parameters that d has into c, and keeps the others.
+// take updates c with the parameters that are present in d.
 func (c *connection) take(d engine.Data) (warnings []string, err error) {
 	takeStrings(d, map[string]*string{"username": &c.Username, "password": &c.Password, "username_template": &c.Template})
 	if err := c.takeCommon(d); err != nil {
@@ -128,8 +127,8 @@ func (c *connection) take(d engine.Data) (warnings []string, err error) {
 	return warnings, c.params().take(c, d)
 }
 
-// checkForeign handles parameters that belong to another kind of database. It refuses those that would secure the
-// connection, and warns of the others. Clients send zero values for every parameter, so those pass.
+// checkForeign rejects security parameters of other kinds of database, and warns about their other parameters.
+// It accepts zero values, because clients send those for every parameter.
 func (c *connection) checkForeign(d engine.Data) (warnings []string, err error) {
 	own := c.params().names()
 	for _, f := range slices.Concat(sqlFields(), kindFields()) {
@@ -144,7 +143,6 @@ func (c *connection) checkForeign(d engine.Data) (warnings []string, err error) 
 	return warnings, nil
 }
 
-// isSet reports whether d has a value other than zero for f.
 func isSet(d engine.Data, f engine.Field) bool {
 	switch f.Type {
 	case engine.Bool:
@@ -159,7 +157,6 @@ func isSet(d engine.Data, f engine.Field) bool {
 	return d.Has(f.Name)
 }
 
-// takeStrings copies each parameter that d has to its destination.
 func takeStrings(d engine.Data, into map[string]*string) {
 	for name, value := range into {
 		if d.Has(name) {
@@ -168,7 +165,6 @@ func takeStrings(d engine.Data, into map[string]*string) {
 	}
 }
 
-// takeBools is takeStrings for booleans.
 func takeBools(d engine.Data, into map[string]*bool) {
 	for name, value := range into {
 		if d.Has(name) {

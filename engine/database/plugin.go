@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/pluginhost/pluginwire"
 )
 
-// pluginConnections is the part of a backend that differs for connections with a plugin.
+// pluginConnections groups the backend's methods for connections that use an external plugin.
 type pluginConnections struct{ *backend }
 
 // pluginServer is an instance of a plugin, initialized with the settings of one connection. It implements server.
@@ -30,7 +30,6 @@ type pluginServer struct {
 	closed bool
 }
 
-// pluginKind is the kind of all connections that use a plugin.
 func pluginKind(plugins engine.DatabasePlugins) kind {
 	return kind{open: func(s dbms.Settings) (server, error) {
 		if plugins == nil {
@@ -40,7 +39,7 @@ func pluginKind(plugins engine.DatabasePlugins) kind {
 	}}
 }
 
-// openPlugin does no I/O: the plugin is initialized before the first call. With verify, it also logs in to the database then.
+// openPlugin does no I/O. The plugin is initialized on the first call, which also logs in to the database if verify is set.
 func openPlugin(plugins engine.DatabasePlugins, s dbms.Settings, verify bool) *pluginServer {
 	p := &pluginServer{plugins: plugins, settings: s}
 	p.instance = plugins.Open(s.Plugin.Name, s.Plugin.Version, func(ctx context.Context, conn engine.PluginConn) error {
@@ -61,8 +60,8 @@ func openPlugin(plugins engine.DatabasePlugins, s dbms.Settings, verify bool) *p
 	return p
 }
 
-// call calls the plugin, and returns its error as a *dbms.Failure without the connection's secrets or password.
-// Every call that was sent may have had its effect: a plugin's error does not tell a refusal from a lost connection.
+// call returns the plugin's error as a redacted *dbms.Failure. Any call that was sent may have taken effect,
+// because a plugin's error does not distinguish a refusal from a lost connection.
 func (p *pluginServer) call(ctx context.Context, method string, in, out any, password dbms.Secret) error {
 	p.update(func() { p.calls++ })
 	defer p.update(func() { p.calls-- })
@@ -84,7 +83,7 @@ func (p *pluginServer) start(ctx context.Context) error {
 	return p.call(ctx, pluginwire.DatabaseType, &pluginwire.Empty{}, &pluginwire.Text{}, "")
 }
 
-// login has a new instance log in as user. Any error that the plugin returns counts as a refusal.
+// login initializes a new instance as user. Any error from the plugin counts as a refusal.
 func (p *pluginServer) login(ctx context.Context, user, password string) error {
 	s := p.settings
 	s.Username, s.Password = user, dbms.Secret(password)
@@ -93,7 +92,7 @@ func (p *pluginServer) login(ctx context.Context, user, password string) error {
 	return probe.start(ctx)
 }
 
-// Run sets the password or the expiration that v has. Without a user, it logs in.
+// Run sets the password or expiration in v. Without a username, it only logs in.
 func (p *pluginServer) Run(ctx context.Context, statements []string, v dbms.Values) error {
 	in, commands := &pluginwire.UpdateUser{Username: v.Name}, &pluginwire.Statements{Commands: statements}
 	switch {

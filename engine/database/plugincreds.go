@@ -11,10 +11,10 @@ import (
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
 
-// newUserTimeout is longer than operation, because the name of the user is lost if the server stops waiting.
+// newUserTimeout is longer than operation, because a timeout loses the new user's name.
 const newUserTimeout = 55 * time.Second
 
-// pluginUser is a user that a plugin creates. The plugin chooses the name, so the lease is stored without one first.
+// pluginUser is a user that a plugin creates. The plugin chooses the name, so the lease is first stored without it.
 type pluginUser struct {
 	backend    *backend
 	connection *connection
@@ -22,7 +22,7 @@ type pluginUser struct {
 	record     lent
 }
 
-// creds issues a user of a connection that uses a plugin. It calls nothing: a handler may run again, Act does not.
+// creds calls the plugin only in Lease.Act, which runs once. The handler itself may be retried.
 func (b pluginConnections) creds(ctx context.Context, req *engine.Request, c *connection, r *role) (*engine.Response, error) {
 	if types, ok := c.External.Config["supported_credential_types"].([]any); ok && !slices.Contains(types, any("password")) {
 		return nil, engine.Invalidf("the plugin %q does not support passwords, and this server supports no other credential_type", c.Plugin)
@@ -47,7 +47,7 @@ func (b pluginConnections) creds(ctx context.Context, req *engine.Request, c *co
 	return &engine.Response{Data: creds, Lease: lease}, err
 }
 
-// create calls NewUser once, and waits for the name even if the client has gone.
+// create calls NewUser once, and waits for the name even if the client disconnects.
 func (u *pluginUser) create(ctx context.Context, displayName string, v dbms.Values) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), newUserTimeout)
 	defer cancel()
@@ -62,7 +62,7 @@ func (u *pluginUser) create(ctx context.Context, displayName string, v dbms.Valu
 	return upstream(fmt.Sprintf("no user was created for the role %q", u.role.name), err)
 }
 
-// undo deletes the user, whose name could not be stored in its lease.
+// undo deletes the user if its name could not be stored in the lease.
 func (u *pluginUser) undo(ctx context.Context) {
 	srv, _, err := u.backend.server(ctx, u.connection)
 	if err == nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
 
-// externalConfig is the stored form of what only a connection with a plugin has.
+// externalConfig is the stored configuration of an external plugin.
 type externalConfig struct {
 	Version string `json:"version,omitempty"`
 	// Config is what the plugin returned, without the parameters that are stored as the connection's URL, Username and Password.
@@ -26,7 +26,7 @@ type PluginConnection struct {
 	Details map[string]any `json:"connection_details" help:"The plugin's parameters. The parameters password, private_key and service_account_json are omitted."`
 }
 
-// serverParameters are the parameters of config/<name> that a plugin does not get.
+// serverParameters lists the parameters of config/<name> that are not passed to a plugin.
 func serverParameters() []string {
 	return []string{"name", "plugin_name", "plugin_version", "allowed_roles", "verify_connection", "root_rotation_statements", "password_policy",
 		"skip_static_role_import_rotation", "rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation"}
@@ -42,7 +42,6 @@ func (c *connection) setPluginConfig(config map[string]any) {
 	c.External.Config = config
 }
 
-// pluginSettings returns the settings of c, which uses a plugin, with that password.
 func (c *connection) pluginSettings(password string) dbms.Settings {
 	config, _ := json.Marshal(c.External.Config) // it was decoded from JSON
 	return dbms.Settings{URL: c.URL, Username: c.Username, Password: dbms.Secret(password),
@@ -63,7 +62,8 @@ func pluginConfigOf(s dbms.Settings) map[string]any {
 	return config
 }
 
-// pluginDetails returns the configuration as a read shows it.
+// pluginDetails returns the configuration for a read. As in Vault, it hides only the parameters below.
+// Other secrets, such as tls_certificate_key, pem_bundle and secret_access_key, are shown in full.
 func (c *connection) pluginDetails() map[string]any {
 	details := pluginConfigOf(c.pluginSettings(""))
 	for name, value := range details {
@@ -89,8 +89,8 @@ func (b pluginConnections) serves(c *connection, d engine.Data) bool {
 	return b.plugins != nil && name != "" && (!builtin || c.External != nil && name == c.Plugin)
 }
 
-// write has the plugin check the parameters, and stores the configuration that it returns.
-// repeatsPassword says whether the request's password was the stored one when it arrived.
+// write lets the plugin validate the parameters, and stores the configuration that it returns.
+// repeatsPassword means that the request's password matched the stored one on arrival.
 func (b pluginConnections) write(ctx context.Context, req *engine.Request, repeatsPassword bool) (*engine.Response, error) {
 	// A rotation in flight could not store its password after this write: see sameLogin.
 	release, err := b.locks.Take(ctx, rootWork+req.Data.String("name"))
@@ -134,9 +134,9 @@ func (b pluginConnections) write(ctx context.Context, req *engine.Request, repea
 	return warn(warnings), c.save(req.Storage)
 }
 
-// initialize returns the configuration that a new instance of the plugin of c wants stored.
+// initialize starts a new instance of the plugin, and returns the configuration that it asks to store.
 func initialize(ctx context.Context, plugins engine.DatabasePlugins, c *connection, password string) (map[string]any, error) {
-	p := openPlugin(plugins, c.settings(password), c.Verify) // apart from the pool, which others may use meanwhile
+	p := openPlugin(plugins, c.settings(password), c.Verify) // outside the pool, which other requests may be using
 	defer p.Close()
 	if err := p.start(ctx); err != nil {
 		return nil, err
@@ -155,7 +155,7 @@ func (c *connection) takePlugin(ctx context.Context, plugins engine.DatabasePlug
 		c.External.Version = ""
 	}
 	if c.Plugin == before && !d.Has("plugin_version") {
-		return c.takeCommon(d) // it keeps its version, also while a pin overrides that
+		return c.takeCommon(d) // the stored version is kept, even while a pin overrides it
 	}
 	takeStrings(d, map[string]*string{"plugin_version": &c.External.Version})
 	if c.External.Version, err = plugins.Find(ctx, c.Plugin, c.External.Version); err != nil {

@@ -70,7 +70,7 @@ func maskAny(url string) string {
 	return masked.String() + url[end:]
 }
 
-// redact removes the secrets of s, and the others, from a plugin's message.
+// redact removes the secrets in s, and any others, from a plugin's message.
 func redact(text string, s dbms.Settings, others ...string) string {
 	secrets := slices.Concat(others, secretsIn(pluginConfigOf(s), false))
 	for _, span := range findPasswords(s.URL) {
@@ -94,7 +94,7 @@ func redact(text string, s dbms.Settings, others ...string) string {
 	return strings.NewReplacer(pairs...).Replace(text)
 }
 
-// decodings returns a value of a connection string, and what each syntax would read it as.
+// decodings returns a connection string value together with its decoded form in each syntax.
 func decodings(value string) []string {
 	path, _ := url.PathUnescape(value)
 	query, _ := url.QueryUnescape(value)
@@ -106,7 +106,7 @@ func decodings(value string) []string {
 	return all
 }
 
-// secretsIn returns the strings in a JSON value that are below a secretName.
+// secretsIn returns the strings in a JSON value that are nested under a key that matches secretName.
 func secretsIn(value any, secret bool) (found []string) {
 	switch value := value.(type) {
 	case string:

@@ -6,7 +6,7 @@ import (
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
 
-// start starts the plugin of c, if it has one, so that a plugin that cannot run leaves no rotation pending. c may be nil.
+// start starts the plugin of c early, so that a broken plugin leaves no rotation pending. c may be nil or built in.
 func (b pluginConnections) start(ctx context.Context, c *connection) error {
 	if c == nil || c.External == nil {
 		return nil
@@ -20,8 +20,9 @@ func (b pluginConnections) start(ctx context.Context, c *connection) error {
 	return srv.(*pluginServer).start(ctx)
 }
 
-// trySetRoot is backend.trySetRoot for a connection that uses a plugin. A plugin's verification may check nothing or always fail,
-// and its database may apply a change late. So no password is forgotten until one is set.
+// trySetRoot is backend.trySetRoot for a plugin. Its verification may check nothing or always fail, and its database may
+// apply a change late, so no password is discarded until one is set. If the plugin does not verify logins and its database
+// refuses a repeated password, retries never succeed once an unconfirmed attempt has set the password.
 func (b pluginConnections) trySetRoot(ctx context.Context, c *connection) (set, sure bool, err error) {
 	srv, already, err := b.server(ctx, c)
 	if err != nil {
@@ -31,8 +32,7 @@ func (b pluginConnections) trySetRoot(ctx context.Context, c *connection) (set, 
 	if already && kindOf(b.backend, c).accepts(ctx, c, c.Username, c.Root.Pending) {
 		return true, true, nil
 	}
-	// setWith uses a new instance, which must log in: see backend.trySetRoot.
-	setWith := func(password string) error {
+	setWith := func(password string) error { // uses a new instance, which must log in: see backend.trySetRoot
 		own := openPlugin(b.plugins, c.settings(password), false)
 		defer own.Close()
 		return own.Run(ctx, c.Rotation, change)
@@ -46,7 +46,7 @@ func (b pluginConnections) trySetRoot(ctx context.Context, c *connection) (set, 
 	switch {
 	case err != nil && unchanged:
 		return false, false, err
-	case err != nil: // an earlier attempt may have set it, which only a change with the new password can show
+	case err != nil: // an earlier attempt may have set it; only a change that logs in with the new password can tell
 		if setWith(c.Root.Pending) != nil {
 			return false, false, err
 		}

@@ -35,7 +35,7 @@ type redisConfig struct {
 	InsecureTLS bool   `json:"insecure_tls,omitempty"`
 	Persistence string `json:"persistence,omitempty"`
 	SingleNode  bool   `json:"single_node,omitempty"`
-	// SaveOptional is set for a new connection, and cleared for good once it may run ACL SAVE.
+	// SaveOptional is set for a new connection, and cleared permanently once ACL SAVE is permitted.
 	SaveOptional bool `json:"save_optional,omitempty"`
 }
 
@@ -68,7 +68,6 @@ func redisFields() []engine.Field {
 	}
 }
 
-// redisParams are the parameters of Redis and Valkey.
 type redisParams struct{}
 
 func (redisParams) names() []string {
@@ -116,8 +115,8 @@ func takeRedisURL(c *connection, raw string) error {
 	return nil
 }
 
-// checkRandomNames refuses a username_template whose names could be somebody else's. Redis cannot create a user only
-// if it is new, and a lease whose creation was interrupted deletes whichever user has its name.
+// checkRandomNames rejects a username_template that could collide with an existing user. Redis has no create-if-absent,
+// and revoking an interrupted creation deletes whichever user has that name.
 func checkRandomNames(c *connection) error {
 	const samples, minRandom = 16, 10
 	for _, input := range []string{"a", strings.Repeat("a", 64)} { // a long name can push the random part out of a truncate
@@ -142,8 +141,8 @@ func checkRandomNames(c *connection) error {
 	return nil
 }
 
-// takeRedisRole validates the ACL rules of a role, and warns of statements that have no effect.
-// Rules in a string are stored as written: unpacked like SQL statements, "[]" would become no statements, which allows reading all keys.
+// takeRedisRole validates a role's ACL rules, and warns about ignored statements. It stores a string of rules verbatim.
+// If "[]" were unpacked like SQL statements, it would select the default, which allows reading all keys.
 func takeRedisRole(r *role, d engine.Data) (warnings []string, err error) {
 	var rules string
 	if json.Unmarshal(d.Raw("creation_statements"), &rules) == nil && strings.TrimSpace(rules) != "" {
@@ -158,7 +157,7 @@ func takeRedisRole(r *role, d engine.Data) (warnings []string, err error) {
 	return warnings, nil
 }
 
-// importRedis adapts the parameters of an imported connection, so that it keeps doing what it did.
+// importRedis adjusts an imported connection so that it behaves as it did on the old server.
 func importRedis(r takeover.Record) {
 	r.Set("single_node", true)                                              // the old server never checked for other nodes
 	r.Drop("username_template", "tls_ca", "tls_certificate", "private_key") // it stored these, and ignored them

@@ -10,7 +10,6 @@ import (
 	"github.com/strongroom/strongroom/engine/database/postgres"
 )
 
-// poolLimits are the limits of a SQL connection's pool.
 type poolLimits struct {
 	MaxOpen     int   `json:"max_open"`
 	MaxIdle     int   `json:"max_idle"`
@@ -59,8 +58,8 @@ func (sqlParams) takeSQL(c *connection, d engine.Data, masked func(string) strin
 	return nil
 }
 
-// takeURL stores connection_url, unless it is the masked one that a read returned. It refuses an edited or outdated
-// copy of that, whose mask would replace the password.
+// takeURL ignores a masked connection_url that a client read and wrote back. It rejects an edited or outdated
+// masked URL, because the mask would replace the password.
 func (c *connection) takeURL(d engine.Data, masked func(string) string) error {
 	const stars = "*****"
 	url := d.String("connection_url")
@@ -81,7 +80,6 @@ func (sqlParams) show(c *connection, d *Details) {
 	d.MaxOpen, d.MaxIdle, d.MaxLifetime, d.Escaped = &c.MaxOpen, &c.MaxIdle, (time.Duration(c.MaxLifetime) * time.Second).String(), &c.Escaped
 }
 
-// postgresParams are the parameters of PostgreSQL.
 type postgresParams struct{ sqlParams }
 
 func (p postgresParams) names() []string {
@@ -110,7 +108,6 @@ func (p postgresParams) show(c *connection, d *Details) {
 	d.URL, d.Authentication, d.Certificate = postgres.Mask(c.URL), c.authentication(), c.Certificate
 }
 
-// authentication is password_authentication as it was written.
 func (c *connection) authentication() string {
 	if c.Hash {
 		return "scram-sha-256"
@@ -118,10 +115,10 @@ func (c *connection) authentication() string {
 	return "password"
 }
 
-// open is how many connections there may be: 0 stands for the default, and is read back as it was written.
+// open returns the limit on open connections. The default is applied here, so that a stored 0 reads back as 0.
 func (c *connection) open() int { return cmp.Or(c.MaxOpen, defaultOpen) }
 
-// idle is how many unused connections are kept: 0 stands for as many as are open, and is read back as it was written.
+// idle returns the limit on idle connections. A stored 0 means the open limit, and reads back as 0.
 func (c *connection) idle() int {
 	if c.MaxIdle == 0 || c.open() > 0 && c.MaxIdle > c.open() {
 		return max(c.open(), 0)
@@ -129,5 +126,4 @@ func (c *connection) idle() int {
 	return c.MaxIdle
 }
 
-// bounded is n as a number of connections.
 func bounded(n int64) int { return int(min(max(n, -1), 10_000)) }

@@ -13,16 +13,16 @@ import (
 	"github.com/strongroom/strongroom/engine/rotation"
 )
 
-// loginTimeout bounds the logins after a failed attempt, which may have used up its own time.
+// loginTimeout gives the logins after a failed attempt their own deadline, because the attempt may have timed out.
 const loginTimeout = 10 * time.Second
 
-// staticFailure is a failed attempt to set the pending password of a static role, and what logins have shown since.
+// staticFailure is a failed attempt to set a static role's pending password, with the results of the logins after it.
 type staticFailure struct {
 	rotation.Attempt
 	pending  string
 	doubt    bool // this attempt may have set pending
 	rejected bool // the database responded with an error
-	// replace: the database rejects pending, which an earlier attempt may have set.
+	// replace means that the database rejects pending, which an earlier attempt may have set.
 	replace bool
 	working string // the password to give to clients; "": unknown
 	refused bool   // the database refused the password that clients get
@@ -35,8 +35,8 @@ func rejected(err error) bool {
 	return ok && f.Rejected
 }
 
-// sparse selects manual attempts, and automatic attempts 1, 2, 4, 8 and so on. It limits what must not happen on
-// every retry: failed logins, which lock accounts, and storing yet another password.
+// sparse selects manual attempts, and automatic attempts 1, 2, 4, 8 and so on. It rate-limits failed logins,
+// which lock accounts, and the storing of further passwords.
 func sparse(a rotation.Attempt, tries int) bool {
 	return a.Manual || bits.OnesCount(uint(tries+1)) == 1
 }
@@ -50,7 +50,7 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 	}
 	ctx, cancel := context.WithTimeout(ctx, loginTimeout)
 	defer cancel()
-	// A plugin reports an outage like a rejection, and like a wrong password.
+	// A plugin reports outages, rejections and wrong passwords alike, so rule out an outage first.
 	if c.External != nil && k.login(ctx, c, c.Username, c.Password) != nil {
 		f.replace = f.rejected && retry && f.Manual
 		return
@@ -79,16 +79,16 @@ func (f *staticFailure) diagnose(ctx context.Context, k kind, c *connection, s *
 	}
 }
 
-// assumePending selects the pending password if no login worked, but a statement has set it before err.
-// The user's account may be for hosts other than this node.
+// assumePending selects the pending password if a statement set it before err, even though no login worked.
+// The account may not allow logins from this node.
 func (f *staticFailure) assumePending(err error) {
 	if e, ok := errors.AsType[*dbms.Failure](err); ok && e.Applied && f.working == "" {
 		f.working, f.assumed, f.replace = f.pending, true, false
 	}
 }
 
-// alreadySet reports whether an earlier attempt completed the rotation, and the database only refuses to set a password twice.
-// A login does not show that the rest of several statements ran.
+// alreadySet reports whether an earlier attempt completed the rotation, and the database only refuses to repeat the password.
+// A built-in database needs a single statement for this, because a login does not prove that later statements ran.
 func (f *staticFailure) alreadySet(c *connection, s *static) bool {
 	single := len(s.Rotation) <= 1 && !strings.Contains(strings.TrimRight(strings.Join(s.Rotation, ""), "; \t\r\n"), ";")
 	return f.working == s.Pending && f.rejected && s.Doubt > 1 && (c.External != nil || !f.doubt && single)
@@ -146,5 +146,5 @@ func (s *static) current() string {
 	return s.Password
 }
 
-// inDoubt reports whether the database may have another password than s.Password.
+// inDoubt reports whether the database's password may differ from s.Password.
 func (s *static) inDoubt() bool { return s.Doubt > 0 || len(s.Earlier) > 0 }

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/engine/rotation"
 )
 
-// statusReader is the part of a backend that describes leases and queued rotations to the server. It calls no database.
+// statusReader reports on leases and queued rotations without contacting a database.
 type statusReader struct{}
 
 // LeaseSystem returns the name of the lease's connection. It implements engine.MultiSystem.

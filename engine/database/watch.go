@@ -10,11 +10,11 @@ import (
 	"github.com/strongroom/strongroom/engine/rotation"
 )
 
-// watcher is the part of a backend that repairs a password which a delayed change has overwritten.
+// watcher repairs a password that a delayed change has overwritten.
 type watcher struct{ *backend }
 
-// unfenced reports whether a password change that got no response can apply after a later one. In PostgreSQL and MySQL
-// it holds a lock that its retry waits for. The fence of Redis needs optional permissions.
+// unfenced reports whether a timed-out password change can apply after a later one. In PostgreSQL and MySQL it cannot,
+// because the retry waits for its lock. Fencing in Redis depends on optional permissions.
 func unfenced(c *connection) bool { return c.External != nil || c.params() == (redisParams{}) }
 
 // work runs a check for the rotation id, whose lock is held.
@@ -25,7 +25,7 @@ func (b watcher) work(ctx context.Context, committer engine.Committer, id string
 	return b.checkStatic(ctx, committer, strings.TrimPrefix(id, staticWork))
 }
 
-// login logs in as user. A connection that cannot log in as that user counts as a refusal.
+// login tests a password. A connection_url with fixed credentials counts as a refusal.
 func (b watcher) login(ctx context.Context, c *connection, user, password string) rotation.Login {
 	k := kindOf(b.backend, c)
 	if k.open == nil {
@@ -77,7 +77,7 @@ func (b watcher) checkStatic(ctx context.Context, committer engine.Committer, na
 	})
 }
 
-// watchRoot keeps the passwords of a root rotation that is ending, if it took several attempts.
+// watchRoot starts watching the passwords of a root rotation that took several attempts.
 func watchRoot(req *engine.Request, c *connection, last rotation.Attempt) {
 	if unfenced(c) && (!last.Manual || last.Queued != 0) {
 		c.Watch.Extend(c.Root.Earlier...)
@@ -86,8 +86,8 @@ func watchRoot(req *engine.Request, c *connection, last rotation.Attempt) {
 	}
 }
 
-// checkRoot stores a delayed password that has replaced the connection's own, and queues a rotation back to the newer one.
-// So both stay stored until Redis has saved one.
+// checkRoot adopts a delayed password that has replaced the connection's, and queues a rotation back to the newer one.
+// That keeps both stored until Redis has saved one.
 func (b watcher) checkRoot(ctx context.Context, committer engine.Committer, name string) error {
 	c, err := currentConnection(ctx, committer, name)
 	if err != nil || c == nil || !c.Watch.Due() {

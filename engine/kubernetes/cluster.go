@@ -26,7 +26,7 @@ type endpoint struct {
 	jwt     auth.Secret // "": the pod's token
 }
 
-// clusterID tells whether two configurations are for the same cluster. The address alone does not: most clusters give pods the same one.
+// clusterID identifies a cluster. The address is not enough, because pods see the same one in most clusters.
 type clusterID struct {
 	Host string `json:"host"`
 	CA   string `json:"ca"` // SHA-256 of the CA certificates, in hex
@@ -58,8 +58,8 @@ func (b *backend) isOwnCluster(host string) bool {
 	return own != "" && slices.Contains([]string{own, service, service + ".svc", service + ".svc.cluster.local"}, strings.TrimSuffix(host, ":443"))
 }
 
-// resolve fills in the pod's token and CA, for the pod's own cluster only. It then uses the address that the kubelet gave the pod, so
-// neither the config nor DNS decides where that token goes.
+// resolve fills in the pod's token and CA, but only for the pod's own cluster. It then uses the address from the kubelet,
+// so that neither the config nor DNS can redirect the token.
 func (b *backend) resolve(c *config) (endpoint, error) {
 	host, err := b.host(c)
 	if err != nil {
@@ -119,7 +119,7 @@ func (e endpoint) clusterID() clusterID {
 	return clusterID{e.url, hex.EncodeToString(sum.Sum(nil))}
 }
 
-// explain turns an error of package kube into one that says what to correct.
+// explain converts an error from package kube into an actionable message.
 func (c *cluster) explain(err error) error {
 	var text string
 	status, _ := errors.AsType[*kube.StatusError](err)

@@ -14,7 +14,6 @@ import (
 
 const configKey = "config"
 
-// config is the stored configuration.
 type config struct {
 	Host         string      `json:"kubernetes_host" param:",trim" help:"URL of the Kubernetes API server. If this server runs in a pod, the default is the API server of that pod's cluster."`
 	CACert       string      `json:"kubernetes_ca_cert" help:"CA certificate of the API server, in PEM format. For the cluster that this server runs in, the default is the pod's ca.crt. For other clusters, the default is the system's CAs."`
@@ -50,7 +49,7 @@ func (b *backend) writeConfig(ctx context.Context, req *engine.Request) (*engine
 	if err := kube.CheckSettings(host, c.CACert, string(c.JWT), "service_account_jwt"); err != nil {
 		return nil, engine.Invalidf("%v", err)
 	}
-	// Otherwise whoever may write the config could have the stored token sent to a host of their own.
+	// Otherwise anyone who can write the config could send the stored token to their own host.
 	if c.JWT != "" && strings.TrimRight(c.Host, "/") != oldHost && !req.Data.Has("service_account_jwt") {
 		return nil, engine.Invalidf(`the stored service_account_jwt cannot be reused when kubernetes_host changes: provide the token again, or set service_account_jwt="" to remove it`)
 	}
@@ -66,7 +65,7 @@ func deleteConfig(_ context.Context, req *engine.Request) (*engine.Response, err
 	return nil, nil
 }
 
-// check looks at the environment only, as in Vault.
+// check inspects only environment variables, as in Vault.
 func (b *backend) check(context.Context, *engine.Request) (*engine.Response, error) {
 	if b.pod.Host() == "" {
 		return nil, engine.Invalidf("KUBERNETES_SERVICE_HOST or KUBERNETES_SERVICE_PORT is not set, so this server is not in a pod: set kubernetes_host in the config")

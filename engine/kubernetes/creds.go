@@ -15,7 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/kube"
 )
 
-// credsRequest has the parameters of a request for a token.
 type credsRequest struct {
 	Namespace   string   `json:"kubernetes_namespace" help:"Namespace of the service account. Optional if the role allows exactly one namespace."`
 	ClusterWide bool     `json:"cluster_role_binding" help:"Bind the ClusterRole in every namespace, with a ClusterRoleBinding."`
@@ -68,7 +67,7 @@ func (b *backend) creds(ctx context.Context, req *engine.Request) (*engine.Respo
 	return &engine.Response{Data: is.creds, Warnings: warnings, Lease: lease}, nil
 }
 
-// admit fills in the role's defaults, and refuses what the role does not allow. The selector needs Kubernetes, and is checked later.
+// admit applies the role's defaults and restrictions. The namespace selector needs an API call, so it is checked later.
 func (r *role) admit(in *credsRequest) error {
 	if in.Namespace == "" && len(r.Namespaces) == 1 && r.Selector == "" && !r.lists("*") {
 		in.Namespace = r.Namespaces[0]
@@ -91,7 +90,7 @@ func (r *role) admit(in *credsRequest) error {
 	return nil
 }
 
-// restrictsClusterBinding reports whether a ClusterRoleBinding would exceed the role's namespaces without the role's consent.
+// restrictsClusterBinding reports whether a ClusterRoleBinding is forbidden because it would exceed the role's namespaces.
 func (r *role) restrictsClusterBinding() bool {
 	return r.RoleType == kube.ClusterRole && r.ServiceAccount == "" && !r.lists("*") && !r.AllowCluster
 }
@@ -117,8 +116,8 @@ func (r *role) newLease(in *credsRequest, m engine.Mount) (lease *engine.Lease, 
 	return &engine.Lease{TTL: ttl, MaxTTL: limit, Completes: true}, warnings, nil
 }
 
-// objects lists what a lease creates, in order. The binding is last, so it never grants rights to an account of the same name that
-// somebody else has created.
+// objects lists what a lease creates, in order. The binding comes last, so that it never grants access
+// to someone else's account of the same name.
 func (r *role) objects(in *credsRequest, name string) []kube.Ref {
 	var refs []kube.Ref
 	if r.Rules != "" {

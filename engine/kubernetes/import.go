@@ -13,8 +13,7 @@ import (
 )
 
 const (
-	// importedKey is the storage key for the clusterID of the imported config. Revocation needs this ID, because a lease from Vault
-	// does not record which Kubernetes cluster it belongs to.
+	// importedKey stores the clusterID of the imported config, because leases from Vault do not record their cluster.
 	importedKey = "imported-cluster"
 	// Vault puts this label on all objects that it creates.
 	vaultLabel      = "app.kubernetes.io/created-by"
@@ -32,7 +31,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	generates := false
 	if err := takeover.EachRecord(ctx, from, "roles/", func(name string, r takeover.Record) error {
 		old := role{ServiceAccount: r.Text("service_account_name"), RoleType: r.Text("kubernetes_role_type")}
-		_ = json.Unmarshal(r[namespacesParam], &old.Namespaces) // ignore the error: a malformed list is rejected later, when the role is written
+		_ = json.Unmarshal(r[namespacesParam], &old.Namespaces) // the write below rejects a malformed list
 		generates = generates || old.ServiceAccount == ""
 		if old.restrictsClusterBinding() {
 			r.Set("allow_cluster_role_binding", true)
@@ -52,8 +51,7 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	})
 }
 
-// recordImportedCluster records which Kubernetes cluster the imported leases belong to. If this server cannot use the imported
-// config, an alert is added to the import report.
+// recordImportedCluster stores the cluster of the imported leases, or adds an alert to the report if the config is unusable.
 func (b *backend) recordImportedCluster(ctx context.Context, into takeover.Target) error {
 	var unusable error
 	var inPod bool

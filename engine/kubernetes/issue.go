@@ -30,7 +30,7 @@ type issuance struct {
 	creds   *Credentials
 }
 
-// issue creates the lease's objects and its token. After an error the lease is revoked, which deletes what exists by then.
+// issue runs its checks first, so that their failure leaves nothing to revoke. After a later error, revocation cleans up.
 func (b *backend) issue(ctx context.Context, is *issuance) error {
 	ctx, cancel := context.WithTimeout(ctx, b.timeout)
 	defer cancel()
@@ -43,7 +43,7 @@ func (b *backend) issue(ctx context.Context, is *issuance) error {
 	if err := b.createObjects(ctx, is); err != nil {
 		return err
 	}
-	// A shorter lease still holds: its revocation deletes the generated account, and that invalidates the token.
+	// A shorter lease is still enforced: revocation deletes the generated account, which invalidates the token.
 	ttl := max(is.lease.TTL, kube.MinTokenTTL)
 	token, granted, err := is.cluster.CreateAccountToken(ctx, kube.Account{Namespace: is.creds.Namespace, Name: is.creds.Name}, ttl, is.request.Audiences)
 	if err != nil {
@@ -73,7 +73,7 @@ func (is *issuance) checkNamespace(ctx context.Context) error {
 	return nil
 }
 
-// checkNamesFree also proves that the engine may read the objects. Without that right it could create them, but never revoke them.
+// checkNamesFree also proves that the engine may read the objects. Otherwise it could create them but never revoke them.
 func (is *issuance) checkNamesFree(ctx context.Context) error {
 	for _, ref := range is.record.Objects {
 		existing, err := is.cluster.Get(ctx, ref)
@@ -87,8 +87,8 @@ func (is *issuance) checkNamesFree(ctx context.Context) error {
 	return nil
 }
 
-// createObjects creates the objects in order. The first owns the others where Kubernetes allows that, so its garbage collector
-// removes an object that arrives even after the lease is gone.
+// createObjects makes the first object the owner of the others, where Kubernetes allows it.
+// The garbage collector then removes an object that arrives after the lease is gone.
 func (b *backend) createObjects(ctx context.Context, is *issuance) error {
 	var owners []kube.Object
 	for i, ref := range is.record.Objects {
@@ -118,7 +118,7 @@ func (b *backend) createObjects(ctx context.Context, is *issuance) error {
 	return nil
 }
 
-// isRefusal reports whether a request surely had no effect. After a timeout or a server error it may still have one.
+// isRefusal reports whether a request certainly had no effect. A timeout or a server error leaves that open.
 func isRefusal(err error) bool {
 	e, ok := errors.AsType[*kube.StatusError](err)
 	return ok && e.Reason != "" && e.Status < http.StatusInternalServerError
@@ -138,7 +138,7 @@ func (is *issuance) manifest(ref kube.Ref) (m kube.Manifest, err error) {
 	return m, err
 }
 
-// markInFlight notes that a create for l may still arrive. It also drops the notes that are too old to matter.
+// markInFlight records that a create for l may still arrive, and prunes expired entries.
 func (b *backend) markInFlight(l *leaseRecord) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -1,8 +1,8 @@
-// Package kubernetes owns the secrets engine that issues service account tokens: for an existing account, or for one that it creates with a
-// binding and perhaps a role (docs/format/engines.md).
+// Package kubernetes implements the secrets engine that issues service account tokens. It uses an existing account,
+// or creates one with a binding and optionally a role (docs/format/engines.md).
 //
-// A lease is durable, and names all its objects, before the first is created. Each object carries the lease's mark, and revocation deletes
-// only objects with that mark.
+// A lease is stored with the names of all its objects before any is created. Each object is labeled with the lease's mark,
+// and revocation deletes only objects with that mark.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/kubernetes
 package kubernetes
@@ -22,17 +22,16 @@ import (
 // operationTimeout bounds all requests to Kubernetes for one credential, or for one attempt to revoke it.
 const operationTimeout = 30 * time.Second
 
-// backend is one mounted engine.
 type backend struct {
-	id      string // differs for every instance, also of the same mount
+	id      string // unique per instance, even for the same mount
 	pod     kube.Pod
 	roles   *auth.Stored[role]
 	timeout time.Duration
 	now     func() time.Time
 
 	mu       sync.Mutex
-	cluster  *cluster             // the last one used, for its connections
-	inFlight map[string]time.Time // deadlines, by mark, of leases with a create whose outcome is unknown
+	cluster  *cluster             // the last client used, kept to reuse its connections
+	inFlight map[string]time.Time // by mark: until when a create with an unknown outcome may arrive
 }
 
 // Factory creates the engine of a mount.

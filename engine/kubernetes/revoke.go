@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// arrivalMargin is how long after a lease's deadline a create may still take effect: the API server's own timeout, and 30 s for clock skew.
+// arrivalMargin is how long after the deadline a create may still apply: the API server's timeout, plus 30 s for clock skew.
 const arrivalMargin = kube.Timeout + 30*time.Second
 
 // leaseRecord is what a lease stores for its revocation (engine.Lease.Revoke). It is empty for an existing service account.
@@ -22,7 +22,7 @@ type leaseRecord struct {
 	Cluster  clusterID  `json:"cluster,omitzero"`
 	Mark     string     `json:"mark,omitempty"`     // the value of markLabel on the objects
 	Creator  string     `json:"creator,omitempty"`  // the backend that creates them
-	Deadline int64      `json:"deadline,omitempty"` // Unix time from which it sends no create
+	Deadline int64      `json:"deadline,omitempty"` // Unix time after which no create is sent
 	Imported bool       `json:"imported,omitempty"` // Vault created the objects
 }
 
@@ -70,7 +70,7 @@ func (b *backend) Revoke(ctx context.Context, req *engine.Request, revoke []byte
 	return nil
 }
 
-// deleteOwned deletes the lease's objects, the binding first. It continues after an error, because deleting any of them takes the rights away.
+// deleteOwned deletes the lease's objects, binding first. It continues after an error, because deleting any one revokes access.
 func (c *cluster) deleteOwned(ctx context.Context, l *leaseRecord) (deleted []kube.Ref, first error) {
 	for _, ref := range slices.Backward(l.Objects) {
 		m, err := c.Get(ctx, ref)
@@ -83,8 +83,8 @@ func (c *cluster) deleteOwned(ctx context.Context, l *leaseRecord) (deleted []ku
 	return deleted, first
 }
 
-// mayStillCreate reports whether an object of l may yet appear. This backend knows its own requests. Another node may have been paused,
-// or have died with a request in flight.
+// mayStillCreate reports whether an object of l may still appear. This backend tracks its own requests,
+// but another node may have been paused, or have crashed with a request in flight.
 func (b *backend) mayStillCreate(l *leaseRecord) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -62,7 +62,7 @@ func (b *backend) writeRole(ctx context.Context, req *engine.Request) (*engine.R
 	})
 }
 
-// normalize stores values as Vault shows them. It replaces the lists, which the cached role shares.
+// normalize converts values to the form that Vault returns. It copies the lists, because the cached role shares them.
 func (r *role) normalize() {
 	var namespaces []string
 	for _, ns := range r.Namespaces {
@@ -98,7 +98,6 @@ func (r *role) validate() error {
 
 const nameRule = `use at most 253 lowercase letters, digits, "-" and ".", with a letter or digit at each end`
 
-// validateDocuments parses the selector, the rules and the template.
 func (r *role) validateDocuments() error {
 	if _, err := kube.ParseSelector(r.Selector, namespacesParam); r.Selector != "" && err != nil {
 		return engine.Invalidf(`invalid allowed_kubernetes_namespace_selector: %v; an example is {"matchLabels":{"team":"a"}}`, err)
@@ -131,7 +130,6 @@ func (r *role) lists(namespace string) bool {
 	return slices.Contains(r.Namespaces, "*") || slices.Contains(r.Namespaces, namespace)
 }
 
-// generateName returns the name of a lease's objects.
 func (r *role) generateName(displayName, roleName string) (string, error) {
 	t, err := nametemplate.Parse(cmp.Or(r.NameTemplate, defaultTemplate))
 	var name string
@@ -147,7 +145,7 @@ func (r *role) generateName(displayName, roleName string) (string, error) {
 	return name, nil
 }
 
-// nameSafe lowers s, and replaces all but letters and digits with "-". Display names often have "@" or "_".
+// nameSafe makes s valid in a Kubernetes name. Display names often contain "@" or "_".
 func nameSafe(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r >= 'a' && r <= 'z' || r >= '0' && r <= '9' {

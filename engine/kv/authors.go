@@ -9,21 +9,21 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// authorsPrefix: a/<path> says who changed the secret. It is a record of its own, because earlier releases refuse additions to the secret's.
+// authorsPrefix: a/<path> records who changed the secret. Earlier releases would reject this in the secret's own record.
 const authorsPrefix = "a/"
 
 const (
 	formatAuthors = 1
-	maxAuthors    = 32 << 10 // bytes of a record; the oldest entries make room
+	maxAuthors    = 32 << 10 // bytes per record; the oldest entries are evicted
 	maxActor      = 256      // bytes of a display name
 )
 
-// Kinds of entries. Each is tied to a time in the secret's record. An earlier release changes that record without this one,
-// and then an entry matches nothing instead of blaming the wrong client.
+// Entry kinds. Each entry refers to a timestamp in the secret's record. If an earlier release updates only that record,
+// a stale entry matches nothing instead of blaming the wrong client.
 const (
 	createdBy = 'c' // the version with this created_time
 	deletedBy = 'd' // the versions with this deletion_time
-	updatedBy = 'u' // the secret, while its current version has this created_time; without the entry, who created that version
+	updatedBy = 'u' // the secret, while its current version has this created_time; defaults to that version's creator
 	upgraded  = 'o' // the secret with this created_time was upgraded from version 1; it has no author
 )
 
@@ -96,7 +96,7 @@ func (all authors) appendAuthor(b []byte, kind byte, at int64) []byte {
 	return append(b, "null"...)
 }
 
-// appendLast appends who changed the versions of r last, or null.
+// appendLast appends the author of the latest change to r's versions, or null.
 func (all authors) appendLast(b []byte, r *record) []byte {
 	current, _ := r.version(r.current)
 	if all.index(updatedBy, current.created) >= 0 {
@@ -105,7 +105,7 @@ func (all authors) appendLast(b []byte, r *record) []byte {
 	return all.appendAuthor(b, createdBy, current.created)
 }
 
-// prune removes the entries that r has no use for.
+// prune removes the entries that no longer match anything in r.
 func (all authors) prune(r *record) authors {
 	current, _ := r.version(r.current)
 	oldest, _ := r.version(r.first())
@@ -136,7 +136,7 @@ func (s *secret) loadAuthors(ctx context.Context) (authors, error) {
 	if s.plain {
 		return upgradeAuthors(s.created), nil
 	}
-	if !s.found { // what an earlier release has left of a deleted secret is overwritten
+	if !s.found { // ignore a record left behind when an earlier release deleted the secret
 		return nil, nil
 	}
 	e, err := get(ctx, s.view, authorsPrefix+s.path)

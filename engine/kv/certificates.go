@@ -18,10 +18,10 @@ import (
 // maxBase64Depth is enough for an encoded kubeconfig, whose certificates are encoded again.
 const maxBase64Depth = 2
 
-// maxChainCAs tells a chain from a trust bundle. A bundle always has some expired CA, which would hide real findings.
+// maxChainCAs distinguishes a chain from a trust bundle. A bundle always has some expired CA, which would hide real findings.
 const maxChainCAs = 20
 
-// checkCertificates reports one certificate that has expired, and one that will soon. It prefers leaves to CAs, and then the earliest.
+// checkCertificates reports at most one expired and one expiring certificate. It prefers leaves to CAs, then the earliest expiry.
 func (q StaleQuery) checkCertificates(data []byte) (findings []Finding) {
 	if !mayContainCertificate(data) {
 		return nil
@@ -79,14 +79,13 @@ func ownCertificates(value any) []*x509.Certificate {
 	return append(leaves, cas...)
 }
 
-// mayContainCertificate saves decoding most secrets. It searches for a part of the PEM label,
-// for that part in base64 at each of three alignments, and for a PEM header that was encoded twice.
+// mayContainCertificate avoids decoding most secrets. It searches for part of the PEM label in plain text and in base64
+// at all three alignments, and for a PEM header that was encoded twice.
 func mayContainCertificate(data []byte) bool {
 	markers := []string{"CERTIFICATE", "Q0VSVElG", "RVJUSUZJ", "UlRJRklD", "TFMwdExT", "UzB0TFMx", "MHRMUzFD"}
 	return slices.ContainsFunc(markers, func(marker string) bool { return bytes.Contains(data, []byte(marker)) })
 }
 
-// visitCertificates searches all strings of a decoded JSON value.
 func visitCertificates(value any, visit func(*x509.Certificate)) {
 	switch value := value.(type) {
 	case string:
@@ -138,7 +137,7 @@ func visitPEM(s string, visit func(*x509.Certificate)) {
 	}
 }
 
-// parseCertificate returns nil for other data. If crypto/x509 refuses a certificate, such as for its curve, only names and expiry are read.
+// parseCertificate returns nil for other data. If crypto/x509 rejects a certificate (say, its curve), only subject and expiry are read.
 func parseCertificate(der []byte) *x509.Certificate {
 	var raw struct {
 		Raw asn1.RawContent // without the trust settings that OpenSSL may append

@@ -17,7 +17,7 @@ const expiryPrefix = "e/"
 
 // expiry says when a secret is due. It is only reported, and never blocks a read.
 type expiry struct {
-	// Created is the secret's created_time. An earlier release deletes a secret without this record, and a new secret must not inherit it.
+	// Created keeps a new secret from inheriting this record, which earlier releases leave behind when they delete a secret.
 	Created     stamp         `json:"created_time"`
 	RotateAfter time.Duration `json:"rotate_after,omitempty"`
 	ExpiresAt   time.Time     `json:"expires_at,omitzero"`
@@ -41,7 +41,7 @@ func (s *secret) saveExpiry(e expiry) error {
 	return storage.PutJSON(s.view, expiryPrefix+s.path, e)
 }
 
-// updateExpiry stores the settings that d has. An empty string clears one.
+// updateExpiry stores the settings present in d. An empty string clears a setting.
 func (s *secret) updateExpiry(ctx context.Context, d engine.Data) error {
 	if !d.Has("rotate_after") && !d.Has("expires_at") {
 		return nil

@@ -18,8 +18,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// compactData removes insignificant whitespace from a JSON object. It returns an error if data is not a JSON object, is too large,
-// or is not valid UTF-8.
+// compactData strips whitespace from a JSON object. It rejects other values, oversized data and invalid UTF-8.
 func compactData(data []byte) ([]byte, error) {
 	var out bytes.Buffer
 	if err := json.Compact(&out, data); err != nil || out.Len() == 0 || out.Bytes()[0] != '{' {
@@ -33,7 +32,6 @@ func (plain) Import(ctx context.Context, from takeover.Source, into takeover.Tar
 	return importPlain(ctx, from, into, func(string) bool { return false })
 }
 
-// importPlain imports the version 1 secrets, except those for which skip returns true.
 func importPlain(ctx context.Context, from takeover.Source, into takeover.Target, skip func(key string) bool) error {
 	for path, err := range from.Keys("") {
 		if err != nil {
@@ -64,8 +62,8 @@ func importPlain(ctx context.Context, from takeover.Source, into takeover.Target
 	return nil
 }
 
-// Import implements takeover.Importer. A secret's metadata is one record. That record's storage key is encrypted, but the record's
-// value contains the secret's path. Each version's data is a separate record, stored under a hash of the path and version.
+// Import implements takeover.Importer. A secret's metadata record has an encrypted key, so the path comes from its value.
+// Each version's data is a separate record, keyed by a hash of the path and version.
 func (versioned) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	prefix := from.BackendUUID() + "/"
 	salt, err := from.Get(prefix + "salt")
@@ -107,8 +105,8 @@ func (versioned) Import(ctx context.Context, from takeover.Source, into takeover
 	return from.Skip(prefix + "versions/") // any remaining version data has no metadata, so Vault could not read it either
 }
 
-// importUnconverted imports the secrets that are still in version 1 format because an upgrade to version 2 did not finish. If a
-// secret also has a version 2 copy, that copy is imported later and overwrites the version 1 copy.
+// importUnconverted imports the version 1 secrets that an unfinished upgrade left.
+// It runs first, so that a secret's version 2 copy overwrites its version 1 copy.
 func importUnconverted(ctx context.Context, from takeover.Source, into takeover.Target, prefix string) error {
 	value, err := from.Get(prefix + "upgrading")
 	if err != nil {
@@ -169,7 +167,6 @@ type oldSecret struct {
 	versionKey  func(n uint64) string // returns the storage key of version n's data
 }
 
-// parseOldSecret parses a secret's metadata record.
 func parseOldSecret(b []byte) (*oldSecret, error) {
 	s, custom := &oldSecret{versions: map[uint64]version{}}, map[string]string{}
 	err := takeover.EachField(b, func(f takeover.Field) (err error) {
@@ -214,7 +211,7 @@ func parseOldSecret(b []byte) (*oldSecret, error) {
 	return s, err
 }
 
-// readAuthor converts an author record (who made a change) to JSON. It returns nil if the record is empty.
+// readAuthor converts an author record to JSON. It returns nil for an empty record.
 func readAuthor(b []byte) ([]byte, error) {
 	var a Author
 	fields := []*string{&a.Actor, &a.Operation, &a.EntityID, &a.ClientID}
@@ -230,8 +227,7 @@ func readAuthor(b []byte) ([]byte, error) {
 	return a.encode(), nil
 }
 
-// readVersion parses one map entry: a version number and that version's metadata. It also records who created and deleted
-// that version.
+// readVersion parses one entry of the version map, and records who created and deleted that version.
 func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	var creator, deleter []byte
 	err = takeover.EachField(b, func(f takeover.Field) error {
@@ -264,7 +260,6 @@ func (s *oldSecret) readVersion(b []byte) (n uint64, v version, err error) {
 	return n, v, err
 }
 
-// store writes the secret and the data of its versions to the mount.
 func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := checkPath(s.path); err != nil {
 		into.ReportLoss("data/"+s.path, err.Error())
@@ -316,7 +311,7 @@ func (s *oldSecret) store(ctx context.Context, from takeover.Source, into takeov
 	})
 }
 
-// allAuthors returns the entries that record who changed the secret. Call it only after s.history is complete.
+// allAuthors must be called after s.history is complete.
 func (s *oldSecret) allAuthors() authors {
 	slices.SortFunc(s.authors, func(a, b authorEntry) int { return cmp.Compare(a.at, b.at) })
 	if s.upgraded {
@@ -351,7 +346,7 @@ func (s *oldSecret) loadVersionData(from takeover.Source, n uint64, v *version) 
 	return compactData(data)
 }
 
-// skipVersions marks the secret's version records as not needed, so that the import report does not list them.
+// skipVersions keeps the secret's version records out of the import report.
 func (s *oldSecret) skipVersions(from takeover.Source) error {
 	for n := range s.versions {
 		if err := from.Skip(s.versionKey(n)); err != nil {

@@ -76,7 +76,7 @@ func (Readable) Show(key string, value []byte) json.RawMessage {
 		return nil
 	}
 	if back, err := (Readable{}).Pack(text); err != nil || string(back) != string(value) {
-		return nil // what cannot be told in this form is exported as it is
+		return nil // if the round trip is lossy, export the raw value
 	}
 	return text
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// historyBudget bounds the bytes of earlier versions that one recover writes. The rest of a batch is for the record and its authors.
+// historyBudget limits the bytes of earlier versions in one recovery. The rest of the batch holds the record and its authors.
 const historyBudget = storage.MaxBatch - 2*maxData
 
 // Recoveries implements engine.Recoverer.
@@ -18,7 +18,7 @@ func (plain) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{"{path...}": {Recover: recoverPlain, Copies: true}}
 }
 
-// Recoveries implements engine.Recoverer. A read of a path without data/ gets the same advice as a live one.
+// Recoveries implements engine.Recoverer. "{path...}" is listed so that a read without data/ gets the usual hint.
 func (versioned) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{
 		"data/{path...}": {Recover: recoverData, Copies: true, Fields: []string{"version", "options"}},
@@ -72,7 +72,7 @@ func recoverData(ctx context.Context, req *engine.Request, from engine.Source) (
 	if result.Version = s.current; err != nil || !result.Writes() {
 		return result, err
 	}
-	// The stock client cannot send options.cas with a recover. Where there is no secret, no write can be lost without it.
+	// The stock client cannot send options.cas with a recovery. Skipping the check is safe if the secret does not exist.
 	c.CASRequired = c.CASRequired && s.found
 	if err := checkAndSet(req, c, &s.record); err != nil {
 		return none, err
@@ -107,7 +107,7 @@ func (s *secret) recoverable(ctx context.Context, req *engine.Request) (uint64, 
 	return n, v, data, err
 }
 
-// refill gives the destroyed version n its data back, for clients that ask for it by number.
+// refill restores the data of destroyed version n, for clients that pin that version.
 func (s *secret) refill(ctx context.Context, req *engine.Request, n uint64, data []byte) (engine.Recovered, error) {
 	v, _ := s.version(n)
 	s.set(n, version{created: v.created})
@@ -122,8 +122,8 @@ func (s *secret) refill(ctx context.Context, req *engine.Request, n uint64, data
 	return engine.Recovered{Outcome: engine.Updated, Version: n}, s.attribute(ctx, req, "recover", now, updatedBy)
 }
 
-// restoreHistory makes s, which does not exist, the secret old with its versions, settings and authors.
-// It leaves out the oldest versions if they do not fit into one commit.
+// restoreHistory recreates the missing secret s from old, with its versions, settings and authors.
+// It omits the oldest versions if they do not fit in one commit.
 func (s *secret) restoreHistory(ctx context.Context, req *engine.Request, old *secret) (engine.Recovered, error) {
 	result := engine.Recovered{Outcome: engine.Created, Version: old.current}
 	by, err := old.loadAuthors(ctx)

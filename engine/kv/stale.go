@@ -143,7 +143,7 @@ func (q StaleQuery) checkExpiry(r *record, e expiry) (findings []Finding) {
 	return findings
 }
 
-// checkUnread counts only whole days on which a read would have been recorded, because people delete what it reports.
+// checkUnread counts only whole days on which reads were tracked, because people delete the secrets that it reports.
 func (q StaleQuery) checkUnread(u usage) []Finding {
 	since := max(u.LastRead, u.FirstSeen, q.TrackedSince)
 	days := int64(engine.DayOf(q.Now) - since - 1)

@@ -11,14 +11,14 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// usagePrefix: r/<path> says when the secret was last read. Only background jobs write it, and no write of a client depends on it (ADR 40).
+// usagePrefix: r/<path> records the last read. Only background jobs write it, and no client write depends on it (ADR 40).
 const usagePrefix = "r/"
 
 type usage struct {
-	// FirstSeen stands in for the creation time, which version 1 lacks, and which an import or a recover sets to the past.
+	// FirstSeen replaces the creation time, which version 1 lacks and which an import or recovery backdates.
 	FirstSeen engine.Day `json:"first_seen"`
 	LastRead  engine.Day `json:"last_read,omitempty"`
-	Reported  []Reason   `json:"reported,omitempty"` // those that have had their event
+	Reported  []Reason   `json:"reported,omitempty"` // reasons whose event was emitted
 }
 
 // loadUsage treats a malformed record as missing. That restarts its tracking, instead of failing every batch that includes it.
@@ -31,7 +31,7 @@ func loadUsage(ctx context.Context, view storage.View, name string) (usage, erro
 	return u, nil
 }
 
-// saveUsage writes u if the secret exists. That check is not a condition of the commit, or one busy secret would starve its batch.
+// saveUsage writes u if the secret exists. The check is outside the transaction, or one busy secret would starve its batch.
 // A race with a delete can therefore leave a record behind: see OrphanedUsage.
 func saveUsage(ctx context.Context, view storage.View, name string, u usage) (saved bool, err error) {
 	if version, err := view.Detach().Version(ctx, secretPrefix+name); err != nil || version == 0 {

@@ -12,10 +12,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// An entry has one static role, because two would invalidate each other's password. A role claims
-// the dn or username that it was given, and the DN that the directory returned for it.
+// Only one static role may manage an entry, because two would invalidate each other's password.
+// A role claims its dn or username, and the DN that the directory returned for it.
 
-// claim is the record at a claim's key.
 type claim struct {
 	Role string `json:"role"`
 }
@@ -35,7 +34,6 @@ func claimOwner(ctx context.Context, req *engine.Request, key string) (string, e
 	return c.Role, err
 }
 
-// claims returns the keys that the role holds.
 func (r *role) claims() []string {
 	keys := []string{usernameClaim(r.Username)}
 	if r.DN != "" {
@@ -47,7 +45,7 @@ func (r *role) claims() []string {
 	return keys
 }
 
-// claim stores the role's claims, unless another role holds one of them or of the aliases.
+// claim stores the role's claims. It fails if another role holds any of them, or any of the aliases.
 func (r *role) claim(ctx context.Context, req *engine.Request, aliases ...string) error {
 	for _, key := range slices.Concat(r.claims(), aliases) {
 		owner, err := claimOwner(ctx, req, key)

@@ -31,7 +31,6 @@ rule "charset" { charset = "abcdefghijklmnopqrstuvwxyz" min-chars = 1 }
 rule "charset" { charset = "ABCDEFGHIJKLMNOPQRSTUVWXYZ" min-chars = 1 }`
 )
 
-// config is the stored configuration.
 type config struct {
 	ldapconn.Server
 	BindDN         string      `json:"binddn" param:",trim" help:"DN of the account that changes passwords. If upndomain is set, give the account's login name instead."`
@@ -47,7 +46,7 @@ type config struct {
 
 	Root  rootRotation   `json:"root,omitzero" param:"-"`
 	Watch rotation.Watch `json:"watch,omitzero" param:"-"`
-	// Rejected is when the directory last rejected the bind account's password, in Unix seconds. 0: it has not since.
+	// Rejected is when the directory last rejected bindpass, in Unix seconds. A successful bind or a config write resets it.
 	Rejected int64 `json:"rejected,omitempty" param:"-"`
 }
 
@@ -80,7 +79,7 @@ func currentConfig(ctx context.Context, committer engine.Committer) (c *config, 
 	return c, err
 }
 
-// editConfig stores what edit changes in the configuration, even if ctx is cancelled.
+// editConfig commits the edit even if ctx is cancelled.
 func editConfig(ctx context.Context, committer engine.Committer, edit func(req *engine.Request, c *config)) error {
 	return committer.Commit(context.WithoutCancel(ctx), func(ctx context.Context, req *engine.Request) error {
 		c, err := needConfig(ctx, req)
@@ -156,7 +155,6 @@ func (b *backend) deleteConfig(ctx context.Context, req *engine.Request) (*engin
 	})
 }
 
-// update applies the given parameters and validates the result.
 func (c *config) update(d engine.Data) error {
 	if d.String("password_policy") != "" {
 		c.Length = 0
@@ -202,12 +200,11 @@ func defaultUserAttr(schema string) string {
 	return "cn"
 }
 
-// ignoresCertificates reports whether a certificate is set that some server would be used without.
+// ignoresCertificates reports whether a certificate is configured although some URL does not use TLS.
 func (c *config) ignoresCertificates() bool {
 	return (c.Certificate != "" || c.ClientCert != "") && len(c.Unencrypted()) > 0
 }
 
-// bindName is the name that the engine binds with.
 func (c *config) bindName() string {
 	if c.UPNDomain != "" && !strings.ContainsAny(c.BindDN, "=@") {
 		return c.BindDN + "@" + c.UPNDomain
@@ -215,7 +212,6 @@ func (c *config) bindName() string {
 	return c.BindDN
 }
 
-// sameCredentials reports whether both have the same bind account and password.
 func (c *config) sameCredentials(other *config) bool {
 	return normalizeDN(c.bindName()) == normalizeDN(other.bindName()) && c.BindPass == other.BindPass
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// normalizeDN returns one form for the spellings of a DN that differ in case, spaces and escapes.
-// Only the directory knows other spellings, such as OIDs. A string that is not a DN is only lowercased.
+// normalizeDN canonicalizes case, spaces and escapes. Only the directory can resolve other spellings, such as OIDs.
+// A string that is not a DN is only lowercased.
 func normalizeDN(dn string) string {
 	parsed, err := ldap.ParseDN(dn)
 	if err != nil {
@@ -60,7 +60,7 @@ func (s *session) entryNamed(attribute, name string) (*ldap.Entry, error) {
 	return s.search(s.config.UserDN, ldap.ScopeWholeSubtree, "("+attribute+"="+ldap.EscapeFilter(name)+")")
 }
 
-// roleEntry finds the entry of a role. A pending password stays with the entry that may have it, even if the config has changed.
+// roleEntry finds a role's entry. While a password is pending, it keeps the previous entry, even if the config has changed.
 func (s *session) roleEntry(r *role) (entry *ldap.Entry, err error) {
 	if r.Pending != "" && r.Entry != "" {
 		if entry, err = s.entryAt(r.Entry); entry != nil || err != nil {
@@ -93,13 +93,12 @@ func (s *session) bindEntry() (*ldap.Entry, error) {
 	return s.entryNamed("sAMAccountName", name)
 }
 
-// accountName returns NAME of Active Directory's bind names NAME@DOMAIN and DOMAIN\NAME.
+// accountName extracts NAME from NAME@DOMAIN or DOMAIN\NAME.
 func accountName(bindName string) string {
 	name, _, _ := strings.Cut(bindName[strings.LastIndex(bindName, `\`)+1:], "@")
 	return name
 }
 
-// checkNotBindAccount refuses the entry that the engine binds as.
 func (s *session) checkNotBindAccount(entry *ldap.Entry) error {
 	name := s.config.bindName()
 	same := strings.EqualFold(entry.GetEqualFoldAttributeValue("userPrincipalName"), name)

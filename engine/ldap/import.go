@@ -16,9 +16,8 @@ import (
 	"github.com/strongroom/strongroom/engine/takeover"
 )
 
-// Import implements takeover.Importer. It does not connect to the directory.
-// Leases of dynamic roles and of library check-outs are not imported: the engine does not implement takeover.RevocationImporter.
-// The import report has an alert for each of those leases.
+// Import implements takeover.Importer. It does not connect to the directory. The engine is not a takeover.RevocationImporter,
+// so each lease of a dynamic role or library check-out gets an alert in the import report.
 func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	if err := importConfig(ctx, from, into); err != nil {
 		return err
@@ -58,8 +57,8 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 		into.Alert(configKey, "imported, but this server does not rotate bindpass on a schedule: call the rotate-root endpoint regularly instead")
 	}
 	r.Drop("rotation_period", "rotation_schedule", "rotation_window", "rotation_policy", "disable_automated_rotation", "last_bind_password", "last_bind_password_rotation")
-	// Vault's record also has parameters of the LDAP auth method, which Vault's LDAP secrets engine does not use. The field
-	// credential_type matters only with schema=racf, which this server does not support.
+	// Vault also stores parameters of the LDAP auth method here, but ignores them.
+	// credential_type matters only with schema=racf, which is not supported.
 	r.Drop("anonymous_group_search", "groupdn", "groupfilter", "groupattr", "username_as_alias", "userfilter", "deny_null_bind", "discoverdn", "use_token_groups",
 		"use_pre111_group_cn_behavior", "dereference_aliases", "max_page_size", "CaseSensitiveNames", "EnableSamaccountnameLogin", "credential_type")
 	r.Set("url", serverURLs(r.Text("url")))
@@ -75,8 +74,8 @@ func importConfig(ctx context.Context, from takeover.Source, into takeover.Targe
 	return err
 }
 
-// serverURLs removes the DN and the query from each URL in a comma-separated list. Vault accepts a URL with these parts,
-// but ignores them. A DN can contain commas too, so a list item without a host is part of the previous URL's DN.
+// serverURLs strips the DN and query, which Vault accepts but ignores, from a comma-separated list of URLs.
+// An item without a host is part of the previous URL's DN.
 func serverURLs(list string) string {
 	var servers []string
 	for part := range strings.SplitSeq(list, ",") {
@@ -127,7 +126,6 @@ func importRoles(ctx context.Context, from takeover.Source, into takeover.Target
 	return nil
 }
 
-// store imports the role, including its current password, previous password and next rotation time.
 func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeover.Target) error {
 	r := &role{name: old.name, Username: old.Username, DN: old.DN, Period: int64(old.Period / time.Second),
 		Password: old.Password, LastPassword: old.LastPassword, Skipped: old.Password == "", Planned: old.Next.Unix()}
@@ -155,8 +153,7 @@ func (old *vaultRole) store(ctx context.Context, req *engine.Request, into takeo
 	return r.save(req, r.Planned)
 }
 
-// vaultPending is an entry of Vault's write-ahead log. It holds the new password of an unfinished rotation.
-// The directory may already have accepted that password.
+// vaultPending is an unfinished rotation in Vault's write-ahead log. The directory may already have its password.
 type vaultPending struct {
 	created int64
 

@@ -1,5 +1,5 @@
-// Package ldap is the secrets engine that rotates the passwords of existing entries in an LDAP
-// directory, and of its own bind account. It stores each password before it sets it (ADR 27).
+// Package ldap is the secrets engine that rotates the passwords of existing LDAP entries and of its own bind account.
+// It stores each password before it sets it, so a crash cannot lose one (ADR 27).
 // docs/format/engines.md specifies its records.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/ldap
@@ -18,13 +18,13 @@ import (
 )
 
 const (
-	// attemptTimeout bounds one rotation's use of the directory. A worker has a minute.
+	// attemptTimeout bounds one rotation's directory calls. It must fit in a worker's one-minute limit.
 	attemptTimeout = 40 * time.Second
 
 	// rootWork names the queue item and the lock of the bind account's rotation. Writes of the configuration take that lock too.
 	// A static role's item and lock are named like its storage key.
 	rootWork = "root"
-	// bindLock lets one caller at a time bind, so that a wrong password fails once and not once for each role.
+	// bindLock serializes binds, so that a wrong password fails once instead of once per role.
 	// It is taken after any other lock.
 	bindLock = "bind"
 )

@@ -18,7 +18,7 @@ import (
 
 const rolePrefix = "static/"
 
-// role is the stored record of a static role. Times are Unix seconds, except Rotated.
+// role is a stored static role. Its name is case-insensitive: engine.Name lowercases it. Times are Unix seconds, except Rotated.
 type role struct {
 	name string
 
@@ -32,7 +32,7 @@ type role struct {
 	LastPassword auth.Secret `json:"last_password,omitempty"`
 	Pending      auth.Secret `json:"pending,omitempty"` // the directory may already have it
 	Probed       bool        `json:"probed,omitempty"`  // a bind with Pending has failed
-	// Watch checks Password while an attempt that got no response may still apply.
+	// Watch checks Password while a timed-out attempt may still apply.
 	Watch rotation.Watch `json:"watch,omitzero"`
 
 	Rotated int64 `json:"rotated,omitempty"` // when Password was set, in milliseconds

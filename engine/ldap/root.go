@@ -10,8 +10,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// rootRefusals is how many automatic attempts must have failed before a refused password that may have been set is discarded.
-// A replica can still accept the old password while its provider has the new one.
+// rootRefusals is how many automatic attempts must fail before a refused password that may have been set is discarded.
+// A replica can still accept the old password after its provider has the new one.
 const rootRefusals = 5
 
 // rootRotation is a change of the bind account's password that is in flight.
@@ -105,7 +105,7 @@ func (b *backend) changeRoot(ctx context.Context, committer engine.Committer, by
 	return err
 }
 
-// setRoot stores a pending password if there is none, sets it, and binds with it. discard means that the directory does not have it.
+// setRoot stores the password before setting it, and confirms it with a bind. discard means that the directory does not have it.
 func (s *session) setRoot(ctx context.Context, committer engine.Committer) (discard bool, err error) {
 	c := s.config
 	entry, err := s.bindEntry()
@@ -139,7 +139,7 @@ func (s *session) storePendingRoot(ctx context.Context, committer engine.Committ
 		if err != nil {
 			return err
 		}
-		if !c.sameCredentials(s.config) || c.Root.Pending != "" { // the engine was replaced, and its successor has other locks
+		if !c.sameCredentials(s.config) || c.Root.Pending != "" { // a replacement engine, with its own locks, got there first
 			return engine.Errorf(engine.Unavailable, "the config changed during the rotation: try again")
 		}
 		if c.Root.Pending, err = c.generatePassword(ctx, req); err != nil {

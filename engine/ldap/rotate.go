@@ -47,11 +47,10 @@ func (b *backend) rotateIfDue(ctx context.Context, committer engine.Committer, n
 	return err
 }
 
-// attempt is one try to rotate a role's password.
 type attempt struct {
 	role    *role       // as it was before; Next is 0 for a role that is being created
-	dn      string      // of its entry
-	pending auth.Secret // stored, and to be set; "" before that
+	dn      string      // the DN of the role's entry
+	pending auth.Secret // the stored password to set; "" until prepare succeeds
 	resumed bool        // an earlier attempt may have set pending
 	probed  bool        // a bind with pending has failed
 	discard bool        // the directory refuses pending, and does not have it
@@ -95,8 +94,8 @@ func (s *session) managedEntry(r *role) (*ldap.Entry, error) {
 	return entry, s.checkNotBindAccount(entry)
 }
 
-// prepare finds and claims the entry, and stores the pending password with a queue item that is due at once.
-// The role's lock keeps this node's worker away meanwhile.
+// prepare claims the entry, and stores the pending password with an immediate retry, in case this node crashes.
+// The role's lock keeps the local worker from running that retry early.
 func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *session) error {
 	entry, err := s.managedEntry(a.role)
 	if err != nil {
@@ -132,8 +131,8 @@ func (a *attempt) prepare(ctx context.Context, committer engine.Committer, s *se
 	return err
 }
 
-// set sets the pending password. It binds as the entry only after an error for a password that the directory may
-// already have, and not again while the error has another cause: failed binds lock accounts.
+// set sets the pending password. Failed binds lock accounts, so it binds as the entry only after an error on a resumed
+// attempt. It repeats a failed bind only after a password policy error or a lost response.
 func (a *attempt) set(s *session) error {
 	err := s.setPassword(a.dn, "", a.pending)
 	if err == nil {
@@ -158,8 +157,8 @@ func (a *attempt) set(s *session) error {
 		a.dn, describe(err, a.pending))
 }
 
-// appliedDespite reports whether the entry has the pending password after a retry's ambiguous error. A directory or proxy
-// can fail after every write. The current password goes first, so that no bind fails while clients have a valid one.
+// appliedDespite reports whether a retry set the password despite an ambiguous error: a directory or proxy can fail after
+// every write. It tries the current password first, so that no bind fails while clients have a valid one.
 func (a *attempt) appliedDespite(s *session, cause error) bool {
 	if _, responded := ldapconn.ResultCode(cause); !responded || !a.resumed {
 		a.probed = false

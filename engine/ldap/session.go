@@ -20,7 +20,7 @@ import (
 const (
 	// dialSeconds is the part of attemptTimeout that the servers in url share for connecting.
 	dialSeconds = 30
-	// rejectedPause is how long background work does not bind after the directory rejected the bind account.
+	// rejectedPause suspends background binds after the directory rejects the bind account.
 	rejectedPause = time.Hour
 )
 
@@ -36,7 +36,7 @@ const (
 type session struct {
 	*ldapconn.Conn
 	config *config
-	// usedPending: the bind succeeded with the bind account's pending password.
+	// usedPending means that the bind succeeded with the bind account's pending password.
 	usedPending bool
 }
 
@@ -60,7 +60,7 @@ func (b *backend) open(ctx context.Context, committer engine.Committer, by trigg
 	return s, err
 }
 
-// openLocked is open, but keeps others from binding until unlock is called.
+// openLocked is like open, but holds bindLock until unlock is called.
 func (b *backend) openLocked(ctx context.Context, committer engine.Committer, by trigger) (_ *session, unlock func(), err error) {
 	c, err := currentConfig(ctx, committer)
 	if err != nil {
@@ -115,7 +115,7 @@ func (s *session) authenticate(ctx context.Context, committer engine.Committer, 
 	return err
 }
 
-// tryBind reports whether the directory accepts the password. An error means that this is unknown.
+// tryBind reports whether the directory accepts the password. An error means that the result is unknown.
 func (s *session) tryBind(name string, password auth.Secret) (bool, error) {
 	if name == "" || password == "" { // an anonymous bind succeeds, and proves nothing
 		return false, nil
@@ -134,7 +134,7 @@ func (s *session) setPassword(dn string, old, password auth.Secret) error {
 		modify.Replace("unicodePwd", []string{unicodePwd(password)})
 		return s.Modify(modify)
 	}
-	// With the operation of RFC 3062 the directory hashes the password. A plain modify may store it as it is.
+	// The RFC 3062 operation makes the directory hash the password. A plain modify may store it in clear text.
 	_, err := s.PasswordModify(ldap.NewPasswordModifyRequest(dn, string(old), string(password)))
 	if !hasCode(err, ldap.LDAPResultProtocolError) { // the response to an unknown operation
 		return err
@@ -157,7 +157,7 @@ func hasCode(err error, codes ...uint16) bool {
 	return ok && slices.Contains(codes, code)
 }
 
-// refused reports whether a write surely had no effect. A proxy returns the excluded codes when it loses its backend.
+// refused reports whether a write certainly had no effect. A proxy returns the excluded codes when it loses its backend.
 func refused(err error) bool {
 	_, responded := ldapconn.ResultCode(err)
 	return responded && !hasCode(err, ldap.LDAPResultOperationsError, ldap.LDAPResultTimeLimitExceeded, ldap.LDAPResultAdminLimitExceeded,

@@ -60,13 +60,13 @@ func (b *backend) checkRole(ctx context.Context, committer engine.Committer, nam
 	})
 }
 
-// watchRoot keeps the pending password of a root rotation that is ending after several attempts.
+// watchRoot starts watching the pending password of a root rotation that took several attempts.
 func (c *config) watchRoot(req *engine.Request) {
 	c.Watch.Extend(string(c.Root.Pending))
 	c.Watch.Schedule(req.Work, rootWork)
 }
 
-// checkRoot stores a delayed password that has replaced that of the bind account.
+// checkRoot adopts a delayed password that has replaced bindpass.
 func (b *backend) checkRoot(ctx context.Context, committer engine.Committer) error {
 	c, err := currentConfig(ctx, committer)
 	if engine.KindOf(err) == engine.Invalid { // the config was deleted

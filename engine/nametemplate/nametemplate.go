@@ -1,4 +1,4 @@
-// Package nametemplate owns the templates from which engines generate the names of users and service accounts.
+// Package nametemplate generates user and service account names from templates, with limits on time and size.
 //
 // https://developer.hashicorp.com/vault/docs/concepts/username-templating
 package nametemplate

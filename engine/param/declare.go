@@ -13,17 +13,17 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// declaration is what the tags of a struct say.
+// declaration holds the parsed tags of a struct.
 type declaration struct {
 	of         reflect.Type
 	parameters []*parameter
 }
 
-// declarations has those that were read, by reflect.Type: logins decode their input too, and reflection is slow. A type's tags never
-// change, so what stands here is the same for everybody.
+// declarations caches declarations by reflect.Type, because every login decodes its input and reflection is slow.
+// It can be global because a type's tags never change.
 var declarations sync.Map
 
-// declared is the declaration of T. A wrong tag is a fault of the program, which the first call of Routes brings to light.
+// declared panics on an invalid tag. That is a programming error, which the first call to Routes exposes.
 func declared[T any]() *declaration {
 	t := reflect.TypeFor[T]()
 	if d, ok := declarations.Load(t); ok {
@@ -57,7 +57,7 @@ func declare(t reflect.Type) (*declaration, error) {
 	return d, nil
 }
 
-// read adds the parameters of t, which stands at index.
+// read adds the parameters of t, the struct at field path index.
 func (d *declaration) read(t reflect.Type, index []int) error {
 	var oldNames []int
 	for i := range t.NumField() {
@@ -90,7 +90,7 @@ func (d *declaration) read(t reflect.Type, index []int) error {
 	return nil
 }
 
-// readInner adds the parameters of a struct in the struct, with those of their former names that its tag lets pass.
+// readInner adds the parameters of a nested struct. Its "old" tag limits which former names are accepted.
 func (d *declaration) readInner(f reflect.StructField, at []int) error {
 	before := len(d.parameters)
 	if err := d.read(f.Type, at); err != nil {
@@ -119,7 +119,6 @@ func (d *declaration) readInner(f reflect.StructField, at []int) error {
 
 func isValue(t reflect.Type) bool { return reflect.PointerTo(t).Implements(reflect.TypeFor[Value]()) }
 
-// newParameter reads the tags of f.
 func newParameter(f reflect.StructField) (*parameter, error) {
 	stored, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 	options := strings.Split(f.Tag.Get("param"), ",")
@@ -154,7 +153,7 @@ func newParameter(f reflect.StructField) (*parameter, error) {
 	return p, nil
 }
 
-// setType finds the type that callers see, and refuses options that say nothing of it.
+// setType derives the API type, and rejects options that do not apply to it.
 func (p *parameter) setType(t reflect.Type) error {
 	if t.Kind() == reflect.Pointer {
 		t = t.Elem()
@@ -195,7 +194,7 @@ func (p *parameter) setType(t reflect.Type) error {
 	return nil
 }
 
-// answer is the type whose JSON form Show makes.
+// answer returns a struct type that describes the output of Show.
 func (d *declaration) answer() reflect.Type {
 	var fields []reflect.StructField
 	add := func(name string, t reflect.Type, tag string) {

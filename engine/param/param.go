@@ -1,35 +1,35 @@
-// Package param owns the declaration of parameters: one Go struct says what a route takes, how it is stored and what is answered.
-// It knows no resource, and it reads and writes no storage.
+// Package param declares parameters with struct tags. One struct defines what a route accepts, stores and returns.
+// The package knows no specific resource, and never accesses storage.
 //
 //	type role struct {
 //		UID      string   `json:"uid" param:"-"`
 //		Policies []string `json:"policies" param:"token_policies" old:"policies" help:"Policies of the token."`
-//		TTL      int64    `json:"ttl" param:",seconds" help:"Time that the token lives."`
+//	TTL      int64    `json:"ttl" param:",seconds" help:"Lifetime of the token."`
 //		Renew    bool     `json:"renew" default:"true" help:"Whether it can be renewed."`
 //	}
 //
-// The fields of structs inside the struct, embedded or not, stand among the others. These tags count:
+// Nested structs, embedded or not, are flattened. The tags are:
 //
-//	param:"name,option…"  the API's name, where it differs from the json tag's, and the options below; "-": no parameter
+//	param:"name,option…"  the API name, if it differs from the json name, and the options below; "-" skips the field
 //	help:"…"              engine.Field.Help
 //	default:"…"           the value in New, and engine.Field.Default
-//	old:"…"               a former name that is taken as well; on a struct, the former names of its parameters that are taken, or "-"
+//	old:"…"               a former name that is still accepted; on a struct, the list of accepted former names, or "-"
 //	of:"…"                engine.Field.Of, for a former name that has a field of its own
 //	zero:"…"              engine.Field.Zero
-//	answer:"…"            the parameter's description in answers
-//	enum, api             what they are to schema.Book.Of; enum is engine.Field.Enum too
+//	answer:"…"            the description in responses
+//	enum, api             as for schema.Book.Of; enum also sets engine.Field.Enum
 //
 // The options are:
 //
-//	lower      text in lower case (engine.Name)
-//	trim       text without the spaces at its ends
-//	seconds    an int64 holds the seconds of a duration
-//	object     a json.RawMessage or a Value takes an object (engine.Object)
-//	any        a Value takes any JSON (engine.Any), as a json.RawMessage does
+//	lower      lowercase the string (engine.Name)
+//	trim       trim surrounding whitespace
+//	seconds    store a duration as int64 seconds
+//	object     a json.RawMessage or a Value accepts an object (engine.Object)
+//	any        a Value accepts any JSON (engine.Any), like a json.RawMessage
 //	required   engine.Field.Required
-//	readonly   it is shown, and never taken
-//	writeonly  it is taken, and never shown
-//	omitempty  answers leave it out where it is empty
+//	readonly   returned, but never accepted
+//	writeonly  accepted, but never returned
+//	omitempty  omitted from responses if empty
 package param
 
 import (
@@ -39,20 +39,19 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Value is a type that is stored in another form than the API's.
+// Value is a type whose stored form differs from its API form.
 type Value interface {
-	// Take reads what the caller gave, in the Go form that engine.Data has for the parameter's type. It replaces the value as a whole:
-	// the old one may be shared. An error that is no engine.Error gets the parameter's name.
+	// Take parses the input, which has the Go type that engine.Data uses for the parameter. It must replace the whole value,
+	// because the old one may be shared. Errors other than engine.Error are prefixed with the parameter's name.
 	Take(given any) error
-	// Shown is the value in the API's form. Its type is the same for all values.
+	// Shown returns the API form, which must always have the same type.
 	Shown() any
 }
 
-// OldNames is the type of a field that remembers which parameters of its struct were last set by their former names. Answers show
-// these under both names.
+// OldNames records which parameters of its struct were last set by their former names. Responses show those under both names.
 type OldNames []string
 
-// Fields are the fields of a route that takes the parameters of T. Former names come last.
+// Fields returns the route fields for the parameters of T. Former names come last.
 func Fields[T any]() []engine.Field {
 	var fields, old []engine.Field
 	for _, p := range declared[T]().parameters {
@@ -67,7 +66,7 @@ func Fields[T any]() []engine.Field {
 	return append(fields, old...)
 }
 
-// New is a T with the defaults of its parameters.
+// New returns a T with its defaults set.
 func New[T any]() *T {
 	v := new(T)
 	for _, p := range declared[T]().parameters {
@@ -75,13 +74,13 @@ func New[T any]() *T {
 			continue
 		}
 		if err := p.take(reflect.ValueOf(v).Elem().FieldByIndex(p.index), p.Default); err != nil {
-			panic(err) // declare has tried it
+			panic(err) // declare has validated the default
 		}
 	}
 	return v
 }
 
-// Update takes over what the caller gave, and leaves the rest of v as it is. A parameter's own name counts before its former one.
+// Update sets the parameters present in d, and keeps the rest of v. A current name takes precedence over a former one.
 func Update[T any](d engine.Data, v *T) error {
 	to := reflect.ValueOf(v).Elem()
 	for _, p := range declared[T]().parameters {
@@ -106,13 +105,13 @@ func Update[T any](d engine.Data, v *T) error {
 	return nil
 }
 
-// Decode is a request's input as a T: the defaults, and what the caller gave. A pointer is nil where nothing was given.
+// Decode returns the defaults of T, updated from d. A pointer without a default stays nil if its parameter is absent.
 func Decode[T any](d engine.Data) (*T, error) {
 	v := New[T]()
 	return v, Update(d, v)
 }
 
-// Show is the answer that has the parameters of v. Lists and maps without members are shown as such, not as null.
+// Show returns v as response data. Nil lists and maps are shown as empty, unless tagged api:"null".
 func Show[T any](v *T) map[string]any {
 	data, from := map[string]any{}, reflect.ValueOf(v).Elem()
 	for _, p := range declared[T]().parameters {
@@ -128,7 +127,7 @@ func Show[T any](v *T) map[string]any {
 	return data
 }
 
-// Answer describes, in engine.Answers, what Show makes of a T. The OpenAPI document calls it by T's name.
+// Answer describes the output of Show in engine.Answers. The OpenAPI document names it after T.
 type Answer[T any] struct{}
 
 // Like implements schema.Like.

@@ -11,20 +11,19 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// parameter is one of a struct's.
 type parameter struct {
 	engine.Field
 	index    []int // of the struct's field
 	tag      reflect.StructTag
 	options  []string
 	old      string // its former name, or ""
-	takesOld bool   // whether callers may use that
-	oldNames []int  // index of the OldNames that remember it; nil: none do
+	takesOld bool   // whether the former name is accepted
+	oldNames []int  // index of the struct's OldNames field, or nil
 }
 
 func (p *parameter) is(option string) bool { return slices.Contains(p.options, option) }
 
-// given is a parameter in the Go form of its type.
+// given returns a parameter's value as the Go type for t.
 func given(d engine.Data, t engine.Type, name string) any {
 	switch t {
 	case engine.Int:
@@ -43,13 +42,12 @@ func given(d engine.Data, t engine.Type, name string) any {
 	return d.String(name)
 }
 
-// own is v as a Value, if it is one.
 func own(v reflect.Value) (Value, bool) {
 	o, is := v.Addr().Interface().(Value)
 	return o, is
 }
 
-// take puts value into the struct's field. It changes nothing that a pointer, a list or a map of the old value leads to.
+// take sets the field to value. It never writes through the old pointer, slice or map, which may be shared.
 func (p *parameter) take(to reflect.Value, value any) error {
 	if to.Kind() == reflect.Pointer {
 		to.Set(reflect.New(to.Type().Elem()))
@@ -76,7 +74,7 @@ func (p *parameter) take(to reflect.Value, value any) error {
 	return nil
 }
 
-// show is the value of the struct's field in the API's form.
+// show converts a field to its API form.
 func (p *parameter) show(v reflect.Value) any {
 	if v.Kind() == reflect.Pointer {
 		if v.IsNil() {

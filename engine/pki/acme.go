@@ -27,8 +27,7 @@ type directory struct {
 	role   string // if empty, the role comes from the order's profile, or else from default_directory_policy
 }
 
-// directoryOf returns the ACME directory that a request belongs to. It uses the route's parameters instead of searching the path
-// for "acme", because a role or an issuer may itself be named "acme".
+// directoryOf uses the route's parameters instead of searching the path, because a role or issuer may be named "acme".
 func directoryOf(req *engine.Request) directory {
 	d := directory{path: "acme", issuer: req.Data.String("issuer_ref"), role: req.Data.String("role")}
 	if d.role != "" {
@@ -40,7 +39,7 @@ func directoryOf(req *engine.Request) directory {
 	return d
 }
 
-// acmeRequest is a request from an ACME client. The authenticate method fills in the key, account and payload fields.
+// acmeRequest is a request from an ACME client. authenticate fills in key, account and payload.
 type acmeRequest struct {
 	*engine.Request
 	config    *config
@@ -55,7 +54,7 @@ func (v *acmeRequest) url(path string) string {
 	return v.config.Path + "/" + v.directory.path + "/" + path
 }
 
-// decodePayload decodes the JSON payload into out. If the payload is empty, nothing is decoded.
+// decodePayload leaves out unchanged if the payload is empty.
 func (v *acmeRequest) decodePayload(out any) error {
 	if len(v.payload) == 0 {
 		return nil
@@ -66,7 +65,7 @@ func (v *acmeRequest) decodePayload(out any) error {
 	return nil
 }
 
-// routes returns the ACME routes. Every ACME directory (default, per-role or per-issuer) has the same set of routes.
+// routes gives every ACME directory (default, per-role or per-issuer) the same set of routes.
 func (h *acme) routes() []engine.Route {
 	all := append(h.configRoutes(), accountRoutes()...)
 	issuer, role := ref("issuer_ref"), engine.Field{Name: "role", Required: true, Help: "Name of the role."}
@@ -174,7 +173,6 @@ func (c *config) missingACMESetup(req *engine.Request) string {
 	return ""
 }
 
-// headerAllowed reports whether the mount may send the named response header.
 func headerAllowed(req *engine.Request, name string) bool {
 	return slices.ContainsFunc(req.Mount.ResponseHeaders, func(allowed string) bool { return strings.EqualFold(allowed, name) })
 }
@@ -200,7 +198,6 @@ func jsonResponse(status int, body any) *engine.Response {
 	return &engine.Response{Raw: &engine.Raw{Status: status, ContentType: "application/json", Header: http.Header{}, Body: encoded}}
 }
 
-// withLocation sets the Location header of resp, and returns resp.
 func withLocation(resp *engine.Response, url string) *engine.Response {
 	resp.Raw.Header.Set("Location", url)
 	return resp

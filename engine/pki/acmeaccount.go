@@ -16,21 +16,19 @@ import (
 )
 
 const (
-	// accountPrefix is the storage prefix of accounts: acme/account/<id>.
+	// accountPrefix: acme/account/<id> stores an account.
 	accountPrefix = "acme/account/"
-	// accountKeyPrefix is the storage prefix of the index of account keys. The entry acme/key/<thumbprint>/<directory> holds the
-	// ID of the account that uses the key.
+	// accountKeyPrefix: acme/key/<thumbprint>/<directory> stores the ID of the account that uses the key.
 	accountKeyPrefix = "acme/key/"
 	// accountIdleTimeout is how long an account without orders is kept after its last request.
 	accountIdleTimeout = 90 * 24 * time.Hour
-	// recordUseInterval is the minimum time between updates of an account's last-use time. Without this interval, a polling client
-	// would cause a storage write on every request.
+	// recordUseInterval limits updates of an account's last-use time, so that a polling client does not write on every request.
 	recordUseInterval = time.Hour
 	maxContacts       = 10
 	dueACME           = "acme/" // ID prefix for scheduled expiries; the IDs are acme/account/<id> and acme/order/<account>/<id>
 )
 
-// These are the states of accounts, orders and authorizations (RFC 8555, 7.1.6).
+// The states of accounts, orders and authorizations (RFC 8555, 7.1.6).
 const (
 	pending     = "pending"
 	ready       = "ready"
@@ -41,7 +39,6 @@ const (
 	revoked     = "revoked"
 )
 
-// account is a stored ACME account.
 type account struct {
 	Status    string          `json:"status"`
 	Key       json.RawMessage `json:"key"` // JWK
@@ -70,7 +67,7 @@ func (a *account) key() (*accountKey, error) {
 	return newAccountKey(k)
 }
 
-// loadAccountByURL loads an account by its URL, which the client sends as the JWS kid. The account must belong to the request's directory.
+// loadAccountByURL resolves a JWS kid. The account must belong to the request's directory.
 func (v *acmeRequest) loadAccountByURL(ctx context.Context, kid string) (*account, error) {
 	id, ok := strings.CutPrefix(kid, v.url("account/"))
 	a := &account{id: id}
@@ -84,7 +81,6 @@ func (v *acmeRequest) loadAccountByURL(ctx context.Context, kid string) (*accoun
 	return a, err
 }
 
-// checkUsable returns an error if the account is not valid, or lacks a required external account binding.
 func (a *account) checkUsable(v *acmeRequest) error {
 	switch {
 	case a.Status != valid:
@@ -98,7 +94,7 @@ func (a *account) checkUsable(v *acmeRequest) error {
 func (a *account) storageKey() string { return accountPrefix + a.id }
 func (a *account) dueID() string      { return dueACME + "account/" + a.id }
 
-// recordUse records that the account is in use, which postpones its deletion as an idle account.
+// recordUse postpones the account's deletion as idle.
 func (a *account) recordUse(v storage.View) error {
 	if time.Since(time.Unix(a.Used, 0)) < recordUseInterval {
 		return nil
@@ -111,7 +107,6 @@ func (a *account) response(v *acmeRequest, status int) *engine.Response {
 	return withLocation(jsonResponse(status, accountResponse{a.Status, a.Contact, v.url("orders")}), v.url("account/"+a.id))
 }
 
-// checkContacts returns an error if there are too many contacts, or if a contact is not a mailto: address.
 func checkContacts(list []string) error {
 	if len(list) > maxContacts {
 		return problemf(invalidContact, "an account can have at most %d contacts", maxContacts)
@@ -242,8 +237,7 @@ func changeKey(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	return v.account.response(v, http.StatusOK), storage.PutJSON(v.Storage, v.account.storageKey(), v.account)
 }
 
-// expireAccount deletes the account if it has no orders and has been idle for accountIdleTimeout. If the account is kept,
-// expireAccount schedules the next check.
+// expireAccount deletes an idle account that has no orders, or else schedules the next check.
 func expireAccount(ctx context.Context, req *engine.Request, at int64, id string) error {
 	a := &account{id: id}
 	found, err := storage.GetJSON(ctx, req.Storage, a.storageKey(), a)

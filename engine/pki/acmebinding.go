@@ -14,8 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// bindingPrefix is the storage prefix of external account binding (EAB) keys: acme/eab/<id>. Each key lets one new account
-// register (RFC 8555, 7.3.4).
+// bindingPrefix: acme/eab/<id> stores an external account binding (EAB) key, which registers one account (RFC 8555, 7.3.4).
 const bindingPrefix = "acme/eab/"
 
 type binding struct {
@@ -66,8 +65,7 @@ func listBindings(ctx context.Context, req *engine.Request) (*engine.Response, e
 	return &engine.Response{Data: engine.Named[bindingListed]{Keys: ids, Info: info}}, nil
 }
 
-// consumeBinding verifies the external account binding of a new account, and deletes the single-use EAB key. It returns the EAB
-// key's ID.
+// consumeBinding verifies a new account's binding, deletes the single-use EAB key, and returns the key's ID.
 func (v *acmeRequest) consumeBinding(ctx context.Context, encoded json.RawMessage) (string, error) {
 	jws, err := parseJWS(string(encoded), []jose.SignatureAlgorithm{jose.HS256, jose.HS384, jose.HS512})
 	if err != nil {

@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// These are the challenge types. A client completes a challenge to prove that it controls a name.
 const (
 	challengeHTTP = "http-01"
 	challengeDNS  = "dns-01"
@@ -42,7 +41,6 @@ type challengeResponse struct {
 	Problem   *problem `json:"error,omitempty"`
 }
 
-// challengeTypes returns the challenge types that can validate the authorization's name.
 func (p *authorization) challengeTypes() []string {
 	switch {
 	case p.Type == "ip":
@@ -53,7 +51,7 @@ func (p *authorization) challengeTypes() []string {
 	return []string{challengeHTTP, challengeDNS, challengeTLS}
 }
 
-// describeChallenge returns one of the authorization's challenges as the client sees it. The argument id is the authorization's ID.
+// describeChallenge returns a challenge as the client sees it. id is the authorization's ID.
 func (p *authorization) describeChallenge(v *acmeRequest, id, challengeType string) challengeResponse {
 	c := challengeResponse{Type: challengeType, URL: v.url("challenge/" + id + "/" + challengeType), Token: p.Token, Status: pending}
 	if p.ChallengeType == challengeType {
@@ -65,8 +63,7 @@ func (p *authorization) describeChallenge(v *acmeRequest, id, challengeType stri
 	return c
 }
 
-// loadAuthorization loads the authorization named in the request's path, and the order it belongs to. An authorization ID
-// has the form <order ID>.<index>.
+// loadAuthorization resolves the auth_id in the request's path, which has the form <order ID>.<index>.
 func (v *acmeRequest) loadAuthorization(ctx context.Context) (*acmeOrder, *authorization, error) {
 	id, number, _ := strings.Cut(v.Data.String("auth_id"), ".")
 	o, err := v.loadOrder(ctx, id)
@@ -113,8 +110,7 @@ func showAuthorization(ctx context.Context, v *acmeRequest) (*engine.Response, e
 	return jsonResponse(http.StatusOK, out), storage.PutJSON(v.Storage, o.storageKey(), o)
 }
 
-// handleChallenge returns a challenge. If the request has a payload and the challenge is pending, handleChallenge also schedules
-// the validation.
+// handleChallenge returns a challenge. A request with a payload also queues the validation of a pending challenge.
 func (h *acme) handleChallenge(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	o, p, err := v.loadAuthorization(ctx)
 	if err != nil {

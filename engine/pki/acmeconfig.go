@@ -12,8 +12,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// These are the values of eab_policy. That setting determines which accounts need an external account binding (EAB). The new-eab
-// endpoint generates EAB keys.
+// The values of eab_policy, which decides which accounts need an external account binding (EAB).
 const (
 	eabNotRequired        = "not-required"
 	eabNewAccountRequired = "new-account-required"
@@ -27,7 +26,7 @@ const (
 	acmeTTL        = 90 * 24 * time.Hour
 )
 
-// acmeConfig is the stored form of the settings of the config/acme endpoint.
+// acmeConfig is the stored form of config/acme.
 type acmeConfig struct {
 	Enabled    bool     `json:"enabled,omitempty"`
 	Issuers    []string `json:"allowed_issuers"`
@@ -124,7 +123,6 @@ func writeACMEConfig(ctx context.Context, req *engine.Request) (*engine.Response
 	return c.describeACME(req), nil
 }
 
-// applyRequest sets the fields that req contains, and validates the result.
 func (a *acmeConfig) applyRequest(ctx context.Context, req *engine.Request, c *config) error {
 	d := req.Data
 	for name, field := range map[string]*bool{"enabled": &a.Enabled, "allow_role_ext_key_usage": &a.RoleUsages} {
@@ -172,8 +170,7 @@ func (a *acmeConfig) applyRequest(ctx context.Context, req *engine.Request, c *c
 	return a.checkPolicy(ctx, req)
 }
 
-// checkPolicy validates default_directory_policy and profiles. Both settings apply only to ACME directories whose URL names no
-// role.
+// checkPolicy validates default_directory_policy and profiles, which apply only to directories without a role in their URL.
 func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error {
 	for _, name := range a.Profiles {
 		if err := a.checkRole(ctx, req, "profiles", name); err != nil {
@@ -192,7 +189,7 @@ func (a *acmeConfig) checkPolicy(ctx context.Context, req *engine.Request) error
 	return a.checkRole(ctx, req, "default_directory_policy", name)
 }
 
-// checkRole returns an error if the role is not in allowed_roles or does not exist. field is the parameter that names the role.
+// checkRole requires an existing role that is in allowed_roles. field is the parameter that names it.
 func (a *acmeConfig) checkRole(ctx context.Context, req *engine.Request, field, name string) error {
 	if !inAllowList(a.Roles, name) {
 		return engine.Invalidf("%s: the role %q is not in allowed_roles", field, name)
@@ -221,8 +218,7 @@ func resolverAddress(server string) (string, error) {
 	return net.JoinHostPort(host, port), nil
 }
 
-// roleAndIssuer returns the role and the issuer that an ACME directory uses to issue certificates. The profile argument
-// is the role that the client chose, or "" if the client chose none.
+// roleAndIssuer returns what a directory issues certificates with. profile is the role that the client chose, or "".
 func (h *acme) roleAndIssuer(ctx context.Context, v *acmeRequest, profile string) (*role, string, error) {
 	pathIssuer := v.directory.issuer
 	if pathIssuer != "" && v.config.issuer(pathIssuer) == nil {
@@ -240,8 +236,7 @@ func (h *acme) roleAndIssuer(ctx context.Context, v *acmeRequest, profile string
 	return r, issuer, nil
 }
 
-// directoryRole returns the role for a request. The role is named by the directory's URL or by the profile. If neither names one,
-// default_directory_policy applies.
+// directoryRole returns the role that the URL or the profile names. Otherwise default_directory_policy applies.
 func (h *acme) directoryRole(ctx context.Context, v *acmeRequest, profile string) (*role, error) {
 	a, name := v.config.acme(), v.directory.role
 	if profile != "" {

@@ -26,7 +26,6 @@ func (a *acmeConfig) addressFilter() (f addressFilter, err error) {
 	return f, err
 }
 
-// parseRanges parses the IP addresses and CIDR ranges of a parameter.
 func parseRanges(parameter string, values []string) ([]netip.Prefix, error) {
 	var ranges []netip.Prefix
 	for _, s := range values {
@@ -37,7 +36,7 @@ func parseRanges(parameter string, values []string) ([]netip.Prefix, error) {
 		if err != nil {
 			return nil, engine.Invalidf("%s: %q is not an IP address or a CIDR range, such as 192.0.2.0/24", parameter, s)
 		}
-		if p.Addr().Is4In6() && p.Bits() >= 96 { // convert an IPv4-mapped range to IPv4, because addressFilter.allows converts addresses the same way
+		if p.Addr().Is4In6() && p.Bits() >= 96 { // unmap IPv4-mapped ranges, because allows unmaps addresses
 			p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-96)
 		}
 		ranges = append(ranges, p)
@@ -58,9 +57,8 @@ func (f addressFilter) allows(ip netip.Addr) bool {
 	return !slices.ContainsFunc(f.excluded, contains) && (len(f.permitted) == 0 || slices.ContainsFunc(f.permitted, contains))
 }
 
-// allowsLoopbackByDefault reports whether the filter has no permitted ranges and allows a loopback address.
-// In that case, config/acme returns a warning. Loopback is not blocked by default, because that would break existing ACME clients
-// on the server's own host.
+// allowsLoopbackByDefault decides whether config/acme warns about loopback addresses.
+// Blocking them by default would break existing ACME clients on the server's own host.
 func (f addressFilter) allowsLoopbackByDefault() bool {
 	return len(f.permitted) == 0 && (f.allows(netip.AddrFrom4([4]byte{127, 0, 0, 1})) || f.allows(netip.IPv6Loopback()))
 }

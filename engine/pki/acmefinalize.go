@@ -14,8 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// certOwnerPrefix is the storage prefix of certOwner records. The record at acme/cert/<serial in hex> names the account that
-// ordered the certificate.
+// certOwnerPrefix: acme/cert/<serial in hex> records the account that ordered the certificate.
 const certOwnerPrefix = "acme/cert/"
 
 type certOwner struct {
@@ -24,8 +23,7 @@ type certOwner struct {
 	ReplacedBy string `json:"replaced_by,omitempty"` // ID of the latest renewal order for the certificate
 }
 
-// names returns the names for the order's certificate. The result contains only the order's DNS names and IP addresses, and no
-// other information about the certificate's subject.
+// names returns the certificate's names: the order's DNS names and IP addresses, and no other subject information.
 func (o *acmeOrder) names(common string) *names {
 	n := &names{common: common}
 	for _, p := range o.Authorizations {
@@ -175,15 +173,13 @@ func (h *acme) issue(ctx context.Context, v *acmeRequest, o *acmeOrder, n *names
 	return cert, s, err
 }
 
-// withOptionalCommonName returns a copy of r with the common name made optional.
 func (r *role) withOptionalCommonName() *role {
 	next := *r
 	next.RequireCN = false
 	return &next
 }
 
-// download returns the certificate and its chain. The chain omits the root, which clients must already have in their trust store.
-// However, if the root issued the certificate directly, the chain includes the root.
+// download returns the certificate and its chain. It omits the root, which clients already trust, unless the root is the issuer.
 func (h *acme) download(ctx context.Context, v *acmeRequest) (*engine.Response, error) {
 	o, err := v.loadOrder(ctx, v.Data.String("order_id"))
 	if err != nil {

@@ -35,7 +35,6 @@ type orderInfo struct {
 	CertExpires string   `json:"cert_expiry" help:"Expiry of the certificate in RFC 3339 format. Empty until the certificate is issued."`
 }
 
-// accountRoutes returns the routes with which an operator reads and revokes ACME accounts.
 func accountRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "acme/mgmt/account/keyid", Help: "List the IDs of all ACME accounts.", Answers: engine.Answers{engine.List: engine.Keys{}}, List: listAccounts},
@@ -57,7 +56,6 @@ func listAccounts(ctx context.Context, req *engine.Request) (*engine.Response, e
 	return &engine.Response{Data: engine.Keys{Keys: ids}}, nil
 }
 
-// loadAccountFromPath loads the account whose ID is in the request's path.
 func loadAccountFromPath(ctx context.Context, req *engine.Request) (*account, error) {
 	a := &account{id: req.Data.String("keyid")}
 	found, err := storage.GetJSON(ctx, req.Storage, a.storageKey(), a)

@@ -16,9 +16,9 @@ const (
 	nonceSize     = 8 + nonceMACSize
 )
 
-// nonceSource prevents replays of signed requests (RFC 8555, 6.5). A nonce is a counter value with a MAC, so issuing a nonce costs
-// no memory. The active node issues and redeems all nonces. A new active node rejects the nonces of the previous active node, and
-// clients retry with the nonce from the error response. A nonceSource is safe for concurrent use.
+// nonceSource prevents replays (RFC 8555, 6.5). A nonce is a counter with a MAC, so issuing one costs no memory.
+// Only the active node issues and redeems nonces. After a failover it rejects older ones, and clients retry with
+// the nonce from the error response. Safe for concurrent use.
 type nonceSource struct {
 	key []byte
 
@@ -40,7 +40,6 @@ func (n *nonceSource) sign(number []byte) []byte {
 	return mac.Sum(nil)[:nonceMACSize]
 }
 
-// next returns a new nonce.
 func (n *nonceSource) next() string {
 	n.mu.Lock()
 	n.last++
@@ -68,8 +67,7 @@ func (n *nonceSource) redeem(nonce string) bool {
 	return true
 }
 
-// evictOlderHalf forgets the older half of the used nonces. From then on, redeem rejects every nonce that is older than
-// the remaining half, even an unused nonce.
+// evictOlderHalf forgets the older half of the used nonces. redeem then rejects all nonces that old, even unused ones.
 func (n *nonceSource) evictOlderHalf() {
 	all := make([]uint64, 0, len(n.used))
 	for number := range n.used {

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// orderPrefix is the storage prefix of orders: acme/order/<account>/<id> stores an order with its authorizations.
+	// orderPrefix: acme/order/<account>/<id> stores an order with its authorizations.
 	orderPrefix     = "acme/order/"
 	orderTTL        = 24 * time.Hour // how long a client has to finalize an order
 	maxIdentifiers  = 100
@@ -185,7 +185,7 @@ func (h *acme) newOrder(ctx context.Context, v *acmeRequest) (*engine.Response, 
 	return o.response(v, http.StatusCreated), storage.PutJSON(v.Storage, o.storageKey(), o)
 }
 
-// loadOrder loads an order by its ID. The order must belong to the account that signed the request.
+// loadOrder finds only orders of the account that signed the request.
 func (v *acmeRequest) loadOrder(ctx context.Context, id string) (*acmeOrder, error) {
 	o := &acmeOrder{account: v.account.id, id: id}
 	if uuid.Validate(id) != nil {

@@ -9,8 +9,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// These are the problem types from RFC 8555 (6.7), RFC 9773 and draft-ietf-acme-profiles. The function problemf selects the
-// HTTP status for each type.
+// The problem types of RFC 8555 (6.7), RFC 9773 and draft-ietf-acme-profiles.
 const (
 	accountMissing     = "accountDoesNotExist"
 	alreadyReplaced    = "alreadyReplaced"
@@ -45,7 +44,6 @@ type problem struct {
 
 func (t *problem) Error() string { return t.Detail }
 
-// problemf returns a problem of the given type, with a formatted detail message.
 func problemf(problemType, format string, args ...any) *problem {
 	status := http.StatusBadRequest
 	switch problemType {
@@ -67,7 +65,7 @@ func asProblem(problemType string, err error) error {
 	return err
 }
 
-// problemResponse converts an ACME problem to a response. If err is not an ACME problem, err is returned unchanged.
+// problemResponse converts an ACME problem to a response, and returns other errors unchanged.
 func problemResponse(err error) (*engine.Response, error) {
 	t, ok := errors.AsType[*problem](err)
 	if !ok {

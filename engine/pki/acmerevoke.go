@@ -15,9 +15,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// validatedPrefix is the storage prefix of the index of validated names. The entry acme/proved/<account>/<type>:<name> holds
-// the ID of the last order that validated the name. The index lets a revocation request read one order for each name, instead of
-// all the account's orders.
+// validatedPrefix: acme/proved/<account>/<type>:<name> stores the ID of the last order that validated the name.
+// This index saves a revocation from reading all of the account's orders.
 const validatedPrefix = "acme/proved/"
 
 func validatedKey(account string, id identifier) string {
@@ -69,7 +68,7 @@ func identifiersOf(cert *x509.Certificate) (ids []identifier, complete bool) {
 			} else {
 				add(identifier{"dns", name})
 			}
-		case "2.5.4.6", "2.5.4.7", "2.5.4.8", "2.5.4.9", "2.5.4.10", "2.5.4.11", "2.5.4.17": // ignore the organization and address attributes, because the role sets them
+		case "2.5.4.6", "2.5.4.7", "2.5.4.8", "2.5.4.9", "2.5.4.10", "2.5.4.11", "2.5.4.17": // organization and address: set by the role
 		default: // ACME cannot validate other attributes, such as a serial number or a user ID
 			complete = false
 		}

@@ -17,22 +17,19 @@ import (
 // maxJWSSize limits the size of a signed request in bytes. A CSR with a hundred names needs about a tenth of this limit.
 const maxJWSSize = 64 << 10
 
-// signedHandler handles a request whose signature has been verified. If the handler returns a *problem error, the client
-// receives that problem as the response. A handler must not return a *problem after writing to storage.
+// signedHandler handles an authenticated request. A *problem error becomes the response,
+// so a handler must not return one after writing to storage.
 type signedHandler func(ctx context.Context, v *acmeRequest) (*engine.Response, error)
 
-// accountKey is the public key of an account, with its thumbprint.
 type accountKey struct {
 	*jose.JSONWebKey
 	thumbprint string // SHA-256 thumbprint (RFC 7638), base64url-encoded
 }
 
-// accountAlgorithms returns the signature algorithms that are accepted for account keys.
 func accountAlgorithms() []jose.SignatureAlgorithm {
 	return []jose.SignatureAlgorithm{jose.ES256, jose.ES384, jose.ES512, jose.RS256, jose.EdDSA}
 }
 
-// newAccountKey validates a client's public key and computes its thumbprint.
 func newAccountKey(k *jose.JSONWebKey) (*accountKey, error) {
 	if k == nil || !k.Valid() || !k.IsPublic() || kindOf(k.Key).name == "" {
 		return nil, problemf(badPublicKey, "the header must have a jwk with an RSA, ECDSA (P-256 to P-521) or Ed25519 public key")
@@ -82,8 +79,8 @@ func requestTooLarge() error {
 	return problemf(malformed, "the request exceeds the limit of %d bytes", maxJWSSize)
 }
 
-// requireSignature returns a handler that authenticates the request and then calls handle. The request must be signed for its
-// URL and must not be a replay. The route argument is a path relative to the ACME directory, such as "new-account".
+// requireSignature wraps handle so that a request must be signed for its URL, and cannot be replayed.
+// route is relative to the ACME directory, such as "new-account".
 func (h *acme) requireSignature(route string, handle signedHandler) engine.Handler {
 	return func(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 		v, err := h.resolveDirectory(ctx, req)

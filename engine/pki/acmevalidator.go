@@ -49,8 +49,7 @@ func newValidator() validator {
 	}}
 }
 
-// validate checks the challenge that the client chose for p, and returns nil if it is fulfilled. keyAuth is the expected key
-// authorization.
+// validate returns nil if the challenge that the client chose is fulfilled. keyAuth is the expected key authorization.
 func (v validator) validate(ctx context.Context, settings *acmeConfig, p *authorization, keyAuth string) *problem {
 	ctx, cancel := context.WithTimeout(ctx, validationTimeout)
 	defer cancel()
@@ -68,7 +67,7 @@ func (v validator) validate(ctx context.Context, settings *acmeConfig, p *author
 	return s.validateDNS(ctx, keyAuth)
 }
 
-// newResolver returns a resolver for the given DNS server. If server is empty, it returns the system resolver.
+// newResolver returns the system resolver if server is empty.
 func newResolver(server string) resolver {
 	if server == "" {
 		return net.DefaultResolver
@@ -82,7 +81,7 @@ func newResolver(server string) resolver {
 	}}
 }
 
-// challengeHost holds the name that a challenge validates, and the resolver, address filter and dialer for that name.
+// challengeHost is the host that a challenge validates, and the means to reach it.
 type challengeHost struct {
 	name     string
 	resolver resolver
@@ -92,7 +91,6 @@ type challengeHost struct {
 
 var errNoAllowedAddress = errors.New("the host does not resolve to an IP address that this server may connect to")
 
-// lookup returns the addresses of a host.
 func (s *challengeHost) lookup(ctx context.Context, host string) ([]netip.Addr, error) {
 	if ip, err := netip.ParseAddr(host); err == nil {
 		return []netip.Addr{ip}, nil

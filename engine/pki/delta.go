@@ -11,10 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// A delta list tells of what was revoked since the last complete list. Both are made of
-// the same keys: see listedPrefix.
+// A delta CRL lists the revocations since the last complete CRL. Both are built from the same keys: see listedPrefix.
 
-// checkDelta refuses settings under which delta lists would be of no use.
 func (c *crlConfig) checkDelta() error {
 	switch {
 	case c.Delta && !c.AutoRebuild:
@@ -25,7 +23,7 @@ func (c *crlConfig) checkDelta() error {
 	return nil
 }
 
-// awaitDelta has a delta list tell of the revocation that was just written.
+// awaitDelta schedules a delta CRL after a revocation, unless one is already scheduled.
 func (s *listState) awaitDelta(req *engine.Request, c *config, authority string) error {
 	if !c.CRL.Delta || s.DeltaDue != 0 {
 		return nil
@@ -35,7 +33,7 @@ func (s *listState) awaitDelta(req *engine.Request, c *config, authority string)
 	return storage.PutJSON(req.Storage, crlPrefix+authority, s)
 }
 
-// expireDelta makes the next delta list of an authority, whose time at has come.
+// expireDelta advances a CA's delta CRL when it is due.
 func expireDelta(ctx context.Context, req *engine.Request, at int64, authority string) error {
 	var s listState
 	if _, err := storage.GetJSON(ctx, req.Storage, crlPrefix+authority, &s); err != nil || s.DeltaDue == 0 || s.DeltaDue > at {
@@ -74,23 +72,23 @@ func (m *revocationLists) rotateDelta(ctx context.Context, req *engine.Request) 
 	return &engine.Response{Data: map[string]any{"success": true}}, nil
 }
 
-// deltaIndicator says that a list adds to the one of that number: RFC 5280, 5.2.4.
+// deltaIndicator marks a CRL as a delta to CRL number base (RFC 5280, 5.2.4).
 func deltaIndicator(base int64) pkix.Extension {
 	value, _ := asn1.Marshal(base) // a number always encodes
 	return pkix.Extension{Id: asn1.ObjectIdentifier{2, 5, 29, 27}, Critical: true, Value: value}
 }
 
-// freshest says in the complete lists of i where its delta lists are, if anybody has said.
+// freshest returns the extension that points from i's complete CRL to its delta CRLs, if their URLs are configured.
 func (c *config) freshest(i *issuer) ([]pkix.Extension, error) {
 	at, err := c.urlsOf(i)
 	if err != nil || len(at.Delta) == 0 || !c.CRL.Delta {
-		return nil, nil // a list is of use without it, whatever the templates lack
+		return nil, nil // the CRL is usable without the extension, so ignore a URL template error
 	}
 	ext, err := freshestCRL(at.Delta)
 	return []pkix.Extension{ext}, err
 }
 
-// freshestCRL says where delta lists are: RFC 5280, 4.2.1.15.
+// freshestCRL encodes the URLs of delta CRLs (RFC 5280, 4.2.1.15).
 func freshestCRL(at []string) (pkix.Extension, error) {
 	type name struct {
 		Full []asn1.RawValue `asn1:"tag:0"`

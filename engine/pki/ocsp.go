@@ -38,8 +38,7 @@ type responder struct {
 	cache map[ocspCacheKey]cachedResponse
 }
 
-// ocspCacheKey contains the values that an OCSP response depends on, except for the revocation record. If any of these values
-// changes, a new response is signed.
+// ocspCacheKey holds everything that a response depends on, except for the revocation record.
 type ocspCacheKey struct {
 	issuer, serial string
 	hash           crypto.Hash
@@ -52,9 +51,8 @@ type cachedResponse struct {
 	revoked uint64 // storage version of the revocation record
 }
 
-// cached returns the cached response for k. It returns nil if there is no fresh response, or if the certificate has been revoked
-// since the response was signed. To detect a revocation, it checks only whether the revocation record's version changed. That
-// check is faster than reading the record's value, if the record was read recently.
+// cached returns nil if the response is missing or stale, or if the revocation record has changed since it was signed.
+// It compares only the record's version, which is faster than reading a recently used record.
 func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) ([]byte, error) {
 	h.mu.Lock()
 	a := h.cache[k]
@@ -68,7 +66,7 @@ func (h *responder) cached(ctx context.Context, v storage.View, k ocspCacheKey) 
 	return a.der, nil
 }
 
-// addToCache caches a response. If the cache is full, an arbitrary entry is evicted.
+// addToCache evicts an arbitrary entry if the cache is full.
 func (h *responder) addToCache(k ocspCacheKey, a cachedResponse) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -97,7 +95,7 @@ func (h *responder) routes() (all []engine.Route) {
 	return all
 }
 
-// respond handles an OCSP request. As RFC 6960 specifies, an invalid request gets an OCSP error response instead of an HTTP error.
+// respond reports an invalid request with an OCSP error response instead of an HTTP error (RFC 6960).
 func (h *responder) respond(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	der, err := h.buildResponse(ctx, req.Storage, req.Data.String("request"))
 	if err != nil {
@@ -106,7 +104,7 @@ func (h *responder) respond(ctx context.Context, req *engine.Request) (*engine.R
 	return &engine.Response{Raw: &engine.Raw{Status: http.StatusOK, ContentType: typeOCSP, Body: der}}, nil
 }
 
-// parseOCSPRequest parses a base64-encoded OCSP request. It accepts standard and URL-safe base64, with or without padding.
+// parseOCSPRequest accepts standard and URL-safe base64, with or without padding.
 func parseOCSPRequest(text string) (*ocsp.Request, bool) {
 	if len(text) > maxOCSPRequest*4/3 {
 		return nil, false
@@ -181,8 +179,7 @@ func (h *responder) sign(ctx context.Context, v storage.View, i *issuer, request
 	return ocsp.CreateResponse(i.cert, i.cert, t, k.Signer)
 }
 
-// findIssuer finds an issuer by the request's name hash and key hash. It skips issuers that cannot sign OCSP responses, and
-// returns nil if no issuer matches.
+// findIssuer returns the issuer that matches the request's hashes and can sign OCSP responses, or nil.
 func (h *responder) findIssuer(ctx context.Context, v storage.View, c *config, request *ocsp.Request) (*issuer, error) {
 	for n := range c.Issuers {
 		e := &c.Issuers[n]

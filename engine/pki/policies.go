@@ -22,7 +22,7 @@ type policy struct {
 	Notice string `json:"notice,omitempty"`
 }
 
-// Take implements param.Value. It takes a list, a JSON list in a string, as Terraform sends it, or a string for splitPolicies.
+// Take implements param.Value. It accepts a list, a JSON list in a string (as Terraform sends), or input for splitPolicies.
 func (p *policies) Take(given any) error {
 	raw, _ := given.(json.RawMessage)
 	var text string
@@ -55,7 +55,7 @@ func (p *policies) Take(given any) error {
 	return nil
 }
 
-// splitPolicies reads lines that each have a policy in JSON, as the web UI sends them, or OIDs with commas between them.
+// splitPolicies parses lines that hold either a JSON policy (as the web UI sends) or comma-separated OIDs.
 func splitPolicies(text string) (all policies) {
 	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); strings.HasPrefix(line, "{") {

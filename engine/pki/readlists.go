@@ -6,8 +6,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// listRoutes show the lists of revoked certificates to anyone. All nodes of a server are
-// one cluster, so that the unified lists are the same ones.
+// listRoutes returns the public CRL routes. There is only one cluster, so the unified CRLs equal the local ones.
 func (h *publishing) listRoutes() (all []engine.Route) {
 	issuer := []engine.Field{ref("issuer_ref")}
 	open := func(path, help string, fields []engine.Field, answer any, read engine.Handler) {

@@ -18,8 +18,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// listSigning signs lists of revoked certificates that somebody else has put together.
-// Nothing of them is stored.
+// listSigning signs CRLs whose contents the caller supplies. It stores nothing.
 type listSigning struct {
 	issuers *issuerStore
 	lists   *revocationLists
@@ -41,14 +40,13 @@ func (h *listSigning) routes() []engine.Route {
 	}
 }
 
-// givenExtension is an extension as the caller writes it.
 type givenExtension struct {
 	ID       string `json:"id"`
 	Critical bool   `json:"critical"`
 	Value    string `json:"value"`
 }
 
-// parse are the extensions, but for those that the server writes itself.
+// parseExtensions rejects the OIDs in own, which the server adds itself.
 func parseExtensions(given []givenExtension, own ...string) ([]pkix.Extension, error) {
 	var out []pkix.Extension
 	for _, g := range given {
@@ -70,7 +68,7 @@ func parseExtensions(given []givenExtension, own ...string) ([]pkix.Extension, e
 	return out, nil
 }
 
-// ofList reads a parameter that is a list of objects; the command line sends it as text.
+// ofList decodes a list of objects. The CLI sends it as a JSON string.
 func ofList[T any](d engine.Data, name string) ([]T, error) {
 	raw := d.Raw(name)
 	var text string
@@ -90,7 +88,7 @@ func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engi
 		return nil, err
 	}
 	t := &x509.RevocationList{}
-	// The number, the key that signs, and what makes it a delta list.
+	// CRL number, authority key identifier and delta CRL indicator.
 	if t.ExtraExtensions, err = parseExtensions(extensions, "2.5.29.20", "2.5.29.35", "2.5.29.27"); err != nil {
 		return nil, err
 	}
@@ -109,7 +107,7 @@ func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engi
 			return nil, engine.Invalidf("revoked_certs entry %d: serial_number %q is invalid or appears twice", n+1, g.Serial)
 		}
 		seen[serial] = true
-		digits, _ := hex.DecodeString(serial) // serialDigits has read it
+		digits, _ := hex.DecodeString(serial) // serialDigits has validated it
 		e := x509.RevocationListEntry{SerialNumber: new(big.Int).SetBytes(digits)}
 		if e.RevocationTime, err = parseTime(g.At); err != nil {
 			return nil, err
@@ -125,7 +123,7 @@ func (h *listSigning) signGiven(ctx context.Context, req *engine.Request) (*engi
 	return h.sign(ctx, req, t)
 }
 
-// takeReason takes the reason of a revocation out of the extensions: Go writes that one itself.
+// takeReason moves the reason extension to ReasonCode, because crypto/x509 writes that extension itself.
 func takeReason(e *x509.RevocationListEntry) error {
 	for n, ext := range e.ExtraExtensions {
 		if ext.Id.String() != "2.5.29.21" {
@@ -141,7 +139,7 @@ func takeReason(e *x509.RevocationListEntry) error {
 	return nil
 }
 
-// parseTime reads when a certificate was revoked: RFC 3339 or seconds since 1970; now if nothing is said.
+// parseTime accepts RFC 3339 or Unix seconds. The default is now.
 func parseTime(v any) (time.Time, error) {
 	switch v := v.(type) {
 	case nil:
@@ -178,7 +176,7 @@ func (i *issuer) ownCRLs(texts []string) (all []*x509.RevocationList, err error)
 	return all, nil
 }
 
-// combine signs one list of what several lists hold. Of two times of one revocation the earlier counts.
+// combine merges CRLs into one. If a serial number appears twice, the earlier revocation wins.
 func (h *listSigning) combine(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	i, err := h.issuers.issuer(ctx, req.Storage, req.Data.String("issuer_ref"))
 	if err != nil {
@@ -208,7 +206,7 @@ func (h *listSigning) combine(ctx context.Context, req *engine.Request) (*engine
 	return h.sign(ctx, req, t)
 }
 
-// sign has the issuer that req names sign t, with the number and the times that req gives.
+// sign signs t with the issuer, CRL number and validity from req.
 func (h *listSigning) sign(ctx context.Context, req *engine.Request, t *x509.RevocationList) (*engine.Response, error) {
 	i, err := h.issuers.issuer(ctx, req.Storage, req.Data.String("issuer_ref"))
 	if err != nil {

@@ -18,7 +18,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importer imports the PKI data that Vault or OpenBao has stored.
 type importer struct{ issuers *issuerStore }
 
 // oldIssuer is an issuer as the old server stores it.
@@ -36,7 +35,7 @@ type oldIssuer struct {
 	URLs        urls     `json:"aia_uris"`
 }
 
-// Import implements takeover.Importer.
+// Import implements takeover.Importer. Issuers and roles come first, because ACME settings and certificates refer to them.
 func (m importer) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	// Skip Vault's tidy status, its migration status, and the data that this server rebuilds.
 	for _, prefix := range []string{"ca", "crl", "delta-crl", "delta-wal/", "unified-crls/", "unified-delta-wal/", "tidy-status", "config/auto-tidy-last-run", "config/legacyMigrationBundleLog"} {
@@ -73,8 +72,8 @@ func (m importer) Import(ctx context.Context, from takeover.Source, into takeove
 	return cas.importCertificates(ctx, from, into)
 }
 
-// checkMigrated leaves the mount out of the import if its CA exists only in the format that Vault used before 1.11. Newer Vault
-// versions keep the old config/ca_bundle record even after converting the CA to an issuer.
+// checkMigrated skips the mount if its CA exists only in the format before Vault 1.11.
+// config/ca_bundle alone does not show that, because Vault keeps it after the migration.
 func checkMigrated(from takeover.Source) error {
 	bundle, err := from.Get("config/ca_bundle")
 	if err != nil {
@@ -104,7 +103,6 @@ func convertAutoTidy(r takeover.Record) takeover.Record {
 	return r.Drop("min_startup_backoff_duration", "max_startup_backoff_duration", "maintain_stored_certificate_counts", "publish_stored_certificate_count_metrics")
 }
 
-// convertRole converts a stored role to the parameters of the API.
 func convertRole(r takeover.Record) takeover.Record {
 	r.Drop("not_before_bound") // a request can never set not_before here
 	if r.Text("not_after_bound") == "permit" {
@@ -133,8 +131,7 @@ func convertRole(r takeover.Record) takeover.Record {
 		"ou_list", "ou", "organization_list", "organization", "ttl_duration", "ttl", "max_ttl_duration", "max_ttl")
 }
 
-// importedCA is an imported issuer. The name field is the CA's identifier. The CA's certificates and revocations are stored
-// under that identifier.
+// importedCA is an imported issuer. name identifies its CA in the records of certificates and revocations.
 type importedCA struct {
 	name   string
 	cert   *x509.Certificate
@@ -144,7 +141,7 @@ type importedCA struct {
 
 type importedCAs []importedCA
 
-// issuersOf converts a chain of PEM certificates to a list of issuer IDs. It skips any certificate that was not imported as an issuer.
+// issuersOf converts a PEM chain to issuer IDs. It skips certificates that were not imported as issuers.
 func (all importedCAs) issuersOf(chain []string) (ids []string) {
 	for _, text := range chain {
 		block, _ := pem.Decode([]byte(text))
@@ -155,7 +152,6 @@ func (all importedCAs) issuersOf(chain []string) (ids []string) {
 	return ids
 }
 
-// importKeys imports the private keys, and adds them to c.
 func (c *config) importKeys(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	return takeover.EachRecord(ctx, from, "config/key/", func(id string, r takeover.Record) error {
 		block, _ := pem.Decode([]byte(r.Text("private_key")))
@@ -231,7 +227,6 @@ func (m importer) importIssuers(ctx context.Context, from takeover.Source, into 
 	})
 }
 
-// convert returns the issuer in this server's storage format.
 func (old *oldIssuer) convert(c *config) (issuerEntry, *issuerRecord, error) {
 	block, _ := pem.Decode([]byte(old.Certificate))
 	if block == nil {
@@ -263,7 +258,6 @@ func (old *oldIssuer) convert(c *config) (issuerEntry, *issuerRecord, error) {
 	return e, r, nil
 }
 
-// importDefaults reads which issuer and key are the defaults.
 func (c *config) importDefaults(from takeover.Source) error {
 	for key, to := range map[string]*string{"config/issuers": &c.DefaultIssuer, "config/keys": &c.DefaultKey} {
 		value, err := from.Get(key)
@@ -295,7 +289,6 @@ func (all importedCAs) authorityOf(cert *x509.Certificate) string {
 	return unknownAuthority
 }
 
-// importCertificates imports the issued certificates and their revocations.
 func (all importedCAs) importCertificates(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	for key, err := range from.Keys("certs/") {
 		if err != nil {
@@ -331,9 +324,8 @@ func (all importedCAs) importCertificates(ctx context.Context, from takeover.Sou
 	return nil
 }
 
-// importRevocation adds a revoked certificate to the CRL, even if this server cannot parse or verify the certificate (for example,
-// because of a SHA-1 signature). If the revocation record is unreadable, the whole mount is left out of the import. If the mount were
-// imported, its next CRL would omit the certificate, and clients would accept that certificate again.
+// importRevocation keeps a certificate on the CRL even if it cannot be parsed or verified, as with a SHA-1 signature.
+// An unreadable record skips the whole mount. Otherwise the next CRL would omit the certificate, and clients would accept it.
 func (all importedCAs) importRevocation(ctx context.Context, from takeover.Source, into takeover.Target, key string, crlNumber int64) error {
 	value, err := from.Get(key)
 	if err != nil {
@@ -361,8 +353,7 @@ func (all importedCAs) importRevocation(ctx context.Context, from takeover.Sourc
 	})
 }
 
-// importCRLNumbers gives every CA a CRL number that is higher than any that the old server used, because clients reject
-// a lower number. The function returns the new CRL number.
+// importCRLNumbers starts every CA above the old server's highest CRL number, because clients reject a lower one.
 func (all importedCAs) importCRLNumbers(ctx context.Context, from takeover.Source, into takeover.Target) (last int64, err error) {
 	value, err := from.Get("crls/config")
 	if err != nil {

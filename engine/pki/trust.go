@@ -10,17 +10,16 @@ import (
 	"time"
 )
 
-// trust remembers the chain that accepted a certificate of an issuer. To verify the next one again would take a signature check
-// for each link.
+// trust caches the last chain that verified an issuer's certificate, which saves one signature check per link.
 type trust struct{ last atomic.Pointer[acceptance] }
 
-// acceptance is a chain, and while all of it is valid.
+// acceptance is a verified chain, and the period in which all its certificates are valid.
 type acceptance struct {
 	chain       []*x509.Certificate
 	from, until time.Time
 }
 
-// holds says whether the chain accepts cert at that time because it has accepted another. The signature of cert is known to be right.
+// holds reports whether the cached result also covers cert at that time. It assumes that cert's signature is valid.
 func (t *trust) holds(chain []*x509.Certificate, cert *x509.Certificate, at time.Time) bool {
 	if t == nil {
 		return false
@@ -30,7 +29,7 @@ func (t *trust) holds(chain []*x509.Certificate, cert *x509.Certificate, at time
 		!slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return bytes.Equal(c.RawSubject, cert.RawSubject) })
 }
 
-// add remembers the chain that has accepted a certificate, if it limits none below it.
+// add caches a verified chain, unless it constrains the certificates below it.
 func (t *trust) add(chain []*x509.Certificate) {
 	if t == nil || slices.ContainsFunc(chain, func(c *x509.Certificate) bool { return !ordinary(c) }) {
 		return
@@ -47,14 +46,13 @@ func (t *trust) add(chain []*x509.Certificate) {
 	t.last.Store(a)
 }
 
-// ordinary says whether c has only extensions by which it is not refused and refuses none: no constraints of names or
-// policies, and nothing that is unknown.
+// ordinary reports whether c has no extension that could fail verification: no name or policy constraints, and nothing unknown.
 func ordinary(c *x509.Certificate) bool {
 	return !slices.ContainsFunc(c.Extensions, func(e pkix.Extension) bool {
 		if id := e.Id; len(id) == 4 && id[0] == 2 && id[1] == 5 && id[2] == 29 {
-			// Key identifiers, usages, names, basic constraints, and where lists are.
+			// Key identifiers, key usages, SANs, basic constraints and CRL locations.
 			return !slices.Contains([]int{14, 15, 17, 19, 31, 35, 37, 46}, id[3])
 		}
-		return !e.Id.Equal(asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 1}) // where the issuer's certificate is
+		return !e.Id.Equal(asn1.ObjectIdentifier{1, 3, 6, 1, 5, 5, 7, 1, 1}) // Authority Information Access
 	})
 }

@@ -9,7 +9,7 @@ type Attempt struct {
 	Queued int64
 }
 
-// Retry returns the count of failures and the time of the next attempt after a has failed. A manual attempt
+// Retry returns the failure count and the time of the next attempt after a failure. A manual attempt
 // can start the retries, but it neither postpones them nor increases their backoff.
 func (a Attempt) Retry(tries int) (int, time.Time) {
 	if !a.Manual || tries == 0 {

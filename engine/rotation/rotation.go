@@ -1,4 +1,4 @@
-// Package rotation owns what the engines that rotate passwords in other systems share (ADR 27):
+// Package rotation holds what the engines that rotate external passwords share (ADR 27):
 // the retry schedule, checks for delayed changes, and locks by name.
 package rotation
 

@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	// WatchPeriod is how long a password change that got no response may still arrive. TCP retransmits for about 15 minutes.
+	// WatchPeriod is how long a timed-out password change may still arrive. TCP retransmits for about 15 minutes.
 	WatchPeriod = 20 * time.Minute
 	// WatchPrefix starts the ID of a check's queue item. The rest is the ID of the rotation, whose lock the check takes.
 	WatchPrefix = "watch/"
@@ -23,7 +23,7 @@ type Watch struct {
 // Queue is a mount's work queue. Items that a Watch no longer needs stay in it, and are ignored.
 type Queue interface{ Add(at int64, id string) }
 
-// Extend covers an attempt that has already started. It suspends the checks until Schedule is called.
+// Extend restarts the watch period for an attempt that has started. It suspends checks until Schedule is called.
 func (w *Watch) Extend(passwords ...string) {
 	w.Until, w.Next = time.Now().Add(WatchPeriod).Unix(), 0
 	w.Passwords = append(w.Passwords, passwords...)
@@ -58,8 +58,8 @@ const (
 	Refused
 )
 
-// Resume starts the checks after a rotation, given a login with the password that it has just set. If even that is refused,
-// the user cannot log in from this host. Checks would then only lock the account, and cause needless rotations.
+// Resume starts the checks after a rotation. login is the result of testing the new password. If it was refused, the user
+// cannot log in from this host, and checks would only lock the account and cause needless rotations.
 func (w *Watch) Resume(q Queue, id string, login Login) {
 	if login == Refused {
 		*w = Watch{}

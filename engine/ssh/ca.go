@@ -20,13 +20,11 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// caStorageKey is the storage key of the caRecord.
 const caStorageKey = "authority"
 
 // Terraform's provider matches the start of this error.
 var errNoCA = engine.Invalidf("keys haven't been configured yet: write to config/ca first")
 
-// caRequest holds the parameters of a write to config/ca.
 type caRequest struct {
 	Generate  *bool  `json:"generate_signing_key" help:"Generate the CA key instead of importing private_key. Defaults to true unless a key is given."`
 	Private   string `json:"private_key" help:"Private key of the CA, in ssh-keygen's format and without a passphrase."`
@@ -48,7 +46,6 @@ type caRecord struct {
 	authorityInfo
 }
 
-// certAuthority is the CA key that signs certificates.
 type certAuthority struct {
 	ssh.AlgorithmSigner
 	public string // the public key; if the caller supplied it, this is the caller's exact string
@@ -86,8 +83,7 @@ func (b *backend) loadCA(ctx context.Context, v storage.View) (*certAuthority, e
 	return a, nil
 }
 
-// publicLine returns the public key with its type and a trailing newline, so that hosts can append the line to their file of
-// trusted CA keys.
+// publicLine returns the public key with its type and a newline, so that hosts can append it to their trusted CA keys.
 func (a *certAuthority) publicLine() []byte {
 	if len(strings.Fields(a.public)) < 2 { // the key was imported as bare base64, without its type
 		return ssh.MarshalAuthorizedKey(a.PublicKey())
@@ -125,8 +121,7 @@ func (b *backend) caRoutes() []engine.Route {
 	}
 }
 
-// writeCA configures the CA. It refuses to overwrite an existing CA key, because hosts trust that key. To replace the key, the
-// client must delete it first.
+// writeCA refuses to overwrite a CA key, because hosts trust it. The client must delete the key first.
 func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	in, err := param.Decode[caRequest](req.Data)
 	if err != nil {
@@ -167,7 +162,6 @@ func writeCA(ctx context.Context, req *engine.Request) (*engine.Response, error)
 	return &engine.Response{Data: record.authorityInfo}, nil
 }
 
-// generate generates a key of the requested type and size.
 func (r *caRecord) generate(req *engine.Request, in *caRequest) error {
 	k, err := parseKeySpec(in.KeyType, in.KeyBits, 4096)
 	if err != nil {
@@ -180,7 +174,6 @@ func (r *caRecord) generate(req *engine.Request, in *caRequest) error {
 	return r.setKey(signer, "")
 }
 
-// importKey parses the key pair in the request.
 func (r *caRecord) importKey(in *caRequest) error {
 	key, pemErr := usertext.PlainPEM(in.Private)
 	parsed, err := ssh.ParseRawPrivateKey(key)
@@ -197,8 +190,7 @@ func (r *caRecord) importKey(in *caRequest) error {
 	return r.setKey(signer, unescapeNewlines(in.Public))
 }
 
-// unescapeNewlines replaces each literal \n with a newline, because shell scripts send keys with escaped newlines. Multi-line input is
-// returned unchanged.
+// unescapeNewlines undoes the \n escapes that shell scripts send. Multi-line input is returned unchanged.
 func unescapeNewlines(text string) string {
 	if strings.Contains(strings.TrimSpace(text), "\n") {
 		return text
@@ -206,8 +198,7 @@ func unescapeNewlines(text string) string {
 	return strings.ReplaceAll(text, `\n`, "\n")
 }
 
-// setKey sets r's key pair. The "public" argument is the public key that the client sent. If that argument is empty, setKey derives
-// the public key from signer.
+// setKey derives the public key from signer, unless the client sent a matching one.
 func (r *caRecord) setKey(signer crypto.Signer, public string) error {
 	derived, err := ssh.NewPublicKey(signer.Public())
 	if err != nil {

@@ -17,8 +17,7 @@ type foreignIssuer struct {
 	private, public string
 }
 
-// Import implements takeover.Importer. Depending on its version, the old server can have several named CAs in a mount. Only the
-// default CA is imported.
+// Import implements takeover.Importer. If the old mount has several CAs, only the default is imported.
 func (b *backend) Import(ctx context.Context, from takeover.Source, into takeover.Target) error {
 	for _, known := range []string{"salt", "config/legacyMigrationInfo"} {
 		if err := from.Skip(known); err != nil {
@@ -51,7 +50,6 @@ func (b *backend) Import(ctx context.Context, from takeover.Source, into takeove
 	})
 }
 
-// importDefaultCA imports the default CA and returns it.
 func importDefaultCA(ctx context.Context, from takeover.Source, into takeover.Target) (defaultCA foreignIssuer, err error) {
 	// The legacy CA remains in storage after the migration to issuers. Always read it, so that the import report does not list it.
 	if defaultCA, err = readLegacyCA(from); err != nil {
@@ -108,10 +106,9 @@ func readLegacyCA(from takeover.Source) (foreignIssuer, error) {
 	return found, nil
 }
 
-// convertRole converts a role from the old server's storage format to API parameters.
 func convertRole(r takeover.Record) takeover.Record {
 	var version int
-	_ = json.Unmarshal(r["role_version"], &version) // version stays 0 for the oldest role format, which has no role_version
+	_ = json.Unmarshal(r["role_version"], &version) // the oldest format has no role_version
 	if version < 3 {
 		r.Drop("not_before_duration") // this field was added in role_version 3
 	}

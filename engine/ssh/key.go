@@ -27,8 +27,7 @@ type keySpec struct {
 	bits int64
 }
 
-// parseKeySpec validates a key type and size. The type may be given by a short name, such as rsa, or by its OpenSSH name. If bits
-// is 0, the type's default size is used.
+// parseKeySpec accepts a short type name, such as rsa, or an OpenSSH name. If bits is 0, the type's default applies.
 func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	if curve, ok := strings.CutPrefix(name, "ecdsa-sha2-nistp"); ok {
 		size, err := strconv.ParseInt(curve, 10, 64)
@@ -53,8 +52,7 @@ func parseKeySpec(name string, bits, defaultRSABits int64) (keySpec, error) {
 	return k, nil
 }
 
-// generate generates the key. Generation is slow, so if a request is retried after a storage conflict, the retry reuses the key
-// from the first attempt.
+// generate is slow, so a request that is retried after a storage conflict reuses the first key.
 func (k keySpec) generate(req *engine.Request) (crypto.Signer, error) {
 	return engine.Once(req, "key", func() (s crypto.Signer, err error) {
 		switch k.name {
@@ -182,7 +180,6 @@ func (l *keyLengths) Shown() any {
 	return *l
 }
 
-// checkKey rejects a key whose type or length the role does not allow.
 func (l keyLengths) checkKey(public ssh.PublicKey) error {
 	if len(l) == 0 {
 		return nil

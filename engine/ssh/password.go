@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// passwordPrefix is the storage prefix of otpRecords. The rest of the storage key is the SHA-256 hash of the one-time password.
+// passwordPrefix: password/<SHA-256 of the one-time password> stores an otpRecord.
 const passwordPrefix = "password/"
 
 // A host sends echoRequest to test its connection, and the server returns echoResponse.
@@ -25,7 +25,7 @@ const (
 	echoResponse = "verify-echo-response"
 )
 
-// login is the user, host and role that a one-time password is valid for. The verify endpoint also uses this type as its response.
+// login is what a one-time password is valid for, and the response of the verify endpoint.
 type login struct {
 	User string `json:"username"`
 	IP   string `json:"ip"`
@@ -74,7 +74,6 @@ func otpStorageKey(password string) string {
 	return passwordPrefix + hex.EncodeToString(sum[:])
 }
 
-// parseIP parses the request's ip parameter.
 func parseIP(d engine.Data) (netip.Addr, error) {
 	ip, err := netip.ParseAddr(strings.TrimSpace(d.String("ip")))
 	if err != nil || ip.Zone() != "" {
@@ -157,7 +156,6 @@ func verify(ctx context.Context, req *engine.Request) (*engine.Response, error) 
 	return &engine.Response{Data: record.login}, nil
 }
 
-// lookup lists the roles that can issue one-time passwords for a host.
 func (b *backend) lookup(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	ip, err := parseIP(req.Data)
 	if err != nil {

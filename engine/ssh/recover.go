@@ -12,8 +12,7 @@ func (*backend) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{"roles": {}, "roles/{role}": {Recover: recoverRole}}
 }
 
-// recoverRole recovers a role. If the recovered role is a CA role, recoverRole removes it from config/zeroaddress, just as
-// writing a CA role does.
+// recoverRole removes a recovered CA role from config/zeroaddress, as writeRole does.
 func recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("role")
 	result, err := from.CopyEntry(ctx, rolePrefix+name, req, rolePrefix+name)

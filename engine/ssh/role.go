@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/engine/param"
 )
 
-// These are the role types.
 const (
 	typeCA  = "ca"
 	typeOTP = "otp"
@@ -21,8 +20,7 @@ const (
 // defaultPort is used if a role's port is unset or 0.
 const defaultPort = 22
 
-// role is an SSH role, which limits the users, hosts and permissions of the credentials that it issues. A cached role is shared and
-// must not be modified.
+// role limits the users, hosts and permissions of credentials. A cached role is shared and must not be modified.
 type role struct {
 	commonParams
 	caParams
@@ -41,7 +39,6 @@ type commonParams struct {
 	MaxTTL              int64  `json:"max_ttl" param:",seconds" help:"Maximum lifetime of a certificate or password. 0 uses the mount's maximum."`
 }
 
-// caParams holds the parameters of a CA role.
 type caParams struct {
 	UserCertificates   bool              `json:"allow_user_certificates" help:"Allow signing user certificates."`
 	HostCertificates   bool              `json:"allow_host_certificates" help:"Allow signing host certificates."`
@@ -62,14 +59,13 @@ type caParams struct {
 	Backdate           int64             `json:"not_before_duration" param:",seconds" default:"30s" help:"Backdate certificates by this much, to allow for clock skew."`
 }
 
-// otpParams holds the parameters of an OTP role.
 type otpParams struct {
 	CIDRs         string `json:"cidr_list" help:"Comma-separated CIDR blocks of the hosts that the role applies to."`
 	ExcludedCIDRs string `json:"exclude_cidr_list" help:"Comma-separated CIDR blocks to exclude from cidr_list."`
 	Port          int64  `json:"port" default:"22" help:"Port of the host's SSH server. The port is returned to clients along with the one-time password."`
 }
 
-// These types are the responses to reading a role: one for CA roles and one for OTP roles.
+// The responses to reading a CA role and an OTP role.
 type (
 	signingRole struct {
 		commonParams
@@ -106,14 +102,12 @@ func (r *role) ignoredParams() (names []string) {
 	return names
 }
 
-// equalJSON reports whether two values have the same JSON encoding.
 func equalJSON(a, b any) bool {
 	x, errX := json.Marshal(a)
 	y, errY := json.Marshal(b)
 	return errX == nil && errY == nil && string(x) == string(y)
 }
 
-// check returns an error if the role is invalid.
 func (r *role) check() error {
 	if r.MaxTTL > 0 && r.TTL > r.MaxTTL {
 		return engine.Invalidf("ttl must not be longer than max_ttl")
@@ -156,7 +150,6 @@ func (p *otpParams) check() error {
 	return nil
 }
 
-// allowsIP reports whether ip is in the role's CIDR blocks and is not excluded.
 func (p *otpParams) allowsIP(ip netip.Addr) bool {
 	within := func(list string) bool {
 		return slices.ContainsFunc(splitList(list), func(s string) bool {
@@ -190,8 +183,7 @@ func splitList(list string) (out []string) {
 	return out
 }
 
-// expandList returns the entries of a list. If templates is true, it expands identity templates with the caller's values. It
-// drops any entry that cannot be expanded.
+// expandList splits a list and, if templates is set, expands identity templates. It drops entries that cannot be expanded.
 func (u *commonParams) expandList(list string, templates bool, caller engine.Caller) (out []string) {
 	if !templates {
 		return splitList(list)
@@ -204,15 +196,13 @@ func (u *commonParams) expandList(list string, templates bool, caller engine.Cal
 	return out
 }
 
-// listTemplate matches a list entry that is exactly one metadata template, such as {{identity.entity.metadata.users}}. It matches
-// only metadata that administrators write. It matches an alias's custom_metadata, but not the alias's metadata, which comes
-// from a login.
+// listTemplate matches an entry that is a single template for metadata that administrators write.
+// That includes an alias's custom_metadata, but not its metadata, which comes from a login.
 var listTemplate = regexp.MustCompile(`^\{\{\s*identity\.(entity|groups\.(ids|names)\.[^.{}]+)\.metadata\.[^{}]+\}\}$|` +
 	`^\{\{\s*identity\.entity\.aliases\.[^.{}]+\.custom_metadata\.[^{}]+\}\}$`)
 
-// splitValue returns the names in value, which is the given list entry after template expansion. It splits value at commas only
-// if entry matches listTemplate. Without that rule, a user who registers as "eve,root" with an identity provider would get a
-// certificate for root.
+// splitValue splits the expanded value of entry at commas only if entry matches listTemplate. Otherwise a user who
+// registers as "eve,root" with an identity provider would get a certificate for root.
 func splitValue(entry, value string) []string {
 	if listTemplate.MatchString(entry) {
 		return splitList(value)
@@ -250,8 +240,7 @@ func (u *commonParams) expandDefaultUser(entry string, caller engine.Caller) (st
 	return name, nil
 }
 
-// resolveTTL returns the lifetime of a credential for the requested ttl. If ttl is 0, the role's default applies, or the mount's
-// if the role has no default.
+// resolveTTL returns a credential's lifetime. If ttl is 0, the role's default applies, or else the mount's.
 func (u *commonParams) resolveTTL(ttl time.Duration, m engine.Mount) (time.Duration, error) {
 	maxTTL := m.MaxTTL
 	if limit := time.Duration(u.MaxTTL) * time.Second; limit > 0 && (maxTTL == 0 || limit < maxTTL) {

@@ -21,7 +21,6 @@ type roleListed struct {
 	Type string `json:"key_type"`
 }
 
-// roleRoutes returns the routes that manage roles.
 func roleRoutes() []engine.Route {
 	roleResponse := engine.Either{param.Answer[signingRole]{}, param.Answer[passwordRole]{}}
 	return []engine.Route{
@@ -95,14 +94,12 @@ func writeRole(ctx context.Context, req *engine.Request) (*engine.Response, erro
 	return nil, nil
 }
 
-// deleteRole deletes a role. It also removes the role from config/zeroaddress, so that a new role with the same name does not
-// inherit access to every host.
+// deleteRole also updates config/zeroaddress, so that a new role of the same name does not inherit access to every host.
 func deleteRole(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	req.Storage.Delete(rolePrefix + req.Data.String("role"))
 	return nil, removeZeroAddressRole(ctx, req.Storage, req.Data.String("role"))
 }
 
-// loadRole returns the named role. It fails if the role does not exist or its type is not keyType.
 func (b *backend) loadRole(ctx context.Context, v storage.View, name, keyType string) (*role, error) {
 	storageKey := rolePrefix + name
 	r, _, err := b.roles.Get(ctx, v, storageKey, storageKey, decodeRole)
@@ -119,7 +116,6 @@ func (b *backend) loadRole(ctx context.Context, v storage.View, name, keyType st
 	return r, nil
 }
 
-// validName reports whether name is a valid role name.
 func validName(name string) bool {
 	validChar := func(c rune) bool {
 		return c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c >= '0' && c <= '9' || strings.ContainsRune("_-.@", c)

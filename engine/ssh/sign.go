@@ -124,7 +124,6 @@ func (b *backend) signPublicKey(ctx context.Context, req *engine.Request, public
 	return a.signCertificate(c, r.Algorithm)
 }
 
-// signCertificate gives c a serial number and signs it.
 func (a *certAuthority) signCertificate(c *ssh.Certificate, algorithm string) (signed, error) {
 	var signer ssh.Signer = a.AlgorithmSigner
 	explicit := algorithm != "" && algorithm != "default"
@@ -172,10 +171,10 @@ func (c *caParams) keyID(role, requested string, public ssh.PublicKey, caller en
 	return id, nil
 }
 
-// maxGrowth is how many bytes identity values may add to all templates of a role.
+// maxGrowth limits the bytes that identity values may add to all templates of a role.
 const maxGrowth templatelimit.Limit = 64 << 10
 
-// checkTemplates fails if the role's identity templates are too large for the caller.
+// checkTemplates enforces maxGrowth.
 func (r *role) checkTemplates(caller engine.Caller) error {
 	var templates []string
 	if r.DefaultUserTemplate {
@@ -276,8 +275,7 @@ func (r *role) allowsHost(name string, domains []string) bool {
 	})
 }
 
-// criticalOptions returns the requested critical options, if the role allows them. If none are requested, it returns the
-// defaults.
+// criticalOptions returns the requested options if the role allows them, or the defaults if none are requested.
 func (c *caParams) criticalOptions(requested map[string]string) (map[string]string, error) {
 	if len(requested) == 0 {
 		return c.DefaultOptions, nil
@@ -310,7 +308,6 @@ func (c *caParams) extensions(requested map[string]string, caller engine.Caller)
 	return out, nil
 }
 
-// notInList returns the keys of the map that are not in the comma-separated list. The result is sorted.
 func notInList(requested map[string]string, list string) []string {
 	allowed := splitList(list)
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(requested)), func(name string) bool { return slices.Contains(allowed, name) })

@@ -13,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// backend is the engine of one ssh mount.
 type backend struct {
 	caCache *storage.Cache[*certAuthority]
 	roles   *storage.Cache[*role]
@@ -40,7 +39,6 @@ type tidied struct {
 	Message string `json:"message"`
 }
 
-// roleField is the path parameter that names a role.
 func roleField() engine.Field {
 	return engine.Field{Name: "role", Required: true, Help: "Name of the role."}
 }

@@ -11,7 +11,6 @@ import (
 // zeroAddressKey is the storage key for the list of roles that are valid for every IP address.
 const zeroAddressKey = "zeroaddress"
 
-// loadZeroAddressRoles returns the roles that are valid for every IP address.
 func loadZeroAddressRoles(ctx context.Context, v storage.View) (rolesOf, error) {
 	out := rolesOf{Roles: []string{}}
 	_, err := storage.GetJSON(ctx, v, zeroAddressKey, &out)
@@ -56,7 +55,6 @@ func orNotFound(err error) error {
 	return err
 }
 
-// removeZeroAddressRole removes a role from config/zeroaddress.
 func removeZeroAddressRole(ctx context.Context, v storage.View, name string) error {
 	config, err := loadZeroAddressRoles(ctx, v)
 	if err != nil || !slices.Contains(config.Roles, name) {

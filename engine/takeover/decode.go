@@ -7,9 +7,8 @@ import (
 	"strings"
 )
 
-// Decode parses a stored JSON object into a struct whose fields all have JSON names. It returns the names of the object's unknown
-// fields that have non-zero values. Callers need these names because an unknown field might restrict access. Decode ignores
-// the fields listed in harmless.
+// Decode parses a stored JSON object into a struct whose fields all have JSON names. It returns the unknown non-zero
+// fields, except those in harmless, because they might restrict access.
 func Decode[T any](value []byte, into *T, harmless ...string) (unknown []string, err error) {
 	var r Record
 	if json.Unmarshal(value, &r) != nil || r == nil || json.Unmarshal(value, into) != nil {

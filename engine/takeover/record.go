@@ -85,8 +85,7 @@ func (r Record) ConvertToSeconds(names ...string) Record {
 	return r
 }
 
-// Flatten moves the fields of a nested object to the top level of r. It sets only the fields of r that are absent or have a zero
-// value.
+// Flatten moves the fields of a nested object to the top level of r. It overwrites only blank fields.
 func (r Record) Flatten(name string) Record {
 	var inner Record
 	_ = json.Unmarshal(r[name], &inner) // if the value is null or not an object, inner stays empty
@@ -141,8 +140,7 @@ func (r Record) RequestBody(fields []engine.Field) (body []byte, unknown []strin
 	return body, unknown
 }
 
-// Write reads the record at key and converts it with edit. It then sends the result to the engine's route at path. It does
-// nothing if the record does not exist.
+// Write converts the record at key with edit, and sends it to the engine's route at path. A missing record is ignored.
 func Write(ctx context.Context, from Source, into Target, key, path string, edit func(Record) Record) error {
 	value, err := from.Get(key)
 	if err != nil || value == nil {

@@ -57,9 +57,8 @@ func (r *Report) AddLoss(path, reason string) {
 	r.Lost = append(r.Lost, Loss{Path: path, Reason: reason})
 }
 
-// Alert reports an item as not imported and marks it Dangerous. Use it if an object was skipped because one of its restrictions
-// cannot be imported. Also use it if a safeguard, such as lease revocation, stops working. If r.Lost exceeds maxEntries,
-// non-dangerous items are dropped first.
+// Alert is like AddLoss, but marks the item Dangerous. Use it if a restriction cannot be imported, or if a safeguard
+// such as lease revocation stops working. If r.Lost exceeds maxEntries, other items are dropped first.
 func (r *Report) Alert(path, reason string) {
 	r.Lost = slices.Insert(r.Lost, len(r.Dangerous()), Loss{Path: path, Reason: reason, Dangerous: true})
 	if len(r.Lost) > maxEntries {
@@ -89,9 +88,8 @@ func (r *Report) FormatLosses(limit int) string { return FormatLossList(r.Lost, 
 // foldedPaths is the number of paths to show when many report items share one line.
 const foldedPaths = 3
 
-// FormatLossList formats a list of items that were not imported, using at most limit lines. If many items have the same reason, they
-// share one line. An extra line counts the items that did not fit. That count includes the "more" argument, which is the number of
-// items left out of the losses slice.
+// FormatLossList formats losses in at most limit lines, and folds many items with the same reason into one line.
+// An extra line counts the items that did not fit, plus more, the number already omitted from losses.
 func FormatLossList(losses []Loss, limit, more int) string {
 	paths := map[string][]string{}
 	for _, l := range losses {

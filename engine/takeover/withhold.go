@@ -16,8 +16,7 @@ func WithholdMount(format string, args ...any) error {
 	return &Withheld{Reason: fmt.Sprintf(format, args...)}
 }
 
-// UnknownParameters returns the message that explains why an object was not imported. The argument lists the unsupported
-// parameters that the object sets.
+// UnknownParameters returns the reason for skipping an object that sets the named unsupported parameters.
 func UnknownParameters(names []string) string {
 	return fmt.Sprintf("not imported: the object has settings that this server does not support (%s), and they might restrict access. Create the object again without the unsupported settings", strings.Join(names, ", "))
 }

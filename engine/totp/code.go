@@ -15,26 +15,23 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// usagePrefix is the storage prefix of each key's usage record, which is stored as JSON.
+// usagePrefix: use/<name> stores a key's usage.
 const usagePrefix = "use/"
 
-// Wrong codes cause a lockout, as wrong passwords do. After maxFailures consecutive wrong codes, all codes are rejected for
-// lockoutDuration.
+// As with passwords, maxFailures consecutive wrong codes lock the key for lockoutDuration.
 const (
 	maxFailures     = 5
 	lockoutDuration = 15 * time.Minute
 )
 
-// usage is a record of a key's used codes and failed attempts. The record is kept in storage, so that no other node accepts a code that
-// was already used.
+// usage records a key's used codes and failed attempts. It is stored, so that no other node accepts a used code.
 type usage struct {
 	Steps       []int64 `json:"steps,omitempty"` // time steps whose codes were used; steps outside the skew window are dropped
 	Failures    int     `json:"wrong,omitempty"` // consecutive wrong codes
 	LastFailure int64   `json:"last,omitempty"`  // Unix time of the last wrong code
 }
 
-// current is the response that carries the current code. The response includes the key's period, because a client that can read
-// codes often lacks permission to read the key's settings.
+// current is the response with the current code. It includes the period, because clients often may not read the key's settings.
 type current struct {
 	Code    string `json:"code"`
 	Period  int64  `json:"period" help:"How long each code is valid, in seconds."`
@@ -45,7 +42,6 @@ type checked struct {
 	Valid bool `json:"valid"`
 }
 
-// code returns the code for a time step.
 func (k *key) code(step int64) (string, error) {
 	code, err := hotp.GenerateCodeCustom(k.Secret, uint64(step), hotp.ValidateOpts{Digits: otp.Digits(k.Digits), Algorithm: parseAlgorithm(k.Algorithm)})
 	if err != nil {
@@ -54,7 +50,6 @@ func (k *key) code(step int64) (string, error) {
 	return code, nil
 }
 
-// requireKey returns the key named in the request's path. It returns an error if the key does not exist.
 func requireKey(ctx context.Context, req *engine.Request) (*key, error) {
 	k, found, err := loadKey(ctx, req)
 	if err == nil && !found {

@@ -18,7 +18,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// These constants are the limits on request parameters. Within these limits, a QR code takes less than a second to generate.
+// Limits on request parameters. Within them, a QR code takes less than a second to generate.
 const (
 	minKeySize  = 16 // RFC 4226, R6
 	maxKeySize  = 512
@@ -26,7 +26,6 @@ const (
 	maxNameSize = 256 // in bytes; applies separately to the issuer and the account name, which both go into the QR code
 )
 
-// keyRequest holds the parameters for writing a key.
 type keyRequest struct {
 	Generate  bool          `json:"generate" help:"Generate a new key instead of importing one."`
 	Exported  bool          `json:"exported" default:"true" help:"Return the generated key as a URL and a QR code. The key is never shown again."`
@@ -67,8 +66,7 @@ type made struct {
 	URL     string `json:"url" help:"The otpauth:// URL that contains the key."`
 }
 
-// buildKey generates or imports the requested key. The second result is non-nil only if the key is generated and the request has
-// exported=true.
+// buildKey generates or imports a key. The second result is non-nil only for a generated key with exported=true.
 func (r *keyRequest) buildKey() (*key, *made, error) {
 	if r.Generate {
 		return r.generate()
@@ -129,7 +127,6 @@ func (r *keyRequest) parseURL() (string, error) {
 	return k.Secret(), nil
 }
 
-// newKey validates r's settings, and returns a key with those settings and the given secret.
 func (r *keyRequest) newKey(secret string) (*key, error) {
 	r.Algorithm = strings.ToUpper(r.Algorithm)
 	switch {
@@ -160,7 +157,6 @@ func parseAlgorithm(name string) otp.Algorithm {
 	return -1
 }
 
-// generate generates a random key.
 func (r *keyRequest) generate() (*key, *made, error) {
 	switch {
 	case r.URL != "" || r.Key != "":

@@ -1,6 +1,5 @@
-// Package totp implements the secrets engine for time-based one-time passwords (RFC 6238). The engine generates codes for logging
-// in to other services. It also validates codes from users' authenticator apps. A generated key is returned only once, when it is
-// created.
+// Package totp implements the secrets engine for time-based one-time passwords (RFC 6238). It generates codes for other
+// services, and validates codes from authenticator apps. A generated key is returned only once.
 // docs/format/engines.md describes the storage format.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/totp
@@ -23,7 +22,6 @@ type backend struct{}
 // Factory creates the engine for a totp mount.
 func Factory(engine.Env) (engine.Engine, error) { return backend{}, nil }
 
-// nameField is the path parameter that names a key.
 func nameField() engine.Field {
 	return engine.Field{Name: "name", Required: true, Help: "Name of the key."}
 }
@@ -53,7 +51,6 @@ func listKeys(ctx context.Context, req *engine.Request) (*engine.Response, error
 	return &engine.Response{Data: engine.Keys{Keys: names}}, nil
 }
 
-// loadKey returns the key named in the request's path, and reports whether it exists.
 func loadKey(ctx context.Context, req *engine.Request) (*key, bool, error) {
 	k := &key{}
 	found, err := storage.GetJSON(ctx, req.Storage, keyPrefix+req.Data.String("name"), k)
@@ -84,7 +81,7 @@ func writeKey(_ context.Context, req *engine.Request) (*engine.Response, error) 
 		return nil, err
 	}
 	name := req.Data.String("name")
-	req.Storage.Delete(usagePrefix + name) // delete the usage record of any previous key with this name
+	req.Storage.Delete(usagePrefix + name) // a new key must not inherit the old one's usage
 	if err := storage.PutJSON(req.Storage, keyPrefix+name, k); err != nil || exported == nil {
 		return nil, err
 	}

@@ -61,7 +61,6 @@ func importUpsert(ctx context.Context, from takeover.Source, into takeover.Targe
 	return err
 }
 
-// readOldKey reads a key's policy and archive records.
 func readOldKey(from takeover.Source, name string) (*backup, error) {
 	in := new(backup)
 	for _, part := range []struct {
@@ -87,7 +86,6 @@ const oldWrappingKey = "import/wrapping-key"
 // distinguishes the two types, because only an HMAC key has a non-zero size.
 const openBaoXChaCha = 11
 
-// storeImported stores the imported key under name.
 func (in *backup) storeImported(ctx context.Context, req *engine.Request, name string) error {
 	if in.Policy.Kind == openBaoXChaCha && in.Policy.Size == 0 {
 		return engine.Invalidf("this server does not support the key type xchacha20-poly1305")

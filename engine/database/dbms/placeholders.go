@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// maxFilled is how many bytes of values fit into the placeholders of one connection URL, or of one list of statements.
+// maxFilled limits the bytes substituted into one connection URL, or one list of statements.
 const maxFilled = 4 << 20
 
 // CheckPlaceholders fails if filling in the name and the password could make templates too long.

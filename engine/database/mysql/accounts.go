@@ -8,8 +8,8 @@ import (
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
 
-// Accounts are the accounts of a dynamic user, according to its role's statements. They let a connection that may not
-// read mysql.user find the user. Leases store them.
+// Accounts lists a dynamic user's accounts, as parsed from its role's statements. A lease stores them, so that
+// a connection without access to mysql.user can still find the user.
 type Accounts struct {
 	// Names have the form '{{name}}'@`host`.
 	Names []string `json:"names"`
@@ -17,7 +17,7 @@ type Accounts struct {
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Inferred means that the lease does not store its accounts, so they come from later versions of the role.
 	Inferred bool `json:"-"`
-	// FixedName means that the user's name is not random, so an account that Create could not see may have it too.
+	// FixedName means that the username is not random, so it may also belong to an account that Create could not see.
 	FixedName bool `json:"fixed_name,omitempty"`
 }
 
@@ -25,17 +25,17 @@ type Accounts struct {
 const AnyHost = "'{{name}}'@`%`"
 
 const (
-	// nameMarker is the user name while statements are parsed.
+	// nameMarker replaces the username while statements are parsed.
 	nameMarker  = "StrongroomNameMarker"
 	quotedOrNot = "'(?:[^']|'')*'|\"(?:[^\"]|\"\")*\"|`(?:[^`]|``)*`|[\\w$.]+"
 )
 
 var (
-	// accountName matches what introduces an account, if anything, then the user, and then the host, if any.
+	// accountName captures an optional keyword or comma, the user, and an optional host.
 	accountName = regexp.MustCompile(`(?i)(\b(?:USER(?:\s+IF(?:\s+NOT)?\s+EXISTS)?|TO|FROM)\s*|,\s*)?` +
 		"['\"`]?([^\\s'\"`@,()]*" + nameMarker + "[^\\s'\"`@,()]*)['\"`]?" + `(?:\s*@\s*(` + quotedOrNot + `))?`)
-	// passwordTarget matches a word or string, then a host, if any, and then what introduces a password, if anything.
-	// It consumes whole strings and hosts, so that nothing in them passes for a user.
+	// passwordTarget matches a word or string, an optional host, and an optional IDENTIFIED or "=".
+	// It consumes whole strings and hosts, so that their contents are never mistaken for a user.
 	passwordTarget = regexp.MustCompile(`(?i)(` + quotedOrNot + `)(?:\s*@\s*(?:` + quotedOrNot + `))?\s*(IDENTIFIED\b|=)?`)
 	// indirectStart matches statements that may run other statements.
 	indirectStart = regexp.MustCompile(`(?i)^(?:/\*M?!\d*\s*)?(?:CALL|EXECUTE)\b`)
@@ -68,7 +68,6 @@ func namedAccounts(texts []string) (names []string, indirect bool) {
 	return union(names), indirect
 }
 
-// droppedAccounts returns the accounts in the DROP USER statements of texts.
 func droppedAccounts(texts []string) (names []string) {
 	statements, _ := parseStatements(texts)
 	for _, s := range statements {
@@ -118,7 +117,6 @@ func unquote(s string) string {
 	return strings.ReplaceAll(s[1:len(s)-1], s[:1]+s[:1], s[:1])
 }
 
-// account is the user's account at host.
 func account(host string) string { return "'{{name}}'" + hostSuffix(host) }
 
 // hostSuffix normalizes a host as the server does. Backticks work under every sql_mode.
@@ -129,12 +127,10 @@ func hostSuffix(host string) string {
 	return "@`" + strings.ReplaceAll(strings.ToLower(host), "`", "``") + "`"
 }
 
-// union returns the sorted names that are in any of the lists.
 func union(lists ...[]string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }
 
-// without returns the names that are not in excluded.
 func without(names, excluded []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(excluded, name) })
 }

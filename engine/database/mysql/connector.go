@@ -16,7 +16,7 @@ import (
 
 const (
 	connectTimeout = 10 * time.Second // unless the DSN has a timeout
-	maxResponse    = 4 << 20          // bytes; the peer need not be a database
+	maxResponse    = 4 << 20          // bytes; the peer might not be a database
 )
 
 var (

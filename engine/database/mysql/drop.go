@@ -8,14 +8,14 @@ import (
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
 
-// Drop locks the user's accounts, and then runs the statements or, without any, drops the accounts.
-// When it returns nil, no Create of the user is in flight, and each account that it knows of is locked or dropped.
-// If the connection may neither lock nor list accounts, it trusts a procedure in the statements to drop them.
+// Drop locks the user's accounts first, in case the statements fail or miss one. Without statements, it drops the accounts.
+// On success, no Create of the user is in flight, and every known account is locked or dropped.
+// If the connection may neither lock nor list accounts, Drop trusts a procedure in the statements to drop them.
 func (s *Server) Drop(ctx context.Context, statements []string, name string) (found bool, err error) {
 	err = s.withSession(ctx, dbms.Values{Name: name}, func(c *session) error {
 		r := newRevocation(c, s.accounts, statements)
 		defer func() { found = r.found || c.dropped }()
-		// Any user can take the lock, also this one. So the accounts go first, whoever holds it.
+		// The user being dropped could hold the lock itself, so remove its accounts before waiting for the lock.
 		lockErr := c.lock(ctx, 0)
 		if err := r.remove(ctx); err != nil {
 			return err
@@ -123,8 +123,8 @@ func (r *revocation) runAndVerify(ctx context.Context, statements, targets, lock
 	return nil
 }
 
-// cleanUp runs the revocation statements of a user that has no account. They may drop more than that, such as a schema
-// that an interrupted attempt left. A refusal is expected, and does not keep the lease.
+// cleanUp runs the revocation statements for a user without accounts, because an interrupted attempt may have left
+// other objects, such as a schema. The database is expected to reject them, which does not fail the revocation.
 func (r *revocation) cleanUp(ctx context.Context, statements []string) error {
 	err := r.run(ctx, statements, alreadyGone)
 	_, malformed := errors.AsType[*dbms.Failure](err)

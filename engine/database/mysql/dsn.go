@@ -28,7 +28,7 @@ var (
 	variableName = regexp.MustCompile(`^[a-z_][a-z0-9_.]*$`)
 )
 
-// unusedOptions only affect how the driver sends queries and converts results, which this package decides.
+// unusedOptions are ignored, because this package decides how the driver sends queries and converts results.
 var unusedOptions = []string{"charset", "checkConnLiveness", "clientFoundRows", "collation", "columnsWithAlias", "compress", "interpolateParams", "loc",
 	"maxAllowedPacket", "multiStatements", "parseTime", "rejectReadOnly", "timeTruncate", "tinyInt1IsBool"}
 
@@ -78,7 +78,7 @@ func configure(s dbms.Settings) (*mysql.Config, error) {
 	return c, c.Apply(mysql.Charset("utf8mb4", ""), mysql.AddParam("autocommit", "1"), mysql.AddParam("wait_timeout", strconv.Itoa(int(waitTimeout/time.Second))))
 }
 
-// parseDSN copies connection_url into c. It fills in the username and password after splitting.
+// parseDSN copies connection_url into c. It substitutes the username and password after splitting, so they need no escaping.
 func parseDSN(c *mysql.Config, s dbms.Settings) (err error) {
 	d, ok := splitDSN(s.URL)
 	if !ok || d.user == "" || strings.HasPrefix(d.password, "//") && strings.Contains(d.password, ":") || strings.Contains(d.user+d.database, passwordPlaceholder) {

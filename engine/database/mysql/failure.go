@@ -32,27 +32,25 @@ func errorNumber(err error) uint16 {
 	return 0
 }
 
-// interrupted reports whether the error says that a statement was stopped midway: by a shutdown, a failed commit, KILL
-// or a time limit.
+// interrupted reports whether a statement was stopped midway by a shutdown, a failed commit, KILL or a time limit.
 func interrupted(number uint16) bool {
 	return slices.Contains([]uint16{1053, 1180, 1317, 1927, 1969, 3024}, number)
 }
 
-// denied reports whether err says that the connection's user lacks a privilege.
 func denied(err error) bool {
 	return slices.Contains([]uint16{errDatabaseAccess, errTableAccess, errColumnAccess, errPrivilegeNeeded}, errorNumber(err))
 }
 
-// cannotProbe reports whether err says that an ALTER USER without options cannot show whether an account exists.
-// It is a syntax error before MySQL 5.7 and MariaDB 10.2.
+// cannotProbe reports whether a bare ALTER USER failed without showing whether the account exists.
+// That statement is a syntax error before MySQL 5.7 and MariaDB 10.2.
 func cannotProbe(err error) bool { return denied(err) || errorNumber(err) == errSyntax }
 
-// accountExists reports whether err is the server's response to creating an account of that user a second time.
+// accountExists reports whether err is the failure of CREATE USER for an existing account of user.
 func accountExists(err error, user string) bool {
 	return errorNumber(err) == errCannotUser && strings.Contains(err.Error(), "CREATE USER") && strings.Contains(err.Error(), user)
 }
 
-// alreadyGone reports whether err is the server's response to revoking a grant or dropping an account that does not exist.
+// alreadyGone reports whether err is the failure to revoke a missing grant or drop a missing account.
 func alreadyGone(err error) bool {
 	return slices.Contains([]uint16{1141, 1147, 1269, errCannotUser, 1403}, errorNumber(err))
 }
@@ -62,7 +60,6 @@ func refusal(format string, args ...any) error {
 	return &dbms.Failure{Text: fmt.Sprintf(format, args...)}
 }
 
-// connectFailure explains why there is no connection.
 func connectFailure(err error) error {
 	e, ok := errors.AsType[*mysql.MySQLError](err)
 	switch {
@@ -92,7 +89,7 @@ func (c *session) failure(err error) error {
 	return f
 }
 
-// cause describes an error of the driver or the network, whose own text may contain settings of the connection.
+// cause describes a driver or network error without quoting it, because it may contain connection settings.
 func cause(err error) string {
 	switch {
 	case errors.Is(err, mysql.ErrNoTLS):

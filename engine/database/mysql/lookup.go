@@ -68,7 +68,6 @@ func (c *session) alterUser(ctx context.Context, arguments string) error {
 	return err
 }
 
-// describe lists accounts for a message.
 func (c *session) describe(accounts ...string) string { return Describe(c.values.Name, accounts) }
 
 // Describe lists the user's accounts for a message.

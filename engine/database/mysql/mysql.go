@@ -1,5 +1,5 @@
-// Package mysql connects the database engine to MySQL and MariaDB. Their account statements commit one by one, so a
-// failure can leave earlier ones done. Its errors contain no password.
+// Package mysql connects the database engine to MySQL and MariaDB. Account statements commit one by one, so a failure can
+// leave partial changes. Named locks keep a delayed statement from undoing a later one. Errors never contain a password.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/databases/mysql-maria
 package mysql
@@ -38,7 +38,7 @@ func Open(s dbms.Settings) (*Server, error) {
 // WithAccounts returns a Server that shares the pool of s, and whose Create and Drop apply to a user with these accounts.
 func (s *Server) WithAccounts(a Accounts) *Server { return &Server{s.db, a} }
 
-// Close closes the idle connections, and each other one after its use.
+// Close closes idle connections now, and the others when they are released.
 func (s *Server) Close() { s.db.Close() }
 
 // Run runs the statements in order. Without any, it only checks the connection.
@@ -79,7 +79,7 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 			return err
 		}
 		err = c.run(ctx, statements, nil)
-		// The statements may have met an account that findAccounts could not see. It must not be revoked as ours.
+		// The statements may have collided with an account that findAccounts could not see. It must not be revoked as ours.
 		if blind := len(l.unknown) > 0 || s.accounts.Incomplete && !l.visible; blind && accountExists(err, v.Name) {
 			return refusal("the database could not create the user %q, which may already exist: add {{random 8}} to username_template, and drop any account that the creation statements left", v.Name)
 		}

@@ -37,7 +37,7 @@ func (s *Server) RemainingAccounts(ctx context.Context, user string, accounts []
 	return remaining, err
 }
 
-// chooseAccounts returns all accounts, or else one: that for the host %, as in Vault, or the user's only one.
+// chooseAccounts returns every account if all is set. Otherwise it picks the one for host %, as Vault does, or the only one.
 func (c *session) chooseAccounts(ctx context.Context, all bool, parameter string) ([]string, error) {
 	listed, visible, err := c.listAccounts(ctx)
 	if err != nil {
@@ -67,7 +67,7 @@ func (c *session) chooseAccounts(ctx context.Context, all bool, parameter string
 	return nil, refusal("the user has several accounts (%s): %s", c.describe(accounts...), advice(parameter, accounts[0]))
 }
 
-// alterable returns the accounts, except those that the server reports as missing. That includes the dormant ones.
+// alterable drops the accounts that the server reports as missing, including those that skip-name-resolve disables.
 func (c *session) alterable(ctx context.Context, accounts []string) (kept []string, err error) {
 	for _, name := range accounts {
 		switch err := c.alterUser(ctx, name); {
@@ -90,8 +90,8 @@ func (c *session) ownAccount(ctx context.Context) (string, error) {
 	return "", err
 }
 
-// rotationTargets returns the accounts that the default rotation changes, and the parameter that replaces the default.
-// They are the static role's, or else the one that the connection is logged in to.
+// rotationTargets returns the accounts that the default rotation changes: the static role's, or else the connection's own.
+// parameter names the setting that overrides the default.
 func (c *session) rotationTargets(ctx context.Context) (accounts []string, parameter string, err error) {
 	if len(c.values.Accounts) > 0 {
 		return c.values.Accounts, "rotation_statements", nil
@@ -124,7 +124,6 @@ func advice(parameter, example string) string {
 	return fmt.Sprintf("name the accounts to rotate in %s, such as ALTER USER %s IDENTIFIED BY '{{password}}'", parameter, strings.ReplaceAll(example, "`", "'"))
 }
 
-// rotateDefault runs the default rotation.
 func (c *session) rotateDefault(ctx context.Context) error {
 	accounts, parameter, err := c.rotationTargets(ctx)
 	if err != nil {
@@ -142,8 +141,8 @@ func (c *session) rotateDefault(ctx context.Context) error {
 	return nil
 }
 
-// CheckRootRotation fails if the statements plainly set the password only for accounts that the connection does not log
-// in to. The engine would discard that password, because it does not log in.
+// CheckRootRotation fails if the statements clearly change only accounts that the connection does not log in to.
+// The engine would discard the new password, because a login with it would fail.
 func (s *Server) CheckRootRotation(ctx context.Context, texts []string, user string) error {
 	var named []string
 	for _, text := range texts {

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// waitTimeout is after how long the server closes a silent session. It frees the lock of a node that was cut off.
+	// waitTimeout is the server's timeout for idle sessions. It frees the lock of a partitioned node.
 	waitTimeout = 30 * time.Second
-	// lockWait is short, because a session that waits occupies a connection of the pool.
+	// lockWait is short, because a waiting session occupies a pooled connection.
 	lockWait = 3 * time.Second
 )
 
@@ -54,7 +54,7 @@ func (c *session) lockRotation(ctx context.Context) error {
 	if got || err != nil {
 		return err
 	}
-	c.changed = true // by the attempt that holds the lock
+	c.changed = true // the attempt that holds the lock may have changed it
 	return refusal("an earlier attempt to set this password has not finished")
 }
 
@@ -84,7 +84,7 @@ func checkDeadline(ctx context.Context) error {
 	return nil
 }
 
-// dialect asks how the server reads quotes in this session.
+// dialect queries the session's quoting rules.
 func (c *session) dialect(ctx context.Context) (dialect, error) {
 	var mode, charset string
 	if err := c.conn.QueryRowContext(ctx, "SELECT @@SESSION.sql_mode, @@SESSION.character_set_client").Scan(&mode, &charset); err != nil {
@@ -96,7 +96,7 @@ func (c *session) dialect(ctx context.Context) (dialect, error) {
 	return parseSQLMode(mode), nil
 }
 
-// run runs the statements in texts, in a transaction for those that take part in one.
+// run executes texts in a transaction, although account statements commit implicitly.
 // It continues after an error for which skip, if not nil, returns true.
 func (c *session) run(ctx context.Context, texts []string, skip func(error) bool) error {
 	if err := c.values.CheckPlaceholders(texts...); err != nil {

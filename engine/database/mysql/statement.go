@@ -15,7 +15,7 @@ var (
 	bareWord    = regexp.MustCompile(`^[A-Za-z0-9_]+$`)
 	// simpleStart matches statements that run no other statements and leave no state in the session.
 	simpleStart = regexp.MustCompile(`(?i)^(?:ALTER|CREATE|DROP|FLUSH\s+PRIVILEGES|GRANT|RENAME|REVOKE|SET\s+PASSWORD|SET\s+DEFAULT\s+ROLE)\s`)
-	// ifExists matches statements that succeed without an effect if an account is missing, or exists.
+	// ifExists matches IF EXISTS and IF NOT EXISTS, with which a statement can succeed without an effect.
 	ifExists = regexp.MustCompile(`(?i)\bUSER\s+IF\s`)
 )
 
@@ -141,7 +141,6 @@ func (d dialect) fillQuoted(quoted string, v dbms.Values) (string, error) {
 	}), err
 }
 
-// value returns what a placeholder stands for.
 func value(placeholder string, v dbms.Values) string {
 	switch placeholder {
 	case passwordPlaceholder:

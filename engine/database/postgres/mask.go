@@ -7,9 +7,9 @@ import (
 )
 
 var (
-	// userPassword matches the password before the host, where location finds it.
+	// userPassword must find the same password as location does.
 	userPassword = regexp.MustCompile(`^([^/]*//[^:/?]*:)([^/?]*)@`)
-	// queryPair and keywordPair match every option, as location and keywords read them. So no match starts inside a value.
+	// queryPair and keywordPair split options as location and keywords do, so that no match starts inside a value.
 	queryPair   = regexp.MustCompile(`([^&=]*)=([^&]*)`)
 	keywordPair = regexp.MustCompile(`(?s)([^=]*)=[\s\v]*('(?:[^'\\]|\\.?)*'?|(?:[^\s\v\\]|\\.?)*)`)
 )

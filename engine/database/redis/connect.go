@@ -27,8 +27,8 @@ const (
 
 var hostName = regexp.MustCompile(`^[A-Za-z0-9_.-]{1,253}$`)
 
-// Server is one Redis or Valkey. Each operation logs in on a connection of its own, so none acts on a stale login
-// or on a node that a failover has replaced. Safe for concurrent use.
+// Server is a Redis or Valkey server. Each operation opens its own connection, so it never uses a stale login
+// or a node that a failover has replaced. Safe for concurrent use.
 type Server struct {
 	settings dbms.Settings
 	tls      *tls.Config // nil: plain TCP
@@ -94,7 +94,7 @@ type session struct {
 	deadline time.Time    // zero: none
 	hello    any          // the reply to HELLO
 	skipped  bool         // a safeguard was skipped for lack of permission
-	maySave  *atomic.Bool // of the Server
+	maySave  *atomic.Bool // shared with the Server
 }
 
 // connect logs in under a client name, and calls use. The connection is closed when ctx is done.
@@ -133,7 +133,7 @@ func (c *session) do(command string, args ...string) (any, error) {
 	return replies[0], nil
 }
 
-// doAfterSend runs a command after those that were queued with Send, and returns the replies to all.
+// doAfterSend flushes the commands queued with Send, followed by this one, and returns all replies.
 func (c *session) doAfterSend(command string, args ...string) ([]any, error) {
 	// A process that was frozen may get here before the timer of its context fires.
 	if !c.deadline.IsZero() && time.Now().After(c.deadline) {
@@ -164,13 +164,11 @@ func field(reply any, key string) any {
 	return nil
 }
 
-// stringOf returns a reply that is a string, or "".
 func stringOf(reply any) string {
 	s, _ := redis.String(reply, nil)
 	return s
 }
 
-// stringList returns a reply that is a list of strings, or nil.
 func stringList(reply any) []string {
 	list, _ := redis.Strings(reply, nil)
 	return list

@@ -34,7 +34,7 @@ func (s *Server) Check(ctx context.Context) (d dbms.Durability, err error) {
 		if topology != "" {
 			d.Warnings = append(d.Warnings, "the database "+topology+": users are created, changed and deleted on this database node only")
 		}
-		if err := c.fence(""); err != nil { // a revocation needs this permission only now and then
+		if err := c.fence(""); err != nil { // few revocations need this permission, so test it now
 			return err
 		}
 		if _, err := c.do("ACL GETUSER", s.settings.Username); c.optional(err) != nil {
@@ -56,7 +56,7 @@ func (s *Server) Check(ctx context.Context) (d dbms.Durability, err error) {
 	return d, err
 }
 
-// Save saves the server's users as persistence_mode says.
+// Save saves the server's users according to persistence_mode.
 func (s *Server) Save(ctx context.Context) error {
 	return s.connect(ctx, defaultClient, func(c *session) error {
 		_, err := c.save()
@@ -64,11 +64,11 @@ func (s *Server) Save(ctx context.Context) error {
 	})
 }
 
-// MaySave reports whether the server has allowed an ACL SAVE of s. The ACL file may then contain users that s manages,
+// MaySave reports whether an ACL SAVE has ever been permitted. The ACL file may then contain our users,
 // so a later denial must fail the change.
 func (s *Server) MaySave() bool { return s.maySave.Load() }
 
-// save reports whether it saved the users. A failure is in doubt, because the file may have been replaced nevertheless.
+// save marks its failures as in doubt, because the file may have been replaced anyway.
 func (c *session) save() (saved bool, err error) {
 	mode := c.settings.Persistence
 	if mode == PersistNone {
@@ -93,8 +93,8 @@ func (c *session) save() (saved bool, err error) {
 	return err == nil, err
 }
 
-// checkTopology describes how the server is part of a larger deployment; "": it is not. It fails for such a server
-// unless single_node accepts it, because the other nodes would not have the users.
+// checkTopology describes a server that is clustered, a sentinel or replicated, and returns "" for a standalone one.
+// It rejects such a server unless single_node is set, because other nodes would not get the users.
 func (c *session) checkTopology() (string, error) {
 	reply, err := c.do("ROLE")
 	if c.optional(err) != nil {

@@ -15,7 +15,6 @@ import (
 	"github.com/strongroom/strongroom/engine/database/dbms"
 )
 
-// errNoACLFile is the failure of ACL SAVE on a server without an ACL file.
 var errNoACLFile = &dbms.Failure{Text: "the database has no ACL file"}
 
 // deniedError is the failure of a command that the connection's user may not run.
@@ -23,14 +22,14 @@ type deniedError struct{ error }
 
 func (e deniedError) Unwrap() error { return e.error }
 
-// denied reports whether err is a deniedError. Vault needs only ACL SETUSER, ACL DELUSER and, to rotate, ACL GETUSER.
-// The safeguards that need more are skipped without the permission, and Check warns of that.
+// denied reports a missing permission. Vault needs only ACL SETUSER, ACL DELUSER and, to rotate, ACL GETUSER.
+// So a safeguard that needs more is skipped if denied, and Check warns about it.
 func denied(err error) bool {
 	_, ok := errors.AsType[deniedError](err)
 	return ok
 }
 
-// optional returns err, unless it is a deniedError.
+// optional ignores a denial, and records that a safeguard was skipped.
 func (c *session) optional(err error) error {
 	if denied(err) {
 		c.skipped = true
@@ -39,7 +38,7 @@ func (c *session) optional(err error) error {
 	return err
 }
 
-// hashes matches password hashes, also those that the server has cut short.
+// hashes matches password hashes, including truncated ones.
 var hashes = regexp.MustCompile(`[0-9a-f]{16,}|#[0-9a-f]+`)
 
 // connectFailure explains a failed connection or login. It never quotes the server, which may echo the password.

@@ -46,7 +46,7 @@ func (c *limitedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// nextLine reads the line that starts a value, and charges the length that it announces.
+// nextLine reads a value's header line, and deducts the announced length from the limits.
 func (c *limitedConn) nextLine() error {
 	line, err := c.reader.ReadSlice('\n')
 	if err != nil {

@@ -1,7 +1,7 @@
 // Package redis manages the ACL users of Redis and Valkey for the database engine.
 //
-// The server neither saves nor replicates its users by itself. So every change is followed by a save, and a server
-// with replicas is refused unless the connection accepts that. Passwords are set as hashes, and no error contains one.
+// Redis neither persists nor replicates users automatically. So every change is followed by a save, and a server
+// with replicas is rejected unless single_node is set. Passwords are set as hashes, and no error contains one.
 //
 // https://developer.hashicorp.com/vault/api-docs/secret/databases/redis
 package redis
@@ -28,8 +28,8 @@ const (
 	MaxName  = 256
 )
 
-// Run does what v asks for. With a password, it sets that password. With an expiration, it checks that the user
-// still exists, so that the lease of a user that a restart has removed is not renewed. Otherwise it only logs in.
+// Run sets the password if v has one. If v has an expiration, Run checks that the user exists, so that a lease
+// is not renewed after a restart has lost its user. Otherwise it only logs in.
 func (s *Server) Run(ctx context.Context, _ []string, v dbms.Values) error {
 	switch {
 	case v.Password != "":
@@ -72,8 +72,8 @@ func (s *Server) Create(ctx context.Context, statements []string, v dbms.Values)
 	})
 }
 
-// Drop deletes the user, which also closes its connections. It saves even if the user is gone, because an earlier
-// attempt may have failed to.
+// Drop deletes the user, which also closes its connections. It saves even if the user is gone,
+// because an earlier attempt may have deleted it without saving.
 func (s *Server) Drop(ctx context.Context, _ []string, name string) (found bool, err error) {
 	err = s.connect(ctx, defaultClient, func(c *session) error {
 		deleted, err := c.do("ACL DELUSER", name)
@@ -167,8 +167,8 @@ func clientName(user string) string {
 	return fmt.Sprintf("%s-%x", defaultClient, sum[:16])
 }
 
-// fence closes all other connections that write the user. A connection has its name before it sends a change,
-// so no change that was sent earlier can take effect after fence returns.
+// fence closes all other connections that modify the user. Each sets its client name before it sends a change,
+// so no earlier change can take effect after fence returns.
 func (c *session) fence(user string) error {
 	reply, err := c.do("CLIENT LIST", "TYPE", "normal")
 	if err != nil {

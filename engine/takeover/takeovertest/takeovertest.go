@@ -53,7 +53,6 @@ func Report(t testing.TB, m *enginetest.Mounted, records map[string]string) *tak
 	return into.Report
 }
 
-// fakeSource holds the old server's records.
 type fakeSource struct {
 	records map[string]string
 	read    map[string]bool
@@ -88,7 +87,6 @@ func (f fakeSource) Skip(prefix string) error {
 func (f fakeSource) MarkUnread(key string) error { f.read[key] = false; return nil }
 func (f fakeSource) BackendUUID() string         { return "" }
 
-// fakeTarget is the mount that receives the records.
 type fakeTarget struct {
 	*takeover.Report
 	m      *enginetest.Mounted
