@@ -2,14 +2,14 @@ package auth
 
 import "github.com/strongroom/strongroom/engine"
 
-// Limits of the metadata of an entity, a group or an alias, as in Vault.
+// Limits on entity, group and alias metadata, as in Vault.
 const (
 	maxMetadata = 64  // keys
 	maxKey      = 128 // bytes
 	maxValue    = 512 // bytes
 )
 
-// CheckMetadata refuses metadata that is too large for an entity, a group or an alias. name is the parameter that holds it.
+// CheckMetadata enforces the limits on entity, group and alias metadata. name is the parameter, for the error message.
 func CheckMetadata(name string, m map[string]string) error {
 	if len(m) > maxMetadata {
 		return engine.Invalidf("%s contains %d keys; at most %d are allowed", name, len(m), maxMetadata)

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// Visit calls visit for each document, and stops at the first error. It bypasses the cache, which logins need.
+// Visit calls visit for each document, and stops at the first error. It bypasses the cache, to avoid evicting entries that logins need.
 func (s *Stored[T]) Visit(ctx context.Context, req *engine.Request, visit func(name string, v *T) error) error {
 	return req.Storage.View(s.folder).Visit(ctx, func(name string, value []byte) error {
 		v, err := s.decode(value)
@@ -26,9 +26,9 @@ func (t *Token) Role(folder, name string, extra ...string) engine.Role {
 	return engine.Role{Path: folder + name, Name: name, Policies: append(g.Policies, extra...), NoDefaultPolicy: g.NoDefaultPolicy}
 }
 
-// DescribeLogin sets role.Alias and role.Login from the code that logs in, so that the two cannot differ.
+// DescribeLogin derives role.Alias and role.Login from the real login code, so that the two cannot diverge.
 //
-// login must return the grant for a caller whose attributes all contain sample, which is a number. It is called for two
+// login must return the grant for a caller whose attributes all contain sample, a number. It runs for two
 // callers, and whatever differs between their grants is known only at login.
 func DescribeLogin(role *engine.Role, login func(sample string) *engine.Grant) {
 	first, second := login("1"), login("2")

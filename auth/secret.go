@@ -5,8 +5,7 @@ import (
 	"io"
 )
 
-// Secret is text that refuses to print, whatever the verb. It is stored, so it
-// encodes to JSON as it is.
+// Secret is a string that fmt redacts with any verb. JSON encodes it unchanged, because it must be stored.
 type Secret string
 
 // Format implements fmt.Formatter.

@@ -19,7 +19,7 @@ import (
 // again, but not in the same way as an ordinary secret ID (see importedHash). If an attacker submits the HMAC as a secret ID,
 // the hashes do not match and the login fails.
 
-// vaultHash returns the HMAC under which Vault stores value, which is a secret ID or a role name.
+// vaultHash returns the HMAC under which Vault stores a secret ID or a role name.
 func vaultHash(key, value string) string {
 	h := hmac.New(sha256.New, []byte(key))
 	h.Write([]byte(value))
@@ -89,7 +89,6 @@ func mixedCaseNames(ctx context.Context, from takeover.Source) (map[string]strin
 	})
 }
 
-// importSecretIDs imports a role's secret IDs, which Vault stores under prefix.
 func (m *Method) importSecretIDs(ctx context.Context, from takeover.Source, into takeover.Target, name, hmacKey, prefix string) error {
 	err := into.Do(ctx, func(ctx context.Context, req *engine.Request) error {
 		r, err := m.roles.Load(ctx, req, name)

@@ -13,9 +13,9 @@ func (m *Method) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{"role": {}, "role/{role_name}": {Recover: m.recoverRole}}
 }
 
-// recoverRole recovers a role's settings, and never a secret ID. A live role keeps its role ID and its secret IDs.
-// A deleted one gets its role ID back, and a new UID: its old secret IDs may still be stored, and must stay revoked.
-// Without bind_secret_id the role ID is the credential, so a deleted role of that kind gets a new one.
+// recoverRole recovers a role's settings, but never a secret ID. A live role keeps its role ID and secret
+// IDs. A deleted role gets its role ID back with a new UID, because its old secret IDs may still be stored
+// and must stay revoked. Without bind_secret_id the role ID is the credential, so such a role gets a new one.
 func (m *Method) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	old, live, err := m.roles.LoadBoth(ctx, req, from)
 	if err != nil {

@@ -8,11 +8,11 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// foldRoleID returns the form in which role IDs must be unique. A role ID names the entity alias, which ignores case, and the
-// lockout counter, which ignores surrounding spaces. Two roles must share neither.
+// foldRoleID returns the form in which role IDs must be unique. Two roles must not share an entity alias,
+// which ignores case, or a lockout counter, which ignores surrounding spaces.
 func foldRoleID(id string) string { return engine.FoldCase(strings.TrimSpace(id)) }
 
-// roleIDKeys returns the keys that lead to the role with that ID. Logins use only the first.
+// roleIDKeys returns the index keys of a role ID. Logins use only the first.
 func roleIDKeys(key []byte, id string) []string {
 	keys := []string{roleIDFolder + hash(key, "", id)}
 	if folded := foldRoleID(id); folded != id {
@@ -21,7 +21,7 @@ func roleIDKeys(key []byte, id string) []string {
 	return keys
 }
 
-// indexRoleID gives a role ID to the named role, unless another role has the same or a similar one.
+// indexRoleID assigns id to the named role, unless another role's ID has the same folded form.
 func (m *Method) indexRoleID(ctx context.Context, req *engine.Request, key []byte, name, id string) error {
 	folded := foldRoleID(id)
 	unfolded, err := m.unfoldedRoles(ctx, req)
@@ -43,7 +43,7 @@ func (m *Method) indexRoleID(ctx context.Context, req *engine.Request, key []byt
 		if err != nil {
 			return err
 		}
-		if candidate != name && other != nil && foldRoleID(other.RoleID) == folded { // a candidate can be out of date
+		if candidate != name && other != nil && foldRoleID(other.RoleID) == folded { // a candidate can be stale
 			return engine.Invalidf("this role_id is already in use by another role, ignoring case and surrounding spaces; choose a different role_id")
 		}
 	}
@@ -53,8 +53,8 @@ func (m *Method) indexRoleID(ctx context.Context, req *engine.Request, key []byt
 	return nil
 }
 
-// unfoldedRoles returns the names of the roles whose IDs foldRoleID changes, by folded ID. Earlier releases write no folded key
-// for them, not even after a rollback. One scan is enough, because later roles have that key.
+// unfoldedRoles maps folded IDs to the roles whose IDs differ from that form. Earlier releases write no
+// folded key, even after a rollback. One scan is enough, because newer roles have that key.
 func (m *Method) unfoldedRoles(ctx context.Context, req *engine.Request) (map[string][]string, error) {
 	if names := m.unfolded.Load(); names != nil {
 		return *names, nil

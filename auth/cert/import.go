@@ -36,7 +36,6 @@ func (m *Method) Import(ctx context.Context, from takeover.Source, into takeover
 	})
 }
 
-// convertRole converts a stored role into request parameters.
 func convertRole(r takeover.Record) takeover.Record {
 	r.Drop("Name").Rename("Certificate", "certificate", "DisplayName", "display_name", "AllowedNames", "allowed_names", "AllowedCommonNames", "allowed_common_names",
 		"AllowedDNSSANs", "allowed_dns_sans", "AllowedEmailSANs", "allowed_email_sans", "AllowedURISANs", "allowed_uri_sans",

@@ -28,7 +28,6 @@ const (
 	clockSkew            = 5 * time.Minute
 )
 
-// ocspConfig holds a role's settings for checking certificate revocation with OCSP.
 type ocspConfig struct {
 	Enabled  bool     `json:"ocsp_enabled,omitempty" help:"Ask an OCSP server whether the client's certificate has been revoked."`
 	CAs      string   `json:"ocsp_ca_certificates,omitempty" answer:"In PEM." help:"PEM certificates of additional CAs that may sign OCSP responses."`
@@ -118,7 +117,7 @@ func (a *ocspChecker) check(ctx context.Context, r *role, chain, peer []*x509.Ce
 	return nil
 }
 
-// cacheResult adds a result to the cache, and evicts arbitrary entries if the cache is full.
+// cacheResult evicts arbitrary entries if the cache is full.
 func (a *ocspChecker) cacheResult(key ocspCacheKey, v ocspResult, size int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -131,7 +130,6 @@ func (a *ocspChecker) cacheResult(key ocspCacheKey, v ocspResult, size int) {
 	a.cache[key] = v
 }
 
-// findIssuer returns the candidate that signed c, or nil if there is none.
 func findIssuer(c *x509.Certificate, candidates []*x509.Certificate) *x509.Certificate {
 	for _, o := range candidates {
 		if c.CheckSignatureFrom(o) == nil {
@@ -179,7 +177,6 @@ func (a *ocspChecker) queryServers(ctx context.Context, r *role, leaf, issuer *x
 	return *good, nil
 }
 
-// queryServer queries one server, and retries if the request fails.
 func (a *ocspChecker) queryServer(ctx context.Context, r *role, server string, body []byte, leaf, issuer *x509.Certificate) (v ocspResult, err error) {
 	for n := range r.Retries + 1 {
 		if n > 0 {

@@ -7,7 +7,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-const accountPrefix = "account/" // + user name in lower case
+const accountPrefix = "account/" // followed by the lowercase user name
 
 // account binds a user name to the GitHub account that first logged in with it.
 type account struct {
@@ -16,15 +16,15 @@ type account struct {
 	API            string `json:"api" param:"-"`
 }
 
-// bindAccount refuses a user whose name belonged to another account. Entities and map/users go by name, and GitHub lets anybody take
-// a name that its owner has given up.
+// bindAccount rejects a user whose name belonged to another account. Entities and map/users are keyed by
+// name, and GitHub lets anyone claim a name that its owner has released.
 func (m *Method) bindAccount(ctx context.Context, req *engine.Request, c *config, user owner) error {
 	name, now := strings.ToLower(user.Login), account{user.ID, c.OrganizationID, c.api()}
 	bound, err := m.accounts.Load(ctx, req, name)
 	if err != nil || bound != nil && *bound == now {
 		return err
 	}
-	// User IDs of another server mean nothing here. A new URL alone is the same server under a new name.
+	// User IDs from another GitHub server are not comparable. A new URL alone does not mean another server.
 	if bound != nil && bound.UserID != user.ID && (bound.API == now.API || bound.OrganizationID == now.OrganizationID) {
 		return engine.Invalidf("another GitHub account has logged in as %q before: an administrator must review that user name's entity alias and policies, then delete %saccounts/%s",
 			user.Login, req.Mount.Path, name)

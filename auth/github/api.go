@@ -23,7 +23,7 @@ const (
 	pageSize    = 100 // the most that GitHub allows
 )
 
-// GitHub's refusals, worded for a login.
+// GitHub's errors, reworded for a login.
 var (
 	errUnauthorized = engine.BadLogin("GitHub rejected the token: it may be mistyped, expired or revoked")
 	errForbidden    = engine.Invalidf("the GitHub token cannot read the user's organizations and teams: use a personal access token with the read:org scope")
@@ -53,7 +53,6 @@ func (a *apiClient) malformed() error {
 	return a.upstream("sent a response that is not from GitHub's API: check base_url")
 }
 
-// owner reads the user or organization at path.
 func (a *apiClient) owner(ctx context.Context, path string) (owner, error) {
 	var o owner
 	if _, err := a.get(ctx, a.base+path, &o); err != nil {
@@ -65,7 +64,6 @@ func (a *apiClient) owner(ctx context.Context, path string) (owner, error) {
 	return o, nil
 }
 
-// get decodes the response at target into out.
 func (a *apiClient) get(ctx context.Context, target string, out any) (http.Header, error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, target, nil)
 	if err != nil {
@@ -117,7 +115,7 @@ func (a *apiClient) statusError(resp *http.Response, body []byte) error {
 	case status == http.StatusForbidden && strings.HasPrefix(resp.Header.Get("X-GitHub-SSO"), "required"):
 		return errSSO
 	case status == http.StatusForbidden, status == http.StatusNotFound && resp.Request.URL.String() != a.base+"user":
-		return errForbidden // GitHub hides with 404 what a token may not see, but every token may see its user
+		return errForbidden // GitHub returns 404 for what a token may not see, but every token can see its user
 	case status < 500:
 		return a.upstream("responded with status %d: check that base_url is correct and does not redirect", status)
 	default:
@@ -125,7 +123,7 @@ func (a *apiClient) statusError(resp *http.Response, body []byte) error {
 	}
 }
 
-// rateLimited reports whether resp refuses a request because of the primary or a secondary rate limit. The latter may have no header.
+// rateLimited detects GitHub's primary and secondary rate limits. The secondary limit may set no header.
 //
 // https://docs.github.com/en/rest/using-the-rest-api/rate-limits-for-the-rest-api
 func rateLimited(resp *http.Response, body []byte) bool {
@@ -133,7 +131,6 @@ func rateLimited(resp *http.Response, body []byte) bool {
 		(resp.Header.Get("X-RateLimit-Remaining") == "0" || resp.Header.Get("Retry-After") != "" || strings.Contains(strings.ToLower(string(body)), "rate limit"))
 }
 
-// retryDelay returns how long GitHub asks a rate-limited client to wait.
 func retryDelay(h http.Header, now time.Time) time.Duration {
 	seconds, err := strconv.ParseInt(h.Get("Retry-After"), 10, 64)
 	if err != nil {
@@ -145,7 +142,7 @@ func retryDelay(h http.Header, now time.Time) time.Duration {
 	return time.Duration(max(1, min(seconds, 3600))) * time.Second
 }
 
-// eachPage passes the pages of the list at path to visit, until it returns true. It fails unless it has seen all of org's items.
+// eachPage calls visit for each page of the list at path, until visit is done. It fails rather than miss any of org's items.
 func eachPage[T any](ctx context.Context, a *apiClient, path string, org int64, visit func([]T) (done bool, err error)) error {
 	target := fmt.Sprintf("%s%s?per_page=%d", a.base, path, pageSize)
 	for range maxPages {

@@ -18,7 +18,6 @@ const (
 	publicAPI = "https://api.github.com/"
 )
 
-// config is the stored configuration.
 type config struct {
 	Organization   string     `json:"organization" param:",trim" help:"Name of the organization whose members may log in."`
 	OrganizationID int64      `json:"organization_id" help:"ID of the organization. Logins are checked against this ID. If omitted, the ID is looked up from the organization's name."`
@@ -29,10 +28,10 @@ type config struct {
 // configInfo names the configuration's response in the OpenAPI document.
 type configInfo config
 
-// api returns the URL of the API, which ends with a slash.
+// api always ends with a slash.
 func (c *config) api() string { return cmp.Or(c.BaseURL, publicAPI) }
 
-// loadConfig returns the configuration, which must not be changed, or nil.
+// loadConfig returns nil if there is no configuration. Callers must not modify the result.
 func (m *Method) loadConfig(ctx context.Context, req *engine.Request) (*config, error) {
 	c, _, err := m.configs.Get(ctx, req.Storage, configKey, configKey, auth.FromJSON[config]("github config"))
 	return c, err
@@ -57,7 +56,7 @@ func (m *Method) readConfig(ctx context.Context, req *engine.Request) (*engine.R
 	return &engine.Response{Data: param.Show(c)}, nil
 }
 
-// writeConfig changes the parameters that the request has, and keeps the others.
+// writeConfig keeps the parameters that the request omits.
 func (m *Method) writeConfig(ctx context.Context, req *engine.Request) (*engine.Response, error) {
 	old, err := m.loadConfig(ctx, req)
 	if err != nil {
@@ -81,7 +80,7 @@ func (m *Method) writeConfig(ctx context.Context, req *engine.Request) (*engine.
 	return auth.Warn(c.warnings(req.Mount, old)), storage.PutJSON(req.Storage, configKey, &c)
 }
 
-// complete checks the configuration and brings it into the stored form.
+// complete validates and normalizes the configuration.
 func (c *config) complete() error {
 	switch {
 	case c.Organization == "":
@@ -112,9 +111,9 @@ func (c *config) warnings(mount engine.Mount, old *config) []string {
 	return warnings
 }
 
-// resolveOrganization returns the ID to store. c has the ID of the request, or 0.
+// resolveOrganization returns the ID to store. c holds the request's ID, or 0.
 //
-// An unchanged name is never looked up again: after a rename, anybody can register it. A changed name or server never inherits the old ID.
+// An unchanged name is never looked up again: after a rename, anyone can register it. A changed name or server never inherits the old ID.
 func (m *Method) resolveOrganization(ctx context.Context, req *engine.Request, c, old *config) (int64, error) {
 	given := c.OrganizationID
 	if strings.EqualFold(c.Organization, old.Organization) && c.api() == old.api() {
@@ -123,7 +122,7 @@ func (m *Method) resolveOrganization(ctx context.Context, req *engine.Request, c
 	if given != 0 && given != old.OrganizationID {
 		return given, nil
 	}
-	// A client that writes back what it has read sends the old ID with the new name. That is right only after a rename.
+	// A client that writes back what it read sends the old ID with the new name. That is correct only after a rename.
 	found, err := engine.Once(req, "organization "+c.api()+c.Organization, func() (int64, error) { return m.lookUpOrganization(ctx, c) })
 	switch {
 	case errors.Is(err, errUnauthorized) && given != 0: // a private server allows no anonymous lookup

@@ -1,5 +1,5 @@
-// Package github owns the auth method for members of a GitHub organization. The caller sends a GitHub token, and GitHub says whose
-// it is and which teams its owner is in. That token goes only to the configured API. It is never logged, and is stored only encrypted.
+// Package github is the auth method for members of a GitHub organization. The caller sends a GitHub token, and GitHub reports
+// its owner and their teams. The token goes only to the configured API. It is never logged, and is stored only encrypted.
 //
 // https://developer.hashicorp.com/vault/api-docs/auth/github
 package github
@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// maxInFlight bounds the logins and renewals that call GitHub at one time, because anybody may start a login.
+// maxInFlight limits concurrent logins and renewals that call GitHub, because anyone can start a login.
 const maxInFlight = 32
 
 // Method is one mounted GitHub auth method.
@@ -26,7 +26,7 @@ type Method struct {
 	accounts     *auth.Stored[account]
 	client       *http.Client
 	slots        chan struct{} // of capacity maxInFlight
-	timeout      time.Duration // of all calls to GitHub that one request makes
+	timeout      time.Duration // for all GitHub calls of one request
 	lookupToken  auth.Secret   // raises the rate limit for looking up an organization at api.github.com
 }
 
@@ -42,7 +42,7 @@ func Factory(engine.Env) (engine.Engine, error) {
 				Proxy: http.ProxyFromEnvironment, TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12},
 				IdleConnTimeout: time.Minute, TLSHandshakeTimeout: 10 * time.Second, MaxResponseHeaderBytes: 64 << 10,
 			},
-			// net/http would pass the token on to another port or a subdomain.
+			// On a redirect, net/http would send the token to another port or a subdomain.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 	}, nil

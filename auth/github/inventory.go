@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// VisitRoles implements engine.RoleLister. It does not query GitHub, so a user has no teams.
+// VisitRoles implements engine.RoleLister. It does not query GitHub, so users are reported without teams.
 func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func(engine.Role) error) error {
 	c, err := m.loadConfig(ctx, req)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 
 const maxToken = 4096 // bytes
 
-// parseToken trims a GitHub token, and checks that it fits into a header.
+// parseToken trims a GitHub token, and checks that it is safe in a header.
 func parseToken(text string) (auth.Secret, error) {
 	text = strings.TrimSpace(text)
 	if text == "" {
@@ -52,7 +52,7 @@ func (m *Method) login(ctx context.Context, req *engine.Request) (*engine.Respon
 	return resp, err
 }
 
-// Renew implements engine.Renewer: the GitHub token of the login must still be valid, and give the same name and policies.
+// Renew implements engine.Renewer. The login's GitHub token must still be valid, with the same user name and policies.
 func (m *Method) Renew(ctx context.Context, req *engine.Request, g *engine.Grant) (*engine.Grant, error) {
 	c, err := m.requireConfig(ctx, req)
 	if err != nil {

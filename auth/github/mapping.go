@@ -17,19 +17,17 @@ const (
 	maxName    = 255 // bytes
 )
 
-// mapping is the stored policies of a team or a user. Both fields are as they were written, because Terraform compares them.
+// mapping holds the policies of a team or user. Both fields are stored as written, because Terraform compares them.
 type mapping struct {
 	Key   string `json:"key"`
 	Value string `json:"value"`
 }
 
-// mappingInfo is the response about a mapping.
 type mappingInfo struct {
 	Key   string  `json:"key,omitempty" help:"Name of the team or user. Absent if there is no such mapping."`
 	Value *string `json:"value,omitempty" help:"Policies, separated by commas."`
 }
 
-// mappingKeys is the response to a read of map/teams or map/users.
 type mappingKeys struct {
 	Keys []string `json:"keys,omitempty"`
 }
@@ -100,7 +98,7 @@ func (s mappings) write(_ context.Context, req *engine.Request) (*engine.Respons
 	return nil, s.stored.Put(req, strings.ToLower(m.Key), m)
 }
 
-// policiesOf returns the policies of the names, and those of the default key.
+// policiesOf includes the policies of defaultKey.
 func (s mappings) policiesOf(ctx context.Context, req *engine.Request, names ...string) ([]string, error) {
 	var policies []string
 	for _, name := range append([]string{defaultKey}, names...) {
@@ -118,14 +116,13 @@ func (s mappings) policiesOf(ctx context.Context, req *engine.Request, names ...
 	return policies, nil
 }
 
-// validKey reports whether name can have a mapping.
 func validKey(name string) bool {
 	return name != "" && len(name) <= maxName && !strings.ContainsFunc(name, func(r rune) bool {
 		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || r == '-' || r == '_')
 	})
 }
 
-// validLogin reports whether name can be that of a user or an organization. Servers that imitate GitHub's API allow dots in it.
+// validLogin checks a user or organization name. Servers that imitate GitHub's API allow dots.
 func validLogin(name string) bool {
 	return !strings.HasPrefix(name, ".") && validKey(strings.ReplaceAll(name, ".", "-"))
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// member is what GitHub says about a token's owner.
+// member describes a token's owner.
 type member struct {
 	user  owner
 	org   string   // the organization's current name
@@ -24,7 +24,7 @@ type team struct {
 
 var errNotMember = engine.Invalidf("the user is not part of the required organization, or the GitHub token has no access to that organization")
 
-// verify asks GitHub who owns token, and refuses anybody outside the organization. A request that runs again reuses the result.
+// verify asks GitHub who owns token, and rejects anyone outside the organization. A retried request reuses the result.
 func (m *Method) verify(ctx context.Context, req *engine.Request, c *config, token auth.Secret) (*member, error) {
 	return engine.Once(req, fmt.Sprint("member ", c.OrganizationID, " ", c.api()), func() (*member, error) {
 		ctx, cancel := context.WithTimeout(ctx, m.timeout)
@@ -40,7 +40,7 @@ func (m *Method) verify(ctx context.Context, req *engine.Request, c *config, tok
 	})
 }
 
-// member matches the organization by ID only: its name can change, and then be registered by anybody.
+// member matches the organization only by ID, because anyone can register its old name after a rename.
 func (a *apiClient) member(ctx context.Context, org int64) (*member, error) {
 	user, err := a.owner(ctx, "user")
 	if err != nil {
@@ -66,7 +66,7 @@ func (a *apiClient) member(ctx context.Context, org int64) (*member, error) {
 	return who, nil
 }
 
-// teams returns all of the user's teams in org, or an error: a missing team could have carried a policy that denies something.
+// teams returns all of the user's teams in org, or fails: a missed team could have a deny policy.
 func (a *apiClient) teams(ctx context.Context, org int64) ([]string, error) {
 	var names []string
 	err := eachPage(ctx, a, "user/teams", org, func(page []team) (bool, error) {

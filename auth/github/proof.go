@@ -12,10 +12,10 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// proofKey is where the mount stores the AES key of its proofs.
+// proofKey is the storage key of the AES key that encrypts the mount's proofs.
 //
-// A renewal needs the GitHub token of the login, so a proof is that token, encrypted. Token records then show nothing in an export.
-// The API's URL is authenticated with it, so a changed base_url never receives the tokens of earlier logins.
+// A renewal needs the login's GitHub token, so a proof is that token, encrypted to keep it out of exported token
+// records. The API URL is the associated data, so a changed base_url never receives the tokens of earlier logins.
 const proofKey = "proof-key"
 
 func ensureProofKey(ctx context.Context, req *engine.Request) error {

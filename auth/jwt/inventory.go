@@ -35,8 +35,8 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 	})
 }
 
-// sampleGrant returns the grant for a token that has sample in every claim that r reads.
-// It renames the claims in a copy of r, so that it need not build what a JSON pointer refers to.
+// sampleGrant returns the grant for a token that has sample in every claim that r reads. It renames the
+// claims in a copy of r, to avoid building the nested objects that JSON pointers refer to.
 func sampleGrant(r role, name, sample string) (*engine.Grant, error) {
 	c, mappings := claims{"user": sample, "groups": sample}, map[string]string{}
 	for claim, key := range r.Mappings {

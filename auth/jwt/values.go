@@ -8,12 +8,12 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// The types below are parameters that are stored in another form than the API's (param.Value).
+// These param.Value types are stored in a different form than the API uses.
 
-// leeway is in seconds; 0 is the default, -1 none.
+// leeway is in seconds. 0 means the default, and -1 means no leeway.
 type leeway int64
 
-// Take reads a duration in seconds or as text; anything below 0 is -1.
+// Take accepts seconds or a duration string. Any negative value becomes -1.
 func (l *leeway) Take(given any) error {
 	text := strings.Trim(string(given.(json.RawMessage)), `" `)
 	after, negative := strings.CutPrefix(text, "-")
@@ -27,7 +27,7 @@ func (l *leeway) Take(given any) error {
 // Shown implements param.Value.
 func (l *leeway) Shown() any { return int64(*l) }
 
-// or is the leeway in seconds, where standard is the default.
+// or returns the leeway in seconds, or standard if it is unset.
 func (l leeway) or(standard float64) float64 {
 	switch {
 	case l < 0:
@@ -38,7 +38,7 @@ func (l leeway) or(standard float64) float64 {
 	return float64(l)
 }
 
-// globbed says whether * stands for any text in the values of bound_claims.
+// globbed is true if * is a wildcard in the values of bound_claims.
 type globbed bool
 
 // Take implements param.Value.
@@ -59,7 +59,7 @@ func (g *globbed) Shown() any {
 	return "string"
 }
 
-// directMode says whether the provider sends the browser to the server itself.
+// directMode is true if the provider redirects the browser to this server, not to the client.
 type directMode bool
 
 // Take implements param.Value.
@@ -80,10 +80,10 @@ func (m *directMode) Shown() any {
 	return "client"
 }
 
-// boundClaims are claims, or JSON pointers to them, and the values of which each must have one.
+// boundClaims maps each claim, or JSON pointer, to its allowed values.
 type boundClaims map[string][]string
 
-// Take reads an object of values or of lists of them.
+// Take accepts an object whose values are scalars or lists of scalars.
 func (b *boundClaims) Take(given any) error {
 	claims, err := decodeObject(given.(json.RawMessage))
 	if err != nil {
@@ -110,7 +110,7 @@ func (b *boundClaims) Take(given any) error {
 	return nil
 }
 
-// Shown has a claim's only value without a list around it.
+// Shown returns a single value without a list.
 func (b *boundClaims) Shown() any {
 	claims := map[string]any{}
 	for name, values := range *b {
@@ -121,7 +121,7 @@ func (b *boundClaims) Shown() any {
 	return claims
 }
 
-// keySets are places where keys are published.
+// keySets is the jwks_pairs parameter.
 type keySets []jwks
 
 // Take implements param.Value.

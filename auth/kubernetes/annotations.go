@@ -27,7 +27,7 @@ func (m *Method) readAnnotations(ctx context.Context, conf *config, version uint
 	uid, annotations, err := kube.ServiceAccountAnnotations(ctx, m.clientFor(conf, version).Client, string(reviewer), who.Namespace, who.Name)
 	refused, _ := errors.AsType[*kube.StatusError](err)
 	switch {
-	case refused != nil && refused.Status == http.StatusNotFound, err == nil && uid != who.UID: // another UID: a new account has the name
+	case refused != nil && refused.Status == http.StatusNotFound, err == nil && uid != who.UID: // a new UID: it was recreated
 		return nil, engine.Errorf(engine.Denied, "lookup failed: the token's service account %s/%s was deleted; log in with a new token", who.Namespace, who.Name)
 	case refused != nil && refused.Status == http.StatusForbidden:
 		return nil, engine.Errorf(whose.blame(), "lookup failed: use_annotations_as_alias_metadata is set, but %s does not let %s read service accounts; %s", conf.Host, whose, refused.Role)

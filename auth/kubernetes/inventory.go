@@ -28,10 +28,10 @@ func (m *Method) VisitRoles(ctx context.Context, req *engine.Request, visit func
 	})
 }
 
-// maxListedAccounts is how many pairs of namespace and name a role spells out.
+// maxListedAccounts limits the namespace/name pairs that a report lists individually for a role.
 const maxListedAccounts = 1000
 
-// serviceAccounts returns, as NAMESPACE/NAME, the accounts that can log in by r and get the alias.
+// serviceAccounts returns, as NAMESPACE/NAME, the accounts that can log in through r and get the alias.
 func (r *role) serviceAccounts(alias engine.Alias) ([]string, bool) {
 	if alias.Name != "" && strings.Contains(alias.Name, "/") != (r.AliasSource == aliasByName) {
 		return nil, false
@@ -56,7 +56,7 @@ func (r *role) serviceAccounts(alias engine.Alias) ([]string, bool) {
 	return accounts, len(accounts) > 0
 }
 
-// narrow returns value if it matches one of patterns, and all patterns if it is unknown.
+// narrow returns value if it matches a pattern, or all patterns if value is empty.
 func narrow(patterns []string, value string) []string {
 	switch {
 	case value == "":

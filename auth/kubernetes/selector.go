@@ -13,14 +13,14 @@ import (
 
 const namespacesParam = "bound_service_account_namespaces"
 
-// checkNamespace refuses a verified service account unless the role lists its namespace, or selects it by its labels.
-// The labels are read at every login, also with local_token_verification, so removing one takes effect at once.
+// checkNamespace requires the role to list the service account's namespace or select it by label. Labels are
+// read at every login, even with local_token_verification, so removing one takes effect at once.
 func (m *Method) checkNamespace(ctx context.Context, conf *config, version uint64, r *role, jwt string, who account) error {
 	if matches(r.Namespaces, who.Namespace) {
 		return nil
 	}
 	selector, err := kube.ParseSelector(r.Selector, namespacesParam)
-	if err != nil { // also if the role has none
+	if err != nil { // including an empty selector
 		return errNamespace()
 	}
 	reviewer, whose, err := m.reviewer(conf, jwt)
@@ -41,7 +41,6 @@ func (m *Method) checkNamespace(ctx context.Context, conf *config, version uint6
 
 func errNamespace() error { return engine.Errorf(engine.Denied, "namespace not authorized") }
 
-// explainNamespace is explain for a failed read of a namespace.
 func (m *Method) explainNamespace(host string, w whose, err error) error {
 	refused, _ := errors.AsType[*kube.StatusError](err)
 	switch {

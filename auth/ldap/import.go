@@ -62,7 +62,6 @@ func importEntry(ctx context.Context, from takeover.Source, into takeover.Target
 	return into.TryWrite(ctx, path, r.Rename("Policies", "policies", "Groups", "groups"))
 }
 
-// convertConfig converts the stored configuration into request parameters.
 func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 	if r.Text("schema") != openLDAP {
 		dropRotationSettings(r, into, "schema")
@@ -72,8 +71,7 @@ func convertConfig(r takeover.Record, into takeover.Target) takeover.Record {
 		"EnableSamaccountnameLogin", "enable_samaccountname_login").ConvertTokenFields()
 }
 
-// dropRotationSettings drops the named settings, which affect the rotation of bindpass but not logins. If a dropped setting had a
-// value, the import report lists the setting as lost.
+// dropRotationSettings drops settings that affect only the rotation of bindpass, and reports those that had a value as lost.
 func dropRotationSettings(r takeover.Record, into takeover.Target, names ...string) {
 	for _, name := range names {
 		if !r.IsBlank(name) {

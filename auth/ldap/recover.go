@@ -15,7 +15,7 @@ func (m *Method) Recoveries() map[string]engine.Recovery {
 	}
 }
 
-// recoverEntry recovers a group or a user. case_sensitive_names may have changed since the snapshot, so each side spells the name itself.
+// recoverEntry normalizes the name separately for the snapshot and the live data, because case_sensitive_names may have changed.
 func (f folder) recoverEntry(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	oldName, err := f.name(ctx, from.Request)
 	if err != nil {

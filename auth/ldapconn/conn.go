@@ -16,7 +16,7 @@ import (
 // MaxBytes limits what a directory may send on one connection.
 const MaxBytes = 16 << 20
 
-// bounded is a connection on which no more than left bytes are read.
+// bounded limits the bytes read from a connection.
 type bounded struct {
 	net.Conn
 	left int
@@ -32,7 +32,7 @@ func (b *bounded) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// Conn is a connection for one task. It breaks after request_timeout, or when the context of Dial is done.
+// Conn is a connection for one task. It fails after request_timeout, or when Dial's context is done.
 type Conn struct {
 	*ldap.Conn
 	stop func() bool // detaches the connection from the context
@@ -41,7 +41,7 @@ type Conn struct {
 // Close closes the connection.
 func (c *Conn) Close() {
 	c.stop()
-	_ = c.Conn.Close() // nothing is lost with it
+	_ = c.Conn.Close() // a failed close loses nothing
 }
 
 // Dial connects to the first server that responds.
@@ -97,7 +97,7 @@ func (s *Server) dial(ctx context.Context, u *url.URL) (*Conn, error) {
 	return nil, err
 }
 
-// handshake starts LDAP on a connection, with TLS before it or by StartTLS.
+// handshake starts LDAP on wire, with LDAPS or StartTLS if configured.
 func (s *Server) handshake(ctx context.Context, wire net.Conn, ldaps bool, secure *tls.Config) (*ldap.Conn, error) {
 	if ldaps {
 		t := tls.Client(wire, secure)
@@ -117,7 +117,7 @@ func (s *Server) handshake(ctx context.Context, wire net.Conn, ldaps bool, secur
 	return conn, nil
 }
 
-// ResultCode returns the code of the directory's error response. It is false if no response arrived.
+// ResultCode returns the code of the directory's error response, or false if no response arrived.
 func ResultCode(err error) (uint16, bool) {
 	e, ok := errors.AsType[*ldap.Error](err)
 	if !ok || e.ResultCode >= ldap.ErrorNetwork {

@@ -1,6 +1,5 @@
-// Package ldapconn owns connections to an LDAP directory, for the auth method and the secrets engine:
-// URLs, TLS, timeouts and the size limit. A connection never follows a referral, because whoever can
-// write one would receive passwords.
+// Package ldapconn connects the auth method and the secrets engine to an LDAP directory. It handles URLs, TLS,
+// timeouts and the size limit. It never follows a referral, because anyone who can write one would receive passwords.
 package ldapconn
 
 import (
@@ -20,7 +19,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// Server holds the parameters that say how to reach the directory.
+// Server holds the directory's connection parameters.
 type Server struct {
 	URL            string      `json:"url" default:"ldap://127.0.0.1" param:",trim" help:"URL of the directory: ldaps:// or ldap://. Separate several URLs with commas to try them in order. The default is ldap://127.0.0.1."`
 	StartTLS       bool        `json:"starttls" help:"Upgrade an ldap:// connection to TLS."`
@@ -76,9 +75,9 @@ func (s *Server) Warnings() []string {
 	return out
 }
 
-// ImportServer converts the members of Vault's stored configuration that belong to Server into parameters.
+// ImportServer converts the Server fields of Vault's stored configuration into parameters.
 func ImportServer(r takeover.Record) takeover.Record {
-	for _, name := range []string{"request_timeout", "connection_timeout"} { // seconds there too
+	for _, name := range []string{"request_timeout", "connection_timeout"} { // Vault stores these in seconds
 		if r.IsBlank(name) {
 			r.Drop(name)
 		} else {
@@ -98,7 +97,7 @@ func loopback(u *url.URL) bool {
 	return u.Hostname() == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-// urls returns the servers, first choice first.
+// urls returns the servers in order of preference.
 func (s *Server) urls() ([]*url.URL, error) {
 	var out []*url.URL
 	for text := range strings.SplitSeq(s.URL, ",") {
@@ -115,7 +114,6 @@ func tlsVersion(name string) uint16 {
 	return map[string]uint16{"tls10": tls.VersionTLS10, "tls11": tls.VersionTLS11, "tls12": tls.VersionTLS12, "tls13": tls.VersionTLS13}[name]
 }
 
-// tls returns the TLS configuration for host.
 func (s *Server) tls(host string) (*tls.Config, error) {
 	out := &tls.Config{ServerName: host, MinVersion: tlsVersion(s.TLSMin), MaxVersion: tlsVersion(s.TLSMax), InsecureSkipVerify: s.InsecureTLS}
 	if s.Certificate != "" {

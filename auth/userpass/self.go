@@ -12,8 +12,8 @@ type ownUser struct {
 	Username string `json:"username"`
 }
 
-// selfRoutes let users change their own password. That takes both the token of their login and the current password:
-// the token may be stolen, and the password alone must not get around a second factor.
+// selfRoutes lets users change their own password. That needs both their login token and the current
+// password: the token may be stolen, and the password alone must not bypass a second factor.
 func (m *Method) selfRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "self", Help: "Read the calling user's name.", Self: true, Answers: engine.Answers{engine.Read: ownUser{}}, Read: m.readSelf},
@@ -61,7 +61,7 @@ func (m *Method) changeOwnPassword(ctx context.Context, req *engine.Request) (*e
 		return nil, engine.Invalidf("current_password is required")
 	case next == "":
 		return nil, engine.Invalidf("password is required: provide the new password")
-	case len(next) > maxPassword: // before the comparison, whose result this error must not reveal
+	case len(next) > maxPassword: // before the password check, so this error cannot reveal its result
 		return nil, engine.Invalidf("password is longer than %d bytes", maxPassword)
 	}
 	correct, err := m.check(ctx, string(u.Hash), current)

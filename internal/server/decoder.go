@@ -2,7 +2,6 @@ package server
 
 import "github.com/strongroom/strongroom/settings"
 
-// decoder decodes the server's configuration.
 type decoder struct {
 	settings.Decoder
 	multiseal bool // enable_multiseal

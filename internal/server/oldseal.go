@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// oldSealToken names the variable with the token for the old cluster's transit seal.
+// oldSealToken is the environment variable with the token for the old cluster's transit seal.
 const oldSealToken = "VAULT_FROM_SEAL_TOKEN"
 
 // UnwrapOldSeal decrypts root.Sealed with the seal in the configuration of a Vault or OpenBao server, for 'operator import -seal-config'.
@@ -81,7 +81,7 @@ func readOldSeals(path, sealType string) ([]SealStanza, error) {
 		}
 		return d.seal(&c, kind, body)
 	})}
-	known["restore"] = func(settings.Field) error { c.Restore = new(restore.Source); return nil } // its presence changes which variables apply
+	known["restore"] = func(settings.Field) error { c.Restore = new(restore.Source); return nil } // it changes which variables apply
 	if err := settings.Load([]string{path}, func(b *settings.Block) error { return d.Decode(b, known) }); err != nil {
 		return nil, err
 	}
@@ -110,7 +110,7 @@ func readOldSeals(path, sealType string) ([]SealStanza, error) {
 	return c.Seals, nil
 }
 
-// oldSealVariable hides VAULT_ADDR, VAULT_TOKEN and their like. They are for the new cluster here, and its token must not reach the transit server.
+// oldSealVariable hides VAULT_ADDR, VAULT_TOKEN and similar. They are for the new cluster, whose token must not reach the transit server.
 func oldSealVariable(name string) string {
 	if name == "VAULT_SEAL_TYPE" || slices.ContainsFunc(transitSeal.parameters, func(p parameter) bool { return p.shared && p.env == name }) {
 		return ""

@@ -19,8 +19,8 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// catalog returns the plugin settings with the secret, auth and database blocks.
-// A wrong block registers nothing. It is only a warning, because earlier releases started with it.
+// catalog builds the plugin catalog from the secret, auth and database blocks. An invalid block is skipped
+// with a warning, because earlier releases started despite it.
 func (p *pluginSettings) catalog(d *settings.Decoder) catalog.Catalog {
 	c := catalog.Catalog{Directory: p.directory, TempDir: p.tempDir, File: p.file}
 	for i := range p.blocks {
@@ -69,7 +69,7 @@ func (p *pluginSettings) declared(d *settings.Decoder, id catalog.ID, body *sett
 	return plugin, errors.Join(err, catalog.CheckName(id.Name))
 }
 
-// registerDevPlugins registers every executable file of -dev-plugin-dir under its own name.
+// registerDevPlugins registers every executable in -dev-plugin-dir under its file name.
 func (s *running) registerDevPlugins(ctx context.Context, directory, rootToken string) {
 	files, err := os.ReadDir(directory)
 	if err != nil {

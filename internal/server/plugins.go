@@ -29,7 +29,6 @@ type pluginBlock struct {
 	used       bool
 }
 
-// setters returns the top-level keys for plugins.
 func (p *pluginSettings) setters(d *settings.Decoder, c *Config) settings.Setters {
 	return settings.Setters{
 		"plugin_directory": func(f settings.Field) error {
@@ -58,7 +57,7 @@ func (p *pluginSettings) setters(d *settings.Decoder, c *Config) settings.Setter
 	}
 }
 
-// use returns the block of a plugin, or nil.
+// use returns a plugin's block, or nil, and marks it as used.
 func (p *pluginSettings) use(kind, name string) (body *settings.Block, err error) {
 	for i := range p.blocks {
 		b := &p.blocks[i]
@@ -98,7 +97,7 @@ func (p *pluginSettings) command(d *settings.Decoder, body *settings.Block) (plu
 	}
 	d.Ignore(known, "it applies only to plugin images", "binary_name")
 	for _, f := range body.Fields {
-		// A misspelled sha256sum must not pass as a warning.
+		// Reject unknown settings: a misspelled sha256sum would disable the check.
 		if known[strings.ToLower(f.Name)] == nil {
 			return c, f.Errorf("a plugin block has no such setting: use command, sha256sum, args and env")
 		}

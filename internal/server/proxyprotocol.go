@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// ProxyProtocol says which peers may name the client in a PROXY header, version 1 or 2. The zero value accepts no header.
+// ProxyProtocol says which peers may send a PROXY header, version 1 or 2. The zero value accepts none.
 type ProxyProtocol struct {
 	Behavior   string
 	Authorized []netip.Prefix

@@ -63,7 +63,7 @@ func parseRestoreTime(text string) (time.Time, error) {
 	return at, nil
 }
 
-// warnOfRestore reports at every start what would block a restore, or select an old snapshot, on the day that it is needed.
+// warnOfRestore warns at every start, before a restore is needed, about settings that would block it or select an old snapshot.
 func (d *decoder) warnOfRestore(c *Config) {
 	if s := c.Restore; s != nil && (!s.At.IsZero() || strings.HasSuffix(strings.TrimRight(s.URL, "/"), ".snap")) {
 		d.Warnf("the restore block ignores newer snapshots, because \"at\" is set or \"url\" names a single snapshot. After the restore, remove \"at\" and set \"url\" to the prefix that holds the snapshots")

@@ -31,11 +31,11 @@ var awsKMSSeal = sealKind{
 	key:       func(p map[string]string) string { return p["kms_key_id"] },
 }
 
-// awsSharedVariables is a parameter that only awsVariables sets.
+// awsSharedVariables is an internal parameter, set only by awsVariables.
 const awsSharedVariables = "shared variables"
 
-// awsVariables keeps the variables of the snapshots' bucket from overriding the stanza. The seal still reads them as a last resort,
-// unless they describe a bucket outside AWS.
+// awsVariables keeps environment variables meant for the snapshot bucket from overriding the stanza. The seal
+// still reads them as a last resort, unless they describe a bucket outside AWS.
 func awsVariables(p map[string]string, restores bool, getenv func(string) string) func(string) string {
 	if disallowed, _ := strconv.ParseBool(p["disallow_env_vars"]); disallowed {
 		return func(string) string { return "" }

@@ -28,7 +28,7 @@ var azureKeyVaultSeal = sealKind{
 	open:      openAzureKeyVault,
 	key: func(p map[string]string) string {
 		c, _ := azureKey(p)
-		return cmp.Or(c.KeyName(), "invalid") // open says why, so this is never enrolled
+		return cmp.Or(c.KeyName(), "invalid") // open reports the error, so this is never enrolled
 	},
 }
 

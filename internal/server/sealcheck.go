@@ -12,7 +12,7 @@ import (
 // maxSeals bounds the size of core/seal, and the time that a node needs to try every seal.
 const maxSeals = 8
 
-// checkSeals refuses a set of stanzas that is ambiguous, or that would lock the owner out.
+// checkSeals rejects stanzas that are ambiguous or would lock the operator out.
 func checkSeals(seals []SealStanza) error {
 	taken := map[string]SealStanza{}
 	for _, s := range seals {
@@ -30,7 +30,7 @@ func checkSeals(seals []SealStanza) error {
 	return errors.Join(checkSingletons(seals), checkPerNode(seals))
 }
 
-// slot returns what no two stanzas may share, and the advice for when they do.
+// slot returns a key that must be unique among the stanzas, and the advice for a conflict.
 func (s SealStanza) slot() (slot, problem string) {
 	switch {
 	case s.Type == peerSeal:
@@ -50,7 +50,7 @@ func checkSingletons(seals []SealStanza) error {
 	return nil
 }
 
-// checkPerNode demands a seal that opens the data on another machine.
+// checkPerNode requires, with a per-node seal, another seal that can unseal the data on a different machine.
 func checkPerNode(seals []SealStanza) error {
 	i := slices.IndexFunc(seals, func(s SealStanza) bool { return sealKinds[s.Type].perNode && (!s.Disabled || !s.Multi) })
 	portable := slices.ContainsFunc(seals, func(s SealStanza) bool { return !s.Disabled && s.Type != peerSeal && !sealKinds[s.Type].perNode })
@@ -60,7 +60,7 @@ func checkPerNode(seals []SealStanza) error {
 	return nil
 }
 
-// checkSelfInitialization refuses key shares as one of several seals where nobody would receive them.
+// checkSelfInitialization rejects Shamir as one of several seals in a self-initializing cluster: nobody would receive the key shares.
 func (c *Config) checkSelfInitialization() error {
 	enabled := slices.DeleteFunc(slices.Clone(c.Seals), func(s SealStanza) bool { return s.Disabled || s.Type == peerSeal })
 	i := slices.IndexFunc(enabled, func(s SealStanza) bool { return s.Type == seal.Shamir })

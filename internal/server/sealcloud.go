@@ -8,7 +8,6 @@ import (
 	"strings"
 )
 
-// sealFlag returns a boolean setting of a seal, which is false by default.
 func sealFlag(p map[string]string, name string) (bool, error) {
 	value, err := strconv.ParseBool(cmp.Or(p[name], "false"))
 	if err != nil {
@@ -26,7 +25,7 @@ func unlessDisallowed(p map[string]string, _ bool, getenv func(string) string) f
 	return getenv
 }
 
-// pathReference resolves a setting that names a file. The file stays unread, so that the seal sees when it is replaced.
+// pathReference resolves a setting that names a file. It returns the path, not the content, so the seal notices a replaced file.
 func pathReference(value string) (string, error) {
 	path, ok := strings.CutPrefix(value, "file://")
 	switch {

@@ -12,23 +12,23 @@ import (
 type sealKind struct {
 	parameters []parameter
 
-	// open makes the seal. It may read files, but dials nothing. It is nil for key shares.
+	// open creates the seal. It may read files, but opens no connection. It is nil for Shamir.
 	open func(params map[string]string) (seal.Auto, error)
-	// key names the configured key, without a secret, in the same way on every node.
-	// With several seals, a change of it takes consent.
+	// key identifies the configured key. The result contains no secret, and is the same on every node. With
+	// several seals, changing it needs the key holders' approval.
 	key func(params map[string]string) string
-	// variables narrows the environment for a stanza. If it is nil, every variable applies.
-	// restores: the configuration has a restore block, whose bucket reads variables too.
+	// variables filters the environment for a stanza; nil allows every variable. restores is true if the
+	// configuration has a restore block, whose bucket reads variables too.
 	variables func(params map[string]string, restores bool, getenv func(string) string) func(string) string
-	// perNode: only this node can unwrap what the seal wraps.
+	// perNode means that only this node can unwrap what the seal wraps.
 	perNode bool
-	// strict: an unknown setting is an error, because a misspelt one would leave the key less protected.
+	// strict rejects unknown settings, because a typo would weaken the key's protection.
 	strict bool
 }
 
-// parameter is a setting of a seal, and the environment variable that also gives it. A seal's own variable overrides
-// the stanza, as in Vault. A shared one only fills a gap: VAULT_ADDR in a server's environment usually means that very server.
-// Several entries with one name give a setting several variables: the last own one wins, and the first shared one.
+// parameter is a seal setting and its environment variable. A seal's own variable overrides the stanza, as in
+// Vault. A shared variable is only a fallback, because a server's VAULT_ADDR usually points at that server
+// itself. If a name has several entries, the last own variable wins, or the first shared one.
 type parameter struct {
 	name, env string
 	shared    bool
@@ -54,7 +54,6 @@ var sealKinds = map[string]sealKind{
 	"transit": transitSeal,
 }
 
-// sealTypes lists the supported types for a message.
 func sealTypes() string {
 	return strings.Join(slices.Sorted(maps.Keys(sealKinds)), ", ")
 }

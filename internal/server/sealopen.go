@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// OpenSeals gives o the configured seals, without calling any of them. With enable_multiseal, a seal that cannot be
-// made does not stop the server: it is unhealthy until it can.
+// OpenSeals adds the configured seals to o, without calling them. With enable_multiseal, a seal that fails to
+// open does not stop the server: it stays unhealthy until it opens.
 func OpenSeals(o *unseal.Options, seals []SealStanza) error {
 	o.Multi, o.Configured = multiseal(seals), nil
 	for _, s := range seals {
@@ -70,7 +70,7 @@ func serviceHost(params map[string]string) string {
 	return u.Host
 }
 
-// openSeal makes the seal of a stanza. It returns nil for key shares and peers.
+// openSeal returns nil for Shamir and peer seals.
 func openSeal(s SealStanza) (seal.Auto, error) {
 	if s.plugin != nil {
 		return openPlugin(s)

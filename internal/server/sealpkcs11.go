@@ -37,9 +37,9 @@ func pkcs11PublicParameters() []string {
 	return []string{"lib", "slot", "token_label", "serial", "key_label", "key_id", "mechanism", "rsa_oaep_hash", "disable_software_encryption"}
 }
 
-// pkcs11Key leaves the token out: each node may have its own, with a copy of the key.
+// pkcs11Key omits the HSM token, because each node may have its own, with a copy of the key.
 func pkcs11Key(params map[string]string) string {
-	name, _ := hsmconfig.ConfiguredKey(params) // opening the seal reports a mistake
+	name, _ := hsmconfig.ConfiguredKey(params) // opening the seal reports the error
 	return name.Describe()
 }
 
@@ -69,7 +69,7 @@ func resolvePKCS11(params map[string]string) (map[string]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("pin: %w", err)
 	}
-	// A line end that an editor added would cost a login attempt. Spaces may belong to the PIN.
+	// A newline added by an editor would waste a login attempt. Spaces may be part of the PIN.
 	if out["pin"] = strings.Trim(text, "\r\n"); strings.ContainsAny(out["pin"], "\r\n") {
 		return nil, errors.New("pin has several lines: it must contain the PIN and nothing else")
 	}
@@ -77,7 +77,7 @@ func resolvePKCS11(params map[string]string) (map[string]string, error) {
 	return out, err
 }
 
-// findPKCS11Binary looks in the plugin directory, and then beside the server.
+// findPKCS11Binary searches the plugin directory, then the server binary's directory.
 func findPKCS11Binary(pluginDirectory string) (string, error) {
 	var directories []string
 	if pluginDirectory != "" {

@@ -12,14 +12,13 @@ import (
 	"github.com/strongroom/strongroom/settings"
 )
 
-// sealPlugin is the plugin that serves a seal stanza.
 type sealPlugin struct {
 	command   pluginhost.Command // without a Path for pkcs11's own binary
 	directory string             // plugin_directory
 	rejected  *kmsplugin.RejectedPINs
 }
 
-// keepRejectedPINs passes on what the running seals know, so that a reload does not cost a login attempt.
+// keepRejectedPINs carries rejected PINs across a reload, so that the reload does not waste a login attempt.
 func keepRejectedPINs(running, next []SealStanza) {
 	for _, old := range running {
 		for _, s := range next {
@@ -56,7 +55,7 @@ func bindPluginsOfFile(path string, seals []SealStanza) error {
 	return d.plugins.bindSeals(&d.Decoder, seals)
 }
 
-// bindSeals gives each seal that needs a plugin its block. The block may follow the stanza, or be in another file.
+// bindSeals attaches the plugin block to each seal that needs one. The block may follow the stanza, or be in another file.
 func (p *pluginSettings) bindSeals(d *settings.Decoder, seals []SealStanza) error {
 	for i := range seals {
 		s := &seals[i]
@@ -95,7 +94,6 @@ func pluginKeyParameters() []string {
 	return []string{"project", "key_ring", "crypto_key", "vault_name", "kms_key_id", "key_id", "key_name", "key_label", "current_key_id"}
 }
 
-// pluginKey names the key of a plugin's seal.
 func pluginKey(params map[string]string) string {
 	var parts []string
 	for _, name := range pluginKeyParameters() {
@@ -106,14 +104,13 @@ func pluginKey(params map[string]string) string {
 	return strings.Join(parts, ", ")
 }
 
-// openPlugin returns the seal of a stanza that a plugin serves.
 func openPlugin(s SealStanza) (seal.Auto, error) {
 	c := kmsplugin.Config{
 		Type:    s.Type,
 		Command: func() (pluginhost.Command, error) { return s.plugin.command, nil },
 		Params:  func() (map[string]string, error) { return resolveVariables(s.Params) },
 		Public:  slices.Concat(pluginKeyParameters(), []string{"address", "endpoint", "region", "mount_path", "previous_key_id"}),
-		// A plugin's new key ID may be a different key, and with several seals that takes consent.
+		// A new key ID from a plugin may be a different key. With several seals, that needs the key holders' approval.
 		NeverStale: s.Multi,
 		Rejected:   s.plugin.rejected,
 	}

@@ -22,7 +22,7 @@ func readReference(value string) ([]byte, error) {
 	return []byte(value), nil
 }
 
-// readSetting returns the one line that value is or refers to, without surrounding white space.
+// readSetting resolves value to a single trimmed line.
 func readSetting(name, value string) (string, error) {
 	content, err := readReference(value)
 	if err != nil {
@@ -41,8 +41,8 @@ func readSetting(name, value string) (string, error) {
 	return text, nil
 }
 
-// resolve returns params with each reference replaced by its content, except in raw parameters.
-// A reference that it cannot read stays as it is, and the error names the first.
+// resolve replaces each reference with its content, except in raw parameters. It leaves unreadable references
+// unchanged, and returns the first error.
 func (k sealKind) resolve(params map[string]string) (resolved map[string]string, failure error) {
 	resolved = maps.Clone(params)
 	for _, p := range k.parameters {

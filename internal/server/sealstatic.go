@@ -55,7 +55,7 @@ func readStatic(p map[string]string) (*seal.Static, error) {
 	return seal.NewStatic(*current, previous)
 }
 
-// staticKey reads the key called name: in a file or an environment variable, raw, or in base64 or hexadecimal as in the stanza itself.
+// staticKey reads the "current" or "previous" key from the stanza, a file or an environment variable.
 func staticKey(p map[string]string, name string) (*seal.StaticKey, error) {
 	id, source := p[name+"_key_id"], p[name+"_key"]
 	if id == "" || source == "" {
@@ -73,7 +73,7 @@ func staticKey(p map[string]string, name string) (*seal.StaticKey, error) {
 	return &seal.StaticKey{ID: id, Key: key}, nil
 }
 
-// decodeKey is the key that text holds, in any of its forms; nil if it holds none.
+// decodeKey accepts a raw, hexadecimal or base64 key, and returns nil for anything else.
 func decodeKey(text []byte) secret.Bytes {
 	if len(text) == secret.KeySize {
 		return bytes.Clone(text)

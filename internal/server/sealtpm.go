@@ -19,7 +19,7 @@ var tpmSeal = sealKind{
 	key: func(p map[string]string) string {
 		s, err := newTPM(p)
 		if err != nil {
-			return "invalid" // open says why, so this is never enrolled
+			return "invalid" // open reports the error, so this is never enrolled
 		}
 		return s.Key()
 	},

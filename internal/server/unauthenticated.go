@@ -25,7 +25,7 @@ func (d *decoder) unauthenticatedAccess() settings.Setter {
 	}
 }
 
-// requireToken decodes a listener's own switch for one ceremony.
+// requireToken decodes a listener's own setting for one ceremony.
 func (l *Listener) requireToken(ceremony string, open *bool) settings.Setter {
 	return func(f settings.Field) error {
 		l.explicit = append(l.explicit, ceremony)
@@ -33,7 +33,7 @@ func (l *Listener) requireToken(ceremony string, open *bool) settings.Setter {
 	}
 }
 
-// allowUnauthenticated applies enable_unauthenticated_access. A listener's own switch takes precedence.
+// allowUnauthenticated applies enable_unauthenticated_access. A listener's own setting takes precedence.
 func (l *Listener) allowUnauthenticated(ceremonies []string) {
 	for name, open := range map[string]*bool{rekeyAccess: &l.UnauthenticatedRekey, generateRootAccess: &l.UnauthenticatedGenerateRoot} {
 		if slices.Contains(ceremonies, name) && !slices.Contains(l.explicit, name) {

@@ -11,7 +11,7 @@ import (
 
 const tlsPrefix = "tls_"
 
-// unixSettings turns the keys of a TCP listener into those of a Unix listener, which has neither TLS nor peers with IP addresses.
+// unixSettings adapts the TCP listener settings to a Unix listener, which has no TLS and no client IP addresses.
 func (d *decoder) unixSettings(known settings.Setters, l *Listener) {
 	access := socket.OwnerOnly()
 	l.Socket = &access
@@ -25,7 +25,7 @@ func (d *decoder) unixSettings(known settings.Setters, l *Listener) {
 	maps.Copy(known, access.Settings(&d.Decoder))
 }
 
-// checkUnix refuses the guards that a Unix listener cannot enforce.
+// checkUnix rejects access restrictions that a Unix listener cannot enforce.
 func (l *Listener) checkUnix() error {
 	l.TLS.Disable = true
 	switch err := socket.CheckPath(l.Address); {

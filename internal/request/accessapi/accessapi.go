@@ -1,5 +1,5 @@
-// Package accessapi owns sys/access/: who has access to a path, why a request is denied, what a policy change would do,
-// and what needs attention. It has no rules of its own: every verdict comes from call.Target, as the gateway's does (ADR 39).
+// Package accessapi serves sys/access/: who has access to a path, why a request is denied, what a policy change would do, and
+// what needs attention. It has no access logic of its own: like the gateway, it gets every verdict from call.Target (ADR 39).
 package accessapi
 
 import (
@@ -15,7 +15,7 @@ import (
 const (
 	defaultLimit = 1000
 	maxLimit     = 50_000
-	// maxScans is how many reports read all policies and roles at once. The others wait, which bounds memory.
+	// maxScans limits concurrent reports that read all policies and roles, to bound memory.
 	maxScans = 2
 	// scanTimeout is below the 60 seconds after which clients give up.
 	scanTimeout = 50 * time.Second
@@ -64,7 +64,6 @@ func Routes(decodePolicy func(string) string) []engine.Route {
 	}
 }
 
-// scanSlots is a semaphore.
 type scanSlots chan struct{}
 
 func (s scanSlots) run(h call.Handler) engine.Handler {

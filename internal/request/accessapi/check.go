@@ -28,7 +28,7 @@ func newChecker(s *scope, q *query) *checker {
 // path is the request's path as the holders' policies name it.
 func (k *checker) path() string { return k.prefix + k.target.Path }
 
-// matters reports whether a rule with this Prefix can affect the request.
+// matters reports whether a rule with this prefix can affect the request.
 func (k *checker) matters(prefix string) bool {
 	return strings.HasPrefix(k.path(), prefix) || strings.HasPrefix(k.prefix+k.target.Canonical, prefix)
 }
@@ -75,7 +75,7 @@ func (k *checker) grant(set ruleSet) (g accessreport.Grant, allowed bool) {
 	return g, true
 }
 
-// restrictions names what else acl demands of a request that it grants.
+// restrictions lists the further conditions that acl puts on a request that it allows.
 func restrictions(acl *policy.ACL, prefix string, t call.Target) (names []string) {
 	if t.Operation == engine.Subscribe {
 		if _, all := acl.SubscribesTo(prefix + t.Path); !all {
@@ -139,7 +139,7 @@ func (k *checker) solve(ctx context.Context, p *policy.Policy) []policy.Bindings
 	return all
 }
 
-// sources returns the rules that were merged into the ACL's rule for path, as their policies spell them.
+// sources returns the rules that were merged into the ACL's rule for path, as written in their policies.
 func (s ruleSet) sources(path string) []accessreport.Rule {
 	out := []accessreport.Rule{}
 	for _, p := range slices.Concat(s.policies, s.filled) {

@@ -21,7 +21,7 @@ const (
 	unrestricted
 )
 
-// levelOf returns the most that any of acls allows.
+// levelOf returns the highest level that any of acls allows.
 func levelOf(acls []*policy.ACL, t call.Target) level {
 	best := denied
 	for _, a := range acls {

@@ -19,7 +19,7 @@ import (
 
 const (
 	defaultSecrets = 20
-	dryRunTimeout  = 20 * time.Second // after which the effects so far are reported
+	dryRunTimeout  = 20 * time.Second // then the report returns partial results
 	maxNamed       = 200_000          // secrets in one response
 )
 
@@ -32,10 +32,10 @@ type dryRunner struct {
 	solutions map[string]map[string]policy.Bindings // by the path of a templated rule
 	out       accessreport.DryRun
 
-	limit, perChange int // of effects, and of secrets in a change
+	limit, perChange int // maximum effects, and maximum secrets per change
 	named, solved    int // secrets in the response, and entries of solutions
 	tokens           tokenGroups
-	held             map[string]bool                  // the changed policy, and those that a holder has together with it
+	held             map[string]bool                  // the changed policy, and every other policy of its holders
 	previous         accessreport.Effect              // of the last holder
 	known            map[string][]accessreport.Change // by policies, and by identity if they are templated
 }

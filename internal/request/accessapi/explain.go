@@ -15,8 +15,8 @@ import (
 
 // explainer explains one verdict.
 //
-// Every token can read its merged paths and capabilities at sys/internal/ui/resultant-acl, so an explanation may use set.acl's.
-// Everything else about a policy must come from visible.
+// Every token can read its merged paths and capabilities at sys/internal/ui/resultant-acl, so an explanation
+// may reveal those of set.acl. Any other detail of a policy must come from visible.
 type explainer struct {
 	*checker
 	query   *query
@@ -84,7 +84,7 @@ func explain(ctx context.Context, s *scope, q *query, h *holder, mayRead func(po
 	return &engine.Response{Data: e.out, Warnings: q.warnings}, ctx.Err()
 }
 
-// load reads the holder's policies whole, since hints need rules that do not match.
+// load reads the holder's policies in full, because hints need the rules that do not match.
 func (e *explainer) load(ctx context.Context, mayRead func(string) bool) error {
 	names := acl.WithIdentity(e.holder.policies, e.holder.caller)
 	var readable []string
@@ -112,7 +112,7 @@ func (e *explainer) show(r *policy.Rule) []accessreport.Rule {
 	return append([]accessreport.Rule{{Path: r.Path, Capabilities: r.Capabilities.Names()}}, e.visible.sources(r.Path)...)
 }
 
-// explainVerdict counts a templated grant only if a login by the role can meet its condition.
+// explainVerdict accepts a templated grant only if a login through the role can meet its condition.
 func (e *explainer) explainVerdict(ctx context.Context, grants []accessreport.Grant) {
 	i := slices.IndexFunc(grants, func(g accessreport.Grant) bool { return e.holder.loginSets(g.If) })
 	switch {
@@ -161,7 +161,7 @@ func (e *explainer) explainGrant(g accessreport.Grant) {
 func (e *explainer) explainDenial() {
 	op, path := e.target.Operation, e.path()
 	rule := e.set.acl.Deciding(op, path)
-	if e.suffices(rule) { // then the path's other spelling is denied
+	if e.suffices(rule) { // so the denial comes from the path's canonical form
 		path = e.prefix + e.target.Canonical
 		rule = e.set.acl.Lowercased().Deciding(op, path)
 	}
@@ -193,7 +193,7 @@ func (e *explainer) suffices(r *policy.Rule) bool {
 	return r != nil && r.Allows(e.target.Operation) && (!e.target.NeedsSudo() || r.Capabilities&policy.Sudo != 0)
 }
 
-// suggest writes a rule for exactly path. It needs the mount, without which the API path of a secret is unknown.
+// suggest proposes a rule for exactly path. It needs the mount to know a secret's API path.
 func (e *explainer) suggest(path string) {
 	if e.query.routeProblem() != "" || strings.ContainsAny(path, "*+{}") {
 		return

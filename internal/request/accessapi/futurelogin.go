@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/core/policy"
 )
 
-// checkFutureLogins reports how the change affects logins by a role through templated rules, even if nobody has logged in that way.
-// Unchanged templated rules count too, because a changed rule can hide or uncover them.
+// checkFutureLogins reports how the change affects a role's logins through templated rules, even if nobody has
+// logged in yet. It checks unchanged templated rules too, because a changed rule can hide or uncover them.
 func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names []string) error {
 	templated, found := &policy.Policy{}, map[string]policy.Bindings{}
 	for _, p := range append(d.policies.pick(names), d.changed) {
@@ -59,7 +59,7 @@ func (d *dryRunner) checkFutureLogins(ctx context.Context, role *holder, names [
 	return nil
 }
 
-// mergeBindings returns the values of both. Those of b take precedence.
+// mergeBindings gives b precedence.
 func mergeBindings(a, b policy.Bindings) policy.Bindings {
 	merged := policy.Bindings{}
 	maps.Copy(merged, a)

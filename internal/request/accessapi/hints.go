@@ -96,7 +96,7 @@ func (e *explainer) hintAtOtherWrite() {
 func (e *explainer) hintAtNearest(rules []policy.Rule, path string) {
 	var nearest *policy.Rule
 	first, _, _ := strings.Cut(e.target.Path, "/")
-	best := 2 * (len(e.prefix+first) - 1)                         // fewer shared characters are chance
+	best := 2 * (len(e.prefix+first) - 1)                         // a shorter match is coincidence
 	if first == "sys" || first == "auth" || first == "identity" { // the default policy has unrelated rules there
 		best += 2 * len("/abcd")
 	}
@@ -144,7 +144,7 @@ func sharedLength(a, b string) int {
 	return prefix + suffix
 }
 
-// hintAtPolicies reports what the merged rules do not show, for the policies that the caller may read.
+// hintAtPolicies reports problems that the merged rules hide, in the policies that the caller may read.
 func (e *explainer) hintAtPolicies(path string) {
 	for _, name := range e.missing {
 		e.hint("missing_policy", nil, "The policy %q is assigned, but it does not exist.", name)
@@ -166,7 +166,7 @@ func (e *explainer) hintAtPolicies(path string) {
 	}
 }
 
-// hintAtTemplatedDenial names the values with which a login by a role does not get the grant g.
+// hintAtTemplatedDenial names the template values for which a role's login is denied despite g.
 func (e *explainer) hintAtTemplatedDenial(ctx context.Context, g accessreport.Grant) {
 	h := e.holder
 	if h.Kind != accessreport.Role || h.chooses {

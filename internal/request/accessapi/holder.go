@@ -20,18 +20,18 @@ type holder struct {
 	caller   *identity.Caller // its entity, if that is known
 	refusal  error            // set if its entity is disabled or deleted
 
-	role          engine.Role // of a role
+	role          engine.Role // if it is a role
 	mountAccessor string      // of a role's auth method
 	chooses       bool        // a token role: the caller picks any of policies
 	anyPolicy     bool        // a token role that allows all policies, or all but some
 	self          bool        // the calling token
 	variant       bool        // the previous holder again, with an entity or a login added
 	token         *token.Token
-	logins        []*holder       // for an entity with the policies of a login: the roles that have them
-	lastLogin     identity.Alias  // of such an entity: its alias as it is stored
-	certain       policy.Bindings // of a role whose entity is unknown: the template values that all its tokens have
-	likely        policy.Bindings // of such a role: the other values of a first login. A token may lack them, so a deny must not rely on them
-	shared        *sharedAlias    // of a role that does not determine the alias; may be nil
+	logins        []*holder       // for an entity with a login's policies: the roles that grant them
+	lastLogin     identity.Alias  // for such an entity: its stored alias
+	certain       policy.Bindings // for a role with an unknown entity: template values that all its tokens have
+	likely        policy.Bindings // other values of its first login; a token may lack them, so a deny must not rely on them
+	shared        *sharedAlias    // for a role that does not determine the alias; may be nil
 }
 
 // policySets returns the combinations of policies to check. h has access if one of them allows it.
@@ -48,7 +48,7 @@ func (h *holder) policySets() [][]string {
 	return sets
 }
 
-// subjects returns who can log in by the role h and get the alias, or false if nobody can.
+// subjects returns who can log in through the role h and get the alias, or false if nobody can.
 func (h *holder) subjects(alias engine.Alias) ([]string, bool) {
 	if h.role.Alias != "" && alias.Name != "" && !identity.SameAlias(alias.Name, h.role.Alias) {
 		return nil, false
@@ -80,10 +80,10 @@ func (h *holder) describe() (accessreport.Holder, bool) {
 	return out, h.logins == nil || out.Via != nil
 }
 
-// tokenGroups lets one row stand for all tokens with the same name, path, entity and policies. It maps each group to the index of its row.
+// tokenGroups maps tokens with the same name, path, entity and policies to the index of the one row that they share.
 type tokenGroups map[string]int
 
-// rowOf returns the index of the row that already stands for h. Otherwise it assigns next to h, and returns false.
+// rowOf returns the index of h's row. If there is none yet, it assigns next and returns false.
 func (g tokenGroups) rowOf(h *holder, next int) (int, bool) {
 	if h.token == nil {
 		return next, false

@@ -20,14 +20,14 @@ func (h *holder) login() engine.Login {
 	return *h.role.Login
 }
 
-// varies reports whether a login by the role h can set the metadata key, to a value that is known only then.
+// varies reports whether the role h can set the metadata key to a value that is known only at login.
 func (h *holder) varies(key string) bool {
 	l := h.login()
 	_, fixed := l.Metadata[key]
 	return !fixed && (l.AnyKey || slices.Contains(l.VariableKeys, key))
 }
 
-// metadataAfter returns an alias's metadata after a login by the role h. What varies is taken from last.
+// metadataAfter returns an alias's metadata after a login through the role h. Variable keys keep their values from last.
 func (h *holder) metadataAfter(last map[string]string) map[string]string {
 	metadata := map[string]string{}
 	maps.Copy(metadata, h.login().Metadata)
@@ -61,7 +61,7 @@ func (h *holder) metadataKeyOf(template string) (string, bool) {
 	return strings.CutPrefix(template, h.aliasTemplate()+"metadata.")
 }
 
-// firstLoginValues returns the values of those templates that are the same for every alias that the role h creates.
+// firstLoginValues returns the template values that are the same for every alias that the role h creates.
 func (h *holder) firstLoginValues(templates []string) policy.Bindings {
 	values := policy.Bindings{}
 	for field, metadata := range map[string]map[string]string{"metadata.": h.login().Metadata, "custom_metadata.": h.login().CustomMetadata} {
@@ -121,7 +121,7 @@ func (h *holder) fill(ps []*policy.Policy) []*policy.Policy {
 
 func (h *holder) compile(ps []*policy.Policy) ruleSet { return compile(ps, h.fill(ps)) }
 
-// compileWith is compile for an identity that has the bindings, and otherwise the values of h.
+// compileWith is like compile, but bindings override the values of h.
 func (h *holder) compileWith(ps []*policy.Policy, bindings policy.Bindings) ruleSet {
 	return compile(ps, policy.FillAll(ps, h.valuesWith(bindings)))
 }
@@ -147,7 +147,7 @@ func (h *holder) hasValues(bindings policy.Bindings) bool {
 	return true
 }
 
-// subjectsWith returns who can log in by h and have the bindings, or false if nobody can.
+// subjectsWith returns who can log in through h and have the bindings, or false if nobody can.
 func (h *holder) subjectsWith(bindings policy.Bindings) ([]string, bool) {
 	own := h.aliasTemplate()
 	alias := engine.Alias{Name: bindings[own+"name"], Metadata: map[string]string{}}

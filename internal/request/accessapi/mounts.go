@@ -10,11 +10,11 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// mounted is a mount that the policies of the request's namespace can name.
+// mounted is a mount that policies in the request's namespace can refer to.
 type mounted struct {
 	*mount.Mounted // nil for a whole namespace that is locked, or that the caller may not inspect
 	place          *call.Place
-	path           string // as those policies name it
+	path           string // relative to the request's namespace
 }
 
 // mountsBelow returns the mounts of the request's namespace and of those below it, sorted by path.
@@ -53,7 +53,6 @@ func newPrefixSet(prefixes []string) (set prefixSet) {
 	return set
 }
 
-// overlaps reports whether prefix overlaps one of the set.
 func (s prefixSet) overlaps(prefix string) bool {
 	i, _ := slices.BinarySearch(s, prefix)
 	return i < len(s) && overlaps(s[i], prefix) || i > 0 && overlaps(s[i-1], prefix)

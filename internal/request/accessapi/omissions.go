@@ -11,7 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/policy"
 )
 
-// What reports leave out, whatever the server's configuration.
+// Omissions that apply to any server configuration.
 const (
 	omitsTokens     = "Batch tokens are not included, nor are combinations of policies that no service token has."
 	omitsIndirect   = "Indirect access is not included, such as by creating tokens, taking snapshots, or writing policies, roles or groups."
@@ -27,14 +27,14 @@ func (s *scope) omit(text string) {
 	}
 }
 
-// warn is omit for something unusual, or specific to a change. It is also a warning of the response.
+// warn is like omit, but also adds a warning to the response. Use it for unusual cases and those specific to a change.
 func (s *scope) warn(text string) {
 	if !slices.Contains(s.omissions, text) {
 		s.omissions, s.warnings = append(s.omissions, text), append(s.warnings, text)
 	}
 }
 
-// omissions returns what a verdict for the capability does not tell.
+// omissions returns what a verdict for this capability leaves out.
 func (q *query) omissions() []string {
 	switch q.Operation {
 	case engine.Create, engine.Update, engine.Patch:
@@ -62,7 +62,7 @@ func (q *query) otherWrites() []string {
 	return []string{"A token with " + strings.Join(names, " or ") + " can also change the data at this path. That access is not included, so check it too."}
 }
 
-// omitLogins records what is known only at login, if h is a role. What concerns a template is reported only by omitTemplates.
+// omitLogins records what is known only at login, if h is a role. Omissions about templates are deferred to omitTemplates.
 func (s *scope) omitLogins(h *holder) {
 	if h.Kind != accessreport.Role || h.variant {
 		return
@@ -121,7 +121,7 @@ func (k *checker) omitForRole(h *holder) {
 	}
 }
 
-// omitRecovery records that a dry run cannot see deleted secrets, if a holder of the policy may recover some.
+// omitRecovery notes that a dry run cannot see deleted secrets, if a holder of the policy may recover them.
 func (d *dryRunner) omitRecovery() {
 	if len(d.indexes) == 0 {
 		return
@@ -136,11 +136,11 @@ func (d *dryRunner) omitRecovery() {
 	}
 }
 
-// omitOtherPaths warns of the mounts in which a changed rule matches anything but KV secrets.
+// omitOtherPaths warns about mounts where a changed rule matches anything but KV secrets.
 func (d *dryRunner) omitOtherPaths(mounts []mounted) {
 	var paths []string
 	for _, m := range mounts {
-		if m.Mounted == nil { // loadSecrets warns of it
+		if m.Mounted == nil { // loadSecrets warns about it
 			continue
 		}
 		_, indexed := m.Engine.(engine.SecretLister)

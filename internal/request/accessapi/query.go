@@ -18,7 +18,7 @@ import (
 
 const maxPath = 4096 // bytes
 
-// capabilities returns those that a report can be about. sudo and deny are part of every verdict.
+// capabilities lists the capabilities that a query can name. sudo and deny are part of every verdict.
 func capabilities() (names []string) {
 	for _, op := range policy.Operations() {
 		names = append(names, string(op))
@@ -45,7 +45,7 @@ type query struct {
 	privileged bool // the caller may learn of every mount
 }
 
-// kvSections are the first segments of API paths in KV version 2 that a secret's name follows.
+// kvSections returns the segments that precede a secret's name in KV version 2 API paths.
 func kvSections() []string {
 	return []string{"data/", "metadata/", "subkeys/", "delete/", "undelete/", "destroy/"}
 }
@@ -93,7 +93,7 @@ func readQueryFields(d engine.Data) (op engine.Operation, path string, err error
 	return op, path, nil
 }
 
-// parseQuery routes the path in req. Without privileged, the result reveals no secret, and no mount that sys/internal/ui/mounts hides.
+// parseQuery routes the path in req. Unless privileged, it reveals no secret, and no mount that sys/internal/ui/mounts hides.
 func parseQuery(ctx context.Context, c *call.Call, req *engine.Request, privileged bool) (*query, error) {
 	op, path, err := readQueryFields(req.Data)
 	if err != nil {
@@ -172,7 +172,6 @@ func (q *query) routeProblem() string {
 	return ""
 }
 
-// serves reports whether a route of m has a handler for op.
 func serves(m *mount.Mounted, route *engine.Route, op engine.Operation) bool {
 	if op == engine.Recover {
 		return m != nil && recoveries(m)[route.Path].Recover != nil

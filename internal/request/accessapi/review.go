@@ -18,7 +18,7 @@ import (
 type reviewer struct {
 	*scope
 	mounts   []mounted
-	limit    int // of findings with one code
+	limit    int // findings per code
 	findings map[string][]accessreport.Finding
 	counts   map[string]int
 	used     map[string]bool // names of policies

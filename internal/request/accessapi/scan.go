@@ -15,7 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/core/token"
 )
 
-// visitor is called for each holder. An error stops the scan.
 type visitor func(*holder) error
 
 func (s *scope) newHolder(kind, name, path string, policies []string) *holder {
@@ -134,7 +133,7 @@ func (s *scope) visitGroups(ctx context.Context, visit visitor) error {
 		}
 		i := slices.IndexFunc(groups, func(g *identity.Group) bool { return g.ID == id })
 		if i < 0 {
-			continue // deleted meanwhile
+			continue // deleted concurrently
 		}
 		h := s.newHolder(accessreport.Group, groups[i].Name, "identity/group/id/"+id, groups[i].Policies)
 		member := &identity.Caller{}
@@ -161,7 +160,7 @@ func (s *scope) visitEntities(ctx context.Context, logins templatedLogins, visit
 			return err
 		}
 		if e == nil {
-			continue // deleted meanwhile
+			continue // deleted concurrently
 		}
 		h := s.newHolder(accessreport.Entity, e.Name, "identity/entity/id/"+id, nil)
 		h.named = e.Policies
@@ -177,7 +176,7 @@ func (s *scope) visitEntities(ctx context.Context, logins templatedLogins, visit
 	return nil
 }
 
-// templatedLogins has the roles whose access depends on who logs in, by mount accessor and then by their policies and metadata.
+// templatedLogins indexes the roles whose access depends on who logs in: by mount accessor, then by policies and metadata.
 type templatedLogins map[string]map[string][]*holder
 
 func (l templatedLogins) add(role *holder, key string) {
@@ -187,8 +186,8 @@ func (l templatedLogins) add(role *holder, key string) {
 	l[role.mountAccessor][key] = append(l[role.mountAccessor][key], role)
 }
 
-// of returns a holder for each set of policies that an entity may get by a login.
-// It adds one with the stored metadata, if the login replaces that and a later login can bring it back.
+// of returns a holder for each policy set that an entity can get by logging in. If a login replaces the
+// stored metadata and a later login can restore it, there is also a holder with the stored metadata.
 func (l templatedLogins) of(entity *holder) (out []*holder) {
 	if entity.caller == nil {
 		return nil

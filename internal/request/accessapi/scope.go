@@ -11,10 +11,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// policySet is parsed policies by name.
 type policySet map[string]*policy.Policy
 
-// pick returns those of the named policies that are in the set.
+// pick skips names that are not in the set.
 func (s policySet) pick(names []string) []*policy.Policy {
 	var ps []*policy.Policy
 	for _, name := range names {
@@ -31,7 +30,7 @@ type ruleSet struct {
 	policies, filled []*policy.Policy
 }
 
-// compile builds the ACL of a token with these policies, and the filled forms of their templated rules.
+// compile builds a token's ACL from its policies and their expanded templated rules.
 func compile(ps, filled []*policy.Policy) ruleSet {
 	set := ruleSet{acl: policy.Compile(ps...), policies: ps, filled: filled}
 	if filled != nil {
@@ -47,9 +46,9 @@ type scope struct {
 	policies  policySet // only the rules that matter to the report
 	before    policySet // in a dry run: policies without the change
 	warnings  []string
-	omissions []string            // what the report leaves out or cannot know
+	omissions []string            // -
 	unknown   map[string][]string // by template: omissions that apply if the template matters to the report
-	templates []string            // the result of templateNames
+	templates []string            // cache for templateNames
 }
 
 func newScope(c *call.Call, place *call.Place) *scope {
@@ -110,7 +109,6 @@ func (s *scope) templateNames() []string {
 	return s.templates
 }
 
-// namesKey identifies a list of policies in a map.
 func namesKey(ps []*policy.Policy) string {
 	var key []byte
 	for _, p := range ps {

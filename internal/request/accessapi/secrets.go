@@ -13,7 +13,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// maxNameBytes bounds the memory for the names of secrets and folders in one dry run. It is enough for about a million.
+// maxNameBytes bounds the memory for secret and folder names in one dry run: about a million names.
 const maxNameBytes = 64 << 20
 
 // action is a request that can be made for each secret or folder of a KV mount.
@@ -63,7 +63,7 @@ func (a action) String() string {
 	return cmp.Or(map[string]string{"write delete": "delete versions", "write undelete": "undelete", "write destroy": "destroy"}[name], name)
 }
 
-// secretIndex has the sorted names in one KV mount.
+// secretIndex holds the sorted names of one KV mount.
 type secretIndex struct {
 	mounted
 	secrets, folders []string
@@ -104,7 +104,7 @@ func loadSecrets(ctx context.Context, s *scope, mounts []mounted, prefixes prefi
 
 // add appends a name that sorts after all others, with its new folders. It returns the bytes used.
 func (x *secretIndex) add(name string) int {
-	const header = 16 // of a string
+	const header = 16 // size of a string header
 	size := header + len(name)
 	for end := range len(name) {
 		isFolder := end == 0 || name[end-1] == '/'
@@ -116,8 +116,8 @@ func (x *secretIndex) add(name string) int {
 	return size
 }
 
-// targets yields the secrets or folders whose API path for the action starts with one of the prefixes.
-// KV has no route that is open, needs sudo or folds names, so the targets need no routing.
+// targets yields the secrets or folders whose API path for the action starts with one of the prefixes. It
+// skips routing, because no KV route is open, needs sudo or folds case.
 func (x *secretIndex) targets(a action, prefixes prefixSet) iter.Seq2[string, call.Target] {
 	base, names := x.path+a.section, x.secrets
 	if a.op.Lists() {

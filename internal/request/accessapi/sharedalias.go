@@ -11,15 +11,15 @@ import (
 	"github.com/strongroom/strongroom/internal/core/policy"
 )
 
-// sharedAlias is what the roles of a mount can store with an alias, if they do not determine the alias.
+// sharedAlias records what a mount's roles can store on an alias, for roles that do not determine the alias.
 //
-// Templates read the alias, which all of a caller's tokens share. Each login replaces its metadata, and only the first sets its custom metadata.
-// A report cannot know which roles one caller can use, so it assumes all of them.
+// Templates read the alias, which all of a caller's tokens share. Each login replaces its metadata, but only the
+// first sets its custom metadata. A report cannot know which roles a caller can use, so it assumes all of them.
 type sharedAlias struct {
 	roles    int
 	fixed    map[string]map[string]int  // by template and value: how many roles always set it
 	variable map[string]int             // by template: how many roles set it to a value that is known only at login
-	sources  map[string]map[string]bool // by template: where those roles take the value from, if they choose that
+	sources  map[string]map[string]bool // by template: the sources, such as claims, that those roles map to it
 }
 
 // loadSharedAlias returns nil if no template depends on the roles of m.
@@ -76,7 +76,7 @@ func (a *sharedAlias) differs(name string) bool {
 	return a.variable[name] > 0 && a.variable[name] < a.roles || a.roles > 1 && len(a.sources[name]) > 0
 }
 
-// splitValues separates the values of a first login by the role h into those that its tokens always have, and those that they may lack.
+// splitValues splits the values of a first login through the role h into those that its tokens always have and those they may lack.
 func (h *holder) splitValues(values policy.Bindings) (certain, likely policy.Bindings) {
 	certain, likely = maps.Clone(values), policy.Bindings{}
 	for name, value := range values {
@@ -88,7 +88,7 @@ func (h *holder) splitValues(values policy.Bindings) (certain, likely policy.Bin
 	return certain, likely
 }
 
-// canRestore reports whether a later login by another role than h can bring back stored metadata that a login by h replaces.
+// canRestore reports whether a login through another role can restore stored metadata that a login through h replaces.
 func (h *holder) canRestore(stored map[string]string) bool {
 	after := h.metadataAfter(stored)
 	for key, value := range stored {

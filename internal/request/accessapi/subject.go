@@ -24,11 +24,11 @@ func findSubject(ctx context.Context, c *call.Call, req *engine.Request, q *quer
 	case "role":
 		s := newScope(c, &c.Place)
 		k := newChecker(s, q)
-		if err := s.loadPolicies(ctx, k.matters); err != nil { // a token role's globs choose among them
+		if err := s.loadPolicies(ctx, k.matters); err != nil { // a token role's globs match against them
 			return nil, nil, err
 		}
 		h, err := findRole(ctx, k, strings.Trim(req.Data.String("role"), "/"))
-		s.omissions = nil // they are about other roles too
+		s.omissions = nil // the search recorded omissions for other roles too
 		return s, h, err
 	case "accessor":
 		find = tokenapi.ByAccessor
@@ -45,7 +45,7 @@ func findSubject(ctx context.Context, c *call.Call, req *engine.Request, q *quer
 	return s, h, err
 }
 
-// findRole returns the role with a name or path. Of a token role's variants, it prefers one that has access.
+// findRole looks up a role by name or path. Among a token role's variants, it prefers one that has access.
 func findRole(ctx context.Context, k *checker, name string) (*holder, error) {
 	found := map[string]*holder{} // by path
 	err := k.visitRoles(ctx, func(h *holder) error {

@@ -80,7 +80,7 @@ func (s *scope) tokenRoleHolder(m *mount.Mounted, name string, r *token.Role) *h
 	if h.anyPolicy || len(r.AllowedPoliciesGlob) > 0 {
 		candidates = slices.AppendSeq(candidates, maps.Keys(s.policies))
 	}
-	// Only a root token can use a role to create another one.
+	// Only a root token can create a root token through a role.
 	h.policies = token.Policies(slices.DeleteFunc(candidates, func(p string) bool { return p == "root" || r.Check([]string{p}) != nil }), true)
 	return h
 }

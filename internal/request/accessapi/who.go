@@ -13,7 +13,6 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// whoReport collects the grants of all namespaces.
 type whoReport struct {
 	accessreport.Who
 	limit  int
@@ -57,7 +56,7 @@ func who(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Respon
 	return &engine.Response{Data: report.Who, Warnings: appendTruncated(q.warnings, len(report.Grants), report.Total)}, nil
 }
 
-// caveat says why the grants for the path do not tell the whole story; "" if they do.
+// caveat says why the grants for the path may mislead; "" if they do not.
 func (q *query) caveat() string {
 	switch {
 	case q.mount == nil && !q.privileged:

@@ -9,7 +9,7 @@ import (
 
 // collection is the named records of one kind in a mount.
 type collection struct {
-	path    string // that lists them; empty for KV
+	path    string // the list endpoint; empty for KV
 	kind    string
 	nested  bool // names may contain slashes
 	actions []action
@@ -45,7 +45,7 @@ func kvSections(m *mount.Mounted) (data, lists string) {
 	return "", ""
 }
 
-// collectionsOf returns nothing for a plugin, even if it has the name of a built-in type: its routes are unknown.
+// collectionsOf returns nothing for a plugin, even one named like a built-in type, because its routes are unknown.
 func collectionsOf(m *mount.Mounted) []collection {
 	switch m.Engine.(type) {
 	case engine.Plugin:

@@ -26,7 +26,7 @@ func Routes() []engine.Route {
 		Path: "internal/ui/usable", Help: "List the folders, secrets, roles and keys that appear in the calling token's policies.", Self: true, AnyNode: true,
 		Answers: engine.Answers{engine.Read: UsableItems{}}, Read: call.Handle(readUsable),
 	}, {
-		// A POST, so that a secret pasted into the search field reaches no URL and no access log.
+		// This is a POST, to keep a secret pasted into the search field out of URLs and access logs.
 		Path: "internal/ui/search", Help: "Search the names of secrets, policies, roles and keys. Results include only what the calling token can see.", Self: true, AnyNode: true,
 		Fields: []engine.Field{
 			{Name: "query", Help: "Words to search for. Each word must occur in a result's path or kind (such as secret or role). Case is ignored."},

@@ -4,7 +4,7 @@ import (
 	"strings"
 )
 
-// pattern is the path of a policy rule, or the end of one. "+" stands for a segment, and a final "*" for any text.
+// pattern is a policy rule's path, or a suffix of one. "+" matches one segment, and a final "*" matches anything.
 type pattern string
 
 // below returns the part of p that follows folder, which ends in a slash. ok is false if p matches nothing there.
@@ -40,7 +40,7 @@ func (p pattern) literal() string {
 	return strings.TrimSuffix(string(p), "*")
 }
 
-// sample returns a name that p matches, and that a narrower rule is unlikely to name.
+// sample returns a name that matches p and is unlikely to match a narrower rule.
 func (p pattern) sample() string {
 	const filler = "0-any-name"
 	text, glob := strings.CutSuffix(string(p), "*")

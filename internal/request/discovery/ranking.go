@@ -26,7 +26,7 @@ func newRanking(query string, limit int) *ranking {
 	return &ranking{words: strings.Fields(strings.ToLower(query)), limit: limit}
 }
 
-// collector returns the function that takes the names of s.
+// collector returns a callback that ranks the names of s.
 func (r *ranking) collector(s source) func(name string) {
 	base := strings.ToLower(s.mount.Entry.Path)
 	if s.of.path != "" {

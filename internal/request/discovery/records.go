@@ -58,7 +58,7 @@ func (s source) list(ctx context.Context, path string) (_ []string, err error) {
 	if err != nil || resp == nil {
 		return nil, err
 	}
-	raw, err := json.Marshal(resp.Data) // each route has a type of its own
+	raw, err := json.Marshal(resp.Data) // each route has its own response type
 	if err != nil {
 		return nil, err
 	}

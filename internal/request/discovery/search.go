@@ -18,7 +18,7 @@ const (
 	maxLimit      = 1000
 	maxQueryBytes = 1024
 	maxWords      = 16
-	maxSearches   = 2 // at a time on a node, so that searches leave processors for other requests
+	maxSearches   = 2 // concurrent searches per node, to leave CPU for other requests
 	searchTimeout = 10 * time.Second
 )
 
@@ -38,7 +38,7 @@ type source struct {
 	of    collection
 }
 
-// searchSlots has an element for each running search.
+// searchSlots is a semaphore.
 type searchSlots chan struct{}
 
 func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
@@ -76,7 +76,7 @@ func (slots searchSlots) search(ctx context.Context, c *call.Call, req *engine.R
 	return resp, nil
 }
 
-// sources puts KV last, so that many secrets can neither crowd out a role nor use up the time.
+// sources puts KV last, so that a large mount cannot crowd out roles or use up the timeout.
 func sources(c *call.Call) []source {
 	var records, secrets []source
 	rules, root := c.ACL.Rules()

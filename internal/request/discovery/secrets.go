@@ -17,7 +17,7 @@ type listing struct {
 	filters []policy.ListFilter
 }
 
-// secretWalk follows the sorted names of a KV mount. It checks the policies once for each folder, not for each name.
+// secretWalk walks the sorted names of a KV mount. It checks policies once per folder, not per name.
 type secretWalk struct {
 	call     *call.Call
 	base     string    // the API path that lists the top folder
@@ -44,7 +44,7 @@ func (s source) visitSecrets(ctx context.Context, lister engine.SecretLister, fo
 	return nil
 }
 
-// listablePrefixes returns sorted, disjoint prefixes of all names that the caller can list, so that a narrow token causes little work.
+// listablePrefixes returns sorted, disjoint prefixes that cover all names the caller can list, so a narrow token is cheap to serve.
 func (s source) listablePrefixes(base string) (prefixes []string) {
 	if s.root {
 		return []string{""}
@@ -62,7 +62,7 @@ func (s source) listablePrefixes(base string) (prefixes []string) {
 	return prefixes
 }
 
-// enter needs no routing: KV has no route that needs sudo or changes the case of names.
+// enter skips routing, because no KV route needs sudo or folds case.
 func (w *secretWalk) enter(folder string) {
 	w.folder = folder
 	for _, op := range []engine.Operation{engine.List, engine.Scan} {
@@ -91,7 +91,7 @@ func (w *secretWalk) next(ctx context.Context, name string) error {
 	}
 }
 
-// report passes on a child of the current folder, if a listing shows it.
+// report calls found for a child of the current folder, if a listing shows it.
 func (w *secretWalk) report(ctx context.Context, name string) error {
 	for _, l := range w.listings {
 		if l.op == engine.List && l.folder != w.folder || l.op == engine.Scan && strings.HasSuffix(name, "/") {

@@ -73,7 +73,7 @@ func usableItems(ctx context.Context, c *call.Call, rules []policy.Rule, m *moun
 	return items, ctx.Err()
 }
 
-// candidates returns the sorted names for which some rule grants an action. mountPath is as the rules spell it.
+// candidates returns the sorted names for which some rule grants an action. mountPath includes the namespace prefix.
 func candidates(rules []policy.Rule, mountPath string, of collection) []pattern {
 	names := map[pattern]bool{}
 	for _, a := range of.actions {

@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// aliasInput has the parameters of an alias of an entity.
 type aliasInput struct {
 	ID   string `param:"id" help:"ID of the alias."`
 	Name string `param:"name" help:"The name that identifies the user or client in the auth method."`
@@ -23,7 +22,7 @@ type aliasInput struct {
 	Issuer     string             `param:"issuer" help:"The external system that issued external_id. It can only be set at creation."`
 }
 
-// takeExternal sets the external ID and issuer of a new alias, and refuses to change those of an existing one.
+// takeExternal sets the external ID and issuer of a new alias. They cannot change later.
 func (in *aliasInput) takeExternal(a *identity.Alias, exists bool) error {
 	id, issuer := cmp.Or(in.ExternalID, a.ExternalID), cmp.Or(in.Issuer, a.Issuer)
 	if exists && (id != a.ExternalID || issuer != a.Issuer) {
@@ -33,23 +32,21 @@ func (in *aliasInput) takeExternal(a *identity.Alias, exists bool) error {
 	return cmp.Or(identity.CheckExternal("external_id", id), identity.CheckExternal("issuer", issuer))
 }
 
-// personaInput is aliasInput as clients of identity/persona send it.
+// personaInput is the input of the legacy identity/persona path.
 type personaInput struct {
 	aliasInput
 	Metadata *map[string]string `param:"metadata" help:"Legacy name for custom_metadata." of:"custom_metadata"`
 }
 
-// aliasTarget names the owner of an alias and its auth method.
 type aliasTarget struct {
 	CanonicalID string `param:"canonical_id" help:"ID of the entity or group that the alias belongs to."`
 	Accessor    string `param:"mount_accessor" help:"Accessor of the auth method that the alias belongs to."`
 }
 
-// entityAliasRoutes serve identity/entity-alias
-// (https://developer.hashicorp.com/vault/api-docs/secret/identity/entity-alias).
+// https://developer.hashicorp.com/vault/api-docs/secret/identity/entity-alias
 func entityAliasRoutes() []engine.Route {
 	var all []engine.Route
-	for _, base := range []string{"entity-alias", "alias", "persona"} { // the others are what Vault called it before
+	for _, base := range []string{"entity-alias", "alias", "persona"} { // the last two are Vault's legacy names
 		fields := param.Fields[aliasInput]()
 		if base == "persona" {
 			fields = param.Fields[personaInput]()
@@ -97,7 +94,7 @@ func writeAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 		into = owner.ID
 	}
 	if owner != nil && into == owner.ID && a.Name == before.Name && a.Accessor == before.Accessor && maps.Equal(a.Custom, before.Custom) {
-		return nil, nil // as it is
+		return nil, nil // nothing changed
 	}
 	if into == "" {
 		e := identity.NewEntity("")
@@ -121,8 +118,7 @@ func writeAlias(ctx context.Context, c *call.Call, req *engine.Request) (*engine
 	return &engine.Response{Data: map[string]any{"id": a.ID, "canonical_id": into}}, nil
 }
 
-// aliasToWrite finds the alias by its ID, or by its name in the mount, and the entity that has it. If there is none, it
-// returns a new alias and no entity.
+// aliasToWrite finds an alias and its entity, by ID or by name and mount. For an unknown name, it returns a new alias and no entity.
 func aliasToWrite(ctx context.Context, c *call.Call, in *aliasInput) (*identity.Entity, identity.Alias, error) {
 	switch {
 	case in.ID != "":

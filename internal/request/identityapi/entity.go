@@ -11,14 +11,13 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// entityInput has the parameters of an entity, except its ID and name.
 type entityInput struct {
 	traits
 	Disabled   *bool  `param:"disabled" help:"Reject the entity's tokens without revoking them."`
 	ExternalID string `param:"external_id" help:"Unique ID of the entity in an external system. If you omit id, a write to identity/entity updates the entity that has this external ID."`
 }
 
-// merger has the parameters of entity/merge.
+// merger holds the parameters of entity/merge.
 type merger struct {
 	From  []string `param:"from_entity_ids" help:"IDs of the entities to merge from."`
 	To    string   `param:"to_entity_id" help:"ID of the entity to merge into."`
@@ -26,8 +25,7 @@ type merger struct {
 	Keep  []string `param:"conflicting_alias_ids_to_keep" help:"IDs of the aliases to keep. Needed when two of the entities each have an alias in the same mount."`
 }
 
-// entityRoutes serve identity/entity
-// (https://developer.hashicorp.com/vault/api-docs/secret/identity/entity).
+// https://developer.hashicorp.com/vault/api-docs/secret/identity/entity
 func entityRoutes() []engine.Route {
 	rest := param.Fields[entityInput]()
 	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the entity. If set, it must match the entity named in the path."}}, rest...)
@@ -50,8 +48,8 @@ func entityByID(ctx context.Context, c *call.Call, req *engine.Request) (*identi
 	return present(ctx, c, req.Data.String("id"))
 }
 
-// present is the entity with that ID. One that was merged into another is gone: who names it does not mean the other, which its
-// tokens stand for.
+// present returns the entity with this ID, or nil if it was merged. Its tokens follow a merge, but a request
+// that names the old ID must not act on the other entity.
 func present(ctx context.Context, c *call.Call, id string) (*identity.Entity, error) {
 	e, err := c.Identities.Entity(ctx, c.Tx, id)
 	if err != nil || e == nil || e.ID != id {
@@ -99,7 +97,7 @@ func writeEntityByName(ctx context.Context, c *call.Call, req *engine.Request) (
 	return putEntity(ctx, c, req, e, name)
 }
 
-// putEntity makes an entity, or changes old. As in Vault, only making one has an answer.
+// putEntity creates an entity, or updates old. As in Vault, only a create has a response.
 func putEntity(ctx context.Context, c *call.Call, req *engine.Request, old *identity.Entity, name string) (*engine.Response, error) {
 	in, err := param.Decode[entityInput](req.Data)
 	if err != nil {
@@ -141,7 +139,6 @@ func readEntity(find entityFinder) call.Handler {
 	}
 }
 
-// showEntity answers a read or a lookup of an entity.
 func showEntity(ctx context.Context, c *call.Call, e *identity.Entity) (*engine.Response, error) {
 	all, err := c.Identities.GroupsOf(ctx, c.Tx, e)
 	if err != nil {
@@ -177,7 +174,7 @@ func deleteEntity(find entityFinder) call.Handler {
 	}
 }
 
-// removeEntities deletes entities with their second factors.
+// removeEntities also deletes the entities' second factors.
 func removeEntities(ctx context.Context, c *call.Call, entities ...*identity.Entity) error {
 	methods, err := mfa.Methods(ctx, c.Tx, c.Line()...)
 	if err != nil {
@@ -192,7 +189,7 @@ func removeEntities(ctx context.Context, c *call.Call, entities ...*identity.Ent
 	return nil
 }
 
-// presentEntities returns the entities with these IDs that exist, each once.
+// presentEntities skips duplicate IDs and missing entities.
 func presentEntities(ctx context.Context, c *call.Call, ids []string) ([]*identity.Entity, error) {
 	var all []*identity.Entity
 	seen := map[string]bool{}
@@ -244,7 +241,7 @@ func mergeEntities(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	if err := c.Identities.Merge(ctx, c.Tx, to, in.From, in.Keep); err != nil {
 		return nil, err
 	}
-	return nil, c.Person(to).MergeFactors(ctx, from, in.Force) // to and from are the entities as they were before
+	return nil, c.Person(to).MergeFactors(ctx, from, in.Force) // to and from still hold the state before the merge
 }
 
 func listEntities(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {

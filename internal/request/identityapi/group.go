@@ -10,7 +10,6 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// groupInput has the parameters of a group, except its ID and name.
 type groupInput struct {
 	Type string `param:"type" help:"Group type: internal or external. Membership in an external group is set by an auth method when users log in. The type cannot be changed."`
 	traits
@@ -18,8 +17,7 @@ type groupInput struct {
 	Entities *[]string `param:"member_entity_ids" help:"IDs of the member entities. Only for internal groups."`
 }
 
-// groupRoutes serve identity/group
-// (https://developer.hashicorp.com/vault/api-docs/secret/identity/group).
+// https://developer.hashicorp.com/vault/api-docs/secret/identity/group
 func groupRoutes() []engine.Route {
 	rest := param.Fields[groupInput]()
 	byID, byName := append([]engine.Field{idField, nameField}, rest...), append([]engine.Field{foldedField, {Name: "id", Help: "ID of the group. If set, it must match the group named in the path."}}, rest...)
@@ -92,7 +90,7 @@ func putGroup(ctx context.Context, c *call.Call, req *engine.Request, old *ident
 			return nil, err
 		}
 	}
-	if in.Entities != nil && g.External { // the list is empty, which clients may send with every update
+	if in.Entities != nil && g.External { // clients may send an empty list with every update
 		members, err := c.Identities.Members(ctx, c.Tx, g.ID)
 		if err != nil {
 			return nil, err
@@ -107,7 +105,7 @@ func putGroup(ctx context.Context, c *call.Call, req *engine.Request, old *ident
 	return &engine.Response{Data: map[string]any{"id": g.ID, "name": g.Name}}, nil
 }
 
-// group returns old with the given parameters, or a new group with that name.
+// group applies the parameters to a copy of old, or to a new group if old is nil.
 func (in *groupInput) group(old *identity.Group, name string) (*identity.Group, error) {
 	var g *identity.Group
 	switch {
@@ -142,7 +140,6 @@ func readGroup(find groupFinder) call.Handler {
 	}
 }
 
-// showGroup answers a read or a lookup of a group.
 func showGroup(ctx context.Context, c *call.Call, g *identity.Group) (*engine.Response, error) {
 	members, err := c.Identities.Members(ctx, c.Tx, g.ID)
 	if err != nil {
@@ -159,7 +156,7 @@ func showGroup(ctx context.Context, c *call.Call, g *identity.Group) (*engine.Re
 	}}, nil
 }
 
-// nullableList is null for an empty list, as in Vault: Terraform takes [] for a change.
+// nullableList returns null for an empty list, as Vault does. Terraform would report [] as a change.
 func nullableList(ids []string) any {
 	if len(ids) == 0 {
 		return nil

@@ -10,15 +10,13 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// groupAliasInput has the parameters of the alias of a group.
 type groupAliasInput struct {
 	ID   string `param:"id" help:"ID of the alias."`
 	Name string `param:"name" help:"The group's name in the auth method."`
 	aliasTarget
 }
 
-// groupAliasRoutes serve identity/group-alias
-// (https://developer.hashicorp.com/vault/api-docs/secret/identity/group-alias).
+// https://developer.hashicorp.com/vault/api-docs/secret/identity/group-alias
 func groupAliasRoutes() []engine.Route {
 	fields := param.Fields[groupAliasInput]()
 	return []engine.Route{

@@ -1,4 +1,4 @@
-// Package identityapi owns the API of entities, groups and their aliases, which every namespace has at identity/.
+// Package identityapi serves entities, groups and their aliases at identity/ in every namespace.
 package identityapi
 
 import (
@@ -12,8 +12,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// Routes serve identity/ (https://developer.hashicorp.com/vault/api-docs/secret/identity).
-// Packages of their own serve identity/oidc/ and identity/mfa/; what they do not have is not in this release.
+// Routes returns the routes of identity/ (https://developer.hashicorp.com/vault/api-docs/secret/identity). Other
+// packages serve identity/oidc/ and identity/mfa/. Any path there that they lack is reported as not available.
 func Routes() []engine.Route {
 	var all []engine.Route
 	all = append(all, entityRoutes()...)
@@ -39,7 +39,7 @@ type traits struct {
 	Policies *[]string          `param:"policies" help:"Policies that apply in addition to the token's own policies."`
 }
 
-// take changes the given ones.
+// take applies the parameters that were given.
 func (t *traits) take(metadata *map[string]string, policies, written *[]string) error {
 	if t.Metadata != nil {
 		if *metadata = *t.Metadata; len(*metadata) == 0 {
@@ -67,15 +67,13 @@ func shownPolicies(policies, written []string) []string {
 	return auth.Shown(policies)
 }
 
-// What the routes of entities and groups name them by.
 var (
 	idField     = engine.Field{Name: "id", Help: "ID of the entity or group."}
 	nameField   = engine.Field{Name: "name", Help: "Name. It must be unique, ignoring case. If omitted, a name is generated."}
 	foldedField = engine.Field{Name: "name", Type: engine.Name, Help: "Name. It is not case-sensitive."}
 )
 
-// pathName returns the name at the end of the path as the caller wrote it. The route's parameter has it in
-// lower case, because policies are checked against that.
+// pathName returns the name at the end of the path in its original case. The route's parameter is lowercased for policy checks.
 func pathName(req *engine.Request, prefix string) string { return req.Path[len(prefix):] }
 
 func instant(ns int64) string { return time.Unix(0, ns).UTC().Format(time.RFC3339Nano) }
@@ -87,7 +85,7 @@ func nullable(m map[string]string) any {
 	return m
 }
 
-// keysResponse answers a LIST. info, if given, describes a key.
+// keysResponse builds a LIST response. info, if not nil, supplies key_info.
 func keysResponse(keys []string, err error, info func(key string) (map[string]any, error)) (*engine.Response, error) {
 	if err != nil {
 		return nil, err
@@ -120,13 +118,13 @@ func aliasMount(r *mount.Routing, accessor string) (path, kind string) {
 	return "", ""
 }
 
-// isLocal reports whether the mount with that accessor is local, which makes its aliases local.
+// isLocal reports whether the mount is local, and so its aliases too.
 func isLocal(r *mount.Routing, accessor string) bool {
 	m := r.ByAccessor(accessor)
 	return m != nil && m.Entry.Local
 }
 
-// checkAccessor refuses an accessor that is not an auth method's.
+// checkAccessor requires the accessor of an auth method.
 func checkAccessor(r *mount.Routing, accessor string) error {
 	if accessor == "" {
 		return engine.Invalidf("missing mount_accessor")
@@ -146,14 +144,12 @@ func describeAlias(r *mount.Routing, owner string, a identity.Alias) map[string]
 	}
 }
 
-// readAliasResponse responds to a read of an entity's or a group's alias.
 func readAliasResponse(c *call.Call, owner string, a identity.Alias) *engine.Response {
 	out := describeAlias(c.Routing, owner, a)
 	out["namespace_id"], out["external_id"], out["issuer"] = c.Namespace, a.ExternalID, a.Issuer
 	return &engine.Response{Data: out}
 }
 
-// listedAlias describes an entity's or a group's alias in a list.
 func listedAlias(r *mount.Routing, owner string, a identity.Alias) map[string]any {
 	out := describeAlias(r, owner, a)
 	for _, name := range []string{"id", "creation_time", "last_update_time", "merged_from_canonical_ids"} {

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// query has the parameters of a lookup. Exactly one of the ID, the name, the alias ID and the alias name is given.
+// query holds the parameters of a lookup. Exactly one of ID, Name, AliasID and AliasName is set.
 type query struct {
 	ID        string `param:"id" help:"ID to look up."`
 	Name      string `param:"name" help:"Name to look up."`
@@ -40,8 +40,7 @@ func queryOf(data engine.Data) (*query, error) {
 	return q, nil
 }
 
-// lookupRoutes serve identity/lookup
-// (https://developer.hashicorp.com/vault/api-docs/secret/identity/lookup).
+// https://developer.hashicorp.com/vault/api-docs/secret/identity/lookup
 func lookupRoutes() []engine.Route {
 	fields := param.Fields[query]()
 	return []engine.Route{

@@ -10,7 +10,6 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// ownAuthenticator describes a TOTP method and whether the caller is enrolled.
 type ownAuthenticator struct {
 	Issuer    string `json:"issuer"`
 	Name      string `json:"name"`
@@ -37,8 +36,8 @@ func (a *API) authenticatorRoutes() []engine.Route {
 
 var errNoEntityHere = engine.Invalidf("the request's token has no entity in this namespace: log in with an auth method of this namespace")
 
-// hasEntityHere reports whether the caller has an entity in the request's namespace. The result is false if the request's
-// namespace is below the token's namespace. The caller has MFA factors only in the token's namespace.
+// hasEntityHere reports whether the caller has an entity in the request's namespace. It is false in a
+// descendant of the token's namespace, because the caller has no MFA factors there.
 func hasEntityHere(c *call.Call) bool { return c.Identity != nil && c.Home.Here == c.Here }
 
 func listAuthenticators(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {

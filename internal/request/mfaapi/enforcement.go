@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// enforcementInfo is the response to reading an enforcement.
 type enforcementInfo struct {
 	ID          string   `json:"id"`
 	Name        string   `json:"name"`
@@ -35,7 +34,7 @@ func (a *API) enforcementRoutes() []engine.Route {
 	}
 }
 
-// findEnforcement returns the named enforcement, or nil if it does not exist.
+// findEnforcement returns nil if the enforcement does not exist.
 func (a *API) findEnforcement(ctx context.Context, c *call.Call, name string) (*mfa.Enforcement, error) {
 	all, err := a.guard.Enforcements(ctx, c.Tx, c.Namespace)
 	i := slices.IndexFunc(all, func(e mfa.Enforcement) bool { return e.Name == name })

@@ -42,7 +42,6 @@ type methodInfo struct {
 	*passkey.RelyingParty
 }
 
-// totpInfo holds the fields that only TOTP methods have.
 type totpInfo struct {
 	Issuer      string `json:"issuer"`
 	Period      int64  `json:"period" help:"Seconds."`
@@ -58,8 +57,7 @@ type methodMade struct {
 	ID string `json:"method_id"`
 }
 
-// unsupportedRoutes returns routes that reject Duo, Okta and PingID. Vault documents these method types, but Strongroom does not
-// support them.
+// unsupportedRoutes rejects Duo, Okta and PingID, which Vault supports.
 func unsupportedRoutes() (all []engine.Route) {
 	collectionResponses := engine.Answers{engine.Update: engine.Never{}, engine.List: engine.Never{}}
 	itemResponses := engine.Answers{engine.Read: engine.Never{}, engine.Update: engine.Never{}, engine.Delete: engine.Never{}}
@@ -108,7 +106,7 @@ func writeTOTPMethod(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	return saveMethod(ctx, c, req, m)
 }
 
-// loadOrNewMethod returns the method that the request's method_id names, or a new method if method_id is empty.
+// loadOrNewMethod returns a new method if method_id is empty.
 func loadOrNewMethod(ctx context.Context, c *call.Call, req *engine.Request, methodType string) (*mfa.Method, error) {
 	id := req.Data.String("method_id")
 	if id == "" {
@@ -155,8 +153,7 @@ func checkType(m *mfa.Method, methodType string) error {
 	return nil
 }
 
-// requireMethod returns the method with the given ID and type from c's namespace or an ancestor. It fails if there is no such
-// method.
+// requireMethod looks in c's namespace and its ancestors.
 func requireMethod(ctx context.Context, c *call.Call, id, methodType string) (*mfa.Method, error) {
 	if id == "" {
 		return nil, engine.Invalidf("the method_id parameter is required")
@@ -201,7 +198,7 @@ func readMethod(methodType string) call.Handler {
 	}
 }
 
-// listMethods returns a handler that lists the methods of one type in the namespace and its ancestors.
+// listMethods includes the methods of ancestor namespaces.
 func listMethods(methodType string) func(context.Context, *call.Call, *engine.Request) (*engine.Response, error) {
 	return func(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 		out := engine.Named[methodInfo]{Keys: []string{}, Info: map[string]methodInfo{}}

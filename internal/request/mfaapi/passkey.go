@@ -51,8 +51,7 @@ func writePasskeyMethod(ctx context.Context, c *call.Call, req *engine.Request) 
 	return saveMethod(ctx, c, req, m)
 }
 
-// challenge returns a handler that issues a WebAuthn challenge for a pending login. The challenge is for registering a passkey if
-// create is true, and otherwise for using one.
+// challenge issues a WebAuthn challenge for a pending login: to register a passkey if create is true, otherwise to use one.
 func (a *API) challenge(create bool) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		return a.updatePendingLogin(ctx, c, req, mfa.WebAuthn, func(w *loginState, m mfa.Method) (any, error) {

@@ -40,7 +40,6 @@ func adminGenerate(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	return generate(ctx, c, req, p, p.AdminGenerate)
 }
 
-// requireEntity returns the entity with the request's entity_id, or an error if it does not exist.
 func requireEntity(ctx context.Context, c *call.Call, req *engine.Request) (*identity.Entity, error) {
 	id := req.Data.String("entity_id")
 	e, err := c.Identities.Entity(ctx, c.Tx, id)
@@ -50,8 +49,7 @@ func requireEntity(ctx context.Context, c *call.Call, req *engine.Request) (*ide
 	return e, err
 }
 
-// generate calls enrol for the requested MFA method and responds with the new secret. If p already has a secret, generate only
-// returns a warning.
+// generate calls enrol and responds with the new secret. If p already has a secret, it only returns a warning.
 func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Person, enrol func(context.Context, mfa.Method) (*mfa.Enrolment, error)) (*engine.Response, error) {
 	m, err := requireMethod(ctx, c, req.Data.String("method_id"), mfa.TOTP)
 	if err != nil {
@@ -71,14 +69,13 @@ func generate(ctx context.Context, c *call.Call, req *engine.Request, p mfa.Pers
 	return &engine.Response{Data: enrolment}, nil
 }
 
-// enrolAtLogin starts a TOTP enrolment for a pending login.
 func (a *API) enrolAtLogin(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	return a.updatePendingLogin(ctx, c, req, mfa.TOTP, func(w *loginState, m mfa.Method) (any, error) {
 		return w.person.BeginTOTP(ctx, m, w.needs, w.Pending)
 	})
 }
 
-// destroy returns a handler that deletes an entity's enrolment in one MFA method. The method must have the type methodType.
+// destroy returns a handler that deletes an entity's enrolment in one method.
 func destroy(methodType string) call.Handler {
 	return func(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 		m, err := requireMethod(ctx, c, req.Data.String("method_id"), methodType)

@@ -45,7 +45,6 @@ func checkTargets(ctx context.Context, c *call.Call, before, e *mfa.Enforcement)
 	return nil
 }
 
-// existsHereOrBelow reports whether exists returns true for the request's namespace or one of its descendants.
 func existsHereOrBelow(ctx context.Context, c *call.Call, exists func(*call.Place) (bool, error)) (bool, error) {
 	if found, err := exists(&c.Place); found || err != nil {
 		return found, err

@@ -21,8 +21,7 @@ func (a *API) LoginRoutes() []engine.Route {
 
 var errInvalidRequestID = engine.Errorf(engine.Denied, "login MFA: the mfa_request_id is unknown, already used, or older than 5 minutes: log in again")
 
-// validate completes a pending login. It applies the current MFA configuration, even if that configuration changed after the
-// login began.
+// validate completes a pending login under the current MFA configuration, which may have changed since the login began.
 func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (*engine.Response, error) {
 	codes, err := parsePayload(req.Data.Raw("mfa_payload"))
 	if err != nil {
@@ -44,7 +43,7 @@ func (a *API) validate(ctx context.Context, c *call.Call, req *engine.Request) (
 	return &engine.Response{Warnings: warnings}, nil
 }
 
-// loginState holds a pending login, and the current state of the login's user and MFA constraints.
+// loginState is a pending login with its user's current state and MFA constraints.
 type loginState struct {
 	*mfa.Pending
 	id     string
@@ -52,8 +51,7 @@ type loginState struct {
 	needs  []mfa.Constraint
 }
 
-// loadPendingLogin returns the login that mfa_request_id identifies. The request may be to sys/ or to identity/, because those
-// two mounts share storage.
+// loadPendingLogin works for requests to both sys/ and identity/, because those mounts share storage.
 func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Request) (*loginState, error) {
 	id := req.Data.String("mfa_request_id")
 	if id == "" {
@@ -83,8 +81,7 @@ func (a *API) loadPendingLogin(ctx context.Context, c *call.Call, req *engine.Re
 	return &loginState{p, id, c.Person(caller.Entity), needs}, err
 }
 
-// updatePendingLogin calls update with the request's pending login and MFA method. The method must have the type methodType.
-// After update returns, the login is stored, and update's result becomes the response.
+// updatePendingLogin calls update with the request's pending login and method, stores the login, and responds with the result.
 func (a *API) updatePendingLogin(ctx context.Context, c *call.Call, req *engine.Request, methodType string, update func(*loginState, mfa.Method) (any, error)) (*engine.Response, error) {
 	w, err := a.loadPendingLogin(ctx, c, req)
 	if err != nil {

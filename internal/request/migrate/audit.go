@@ -85,7 +85,6 @@ func shellQuote(word string) string {
 	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 }
 
-// importAuditedHeaders imports the list of request headers to include in audit records.
 func (r settingsImporter) importAuditedHeaders(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var headers map[string]audit.Header
 	if _, err := r.readJSON(ns.prefix+"sys/audited-headers-config/audited-headers", &headers); err != nil {

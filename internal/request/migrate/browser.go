@@ -10,13 +10,12 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// These are the reasons for not importing a cluster-wide setting.
+// Reasons for not importing a cluster-wide setting.
 const (
 	reasonClusterWide = "not imported into a namespace, because this setting applies to the whole cluster. Set it in the root namespace"
 	reasonAlreadySet  = "not imported: this cluster already has its own value for this setting"
 )
 
-// importCORS imports the CORS configuration.
 func (r settingsImporter) importCORS(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	const apiPath = "sys/config/cors"
 	var old struct {
@@ -37,7 +36,6 @@ func (r settingsImporter) importCORS(ctx context.Context, ns *oldNamespace, w *b
 	})
 }
 
-// importUIHeaders imports the response headers of the web UI's pages.
 func (r settingsImporter) importUIHeaders(ctx context.Context, ns *oldNamespace, w *batchWriter) error {
 	var old struct{ Headers map[string][]string }
 	if _, err := r.readJSON(ns.prefix+"sys/uiconfig", &old); err != nil {

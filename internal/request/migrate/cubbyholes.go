@@ -14,8 +14,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// cubbyholeMount returns the old mount at cubbyhole/. If a damaged snapshot lacks that mount, the function returns an empty mount
-// whose storage prefix matches no records.
+// cubbyholeMount returns the old cubbyhole/ mount. If a damaged snapshot lacks it, the result is an empty mount with no records.
 func (ns *oldNamespace) cubbyholeMount() *oldMount {
 	for _, m := range ns.mounts {
 		if m.mountType() == "cubbyhole" {
@@ -25,7 +24,6 @@ func (ns *oldNamespace) cubbyholeMount() *oldMount {
 	return &oldMount{}
 }
 
-// cubbyholeRoot returns the storage prefix of all old cubbyholes.
 func (ns *oldNamespace) cubbyholeRoot() string { return ns.cubbyholeMount().storagePrefix(ns) }
 
 // cubbyholePrefix returns the storage prefix of a token's cubbyhole on the old server.

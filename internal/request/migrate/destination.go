@@ -11,8 +11,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// destination is the namespace that the old root namespace is imported into. The struct also lists the cluster's existing
-// namespaces and mounts.
+// destination is the namespace that receives the old root namespace, plus the cluster's existing namespaces and mounts.
 type destination struct {
 	*namespace.Namespace
 	tree   *namespace.Tree
@@ -45,7 +44,6 @@ func findDestination(ctx context.Context, store storage.Store, path string) (*de
 	return h, nil
 }
 
-// displayName describes the destination in messages.
 func (h *destination) displayName() string {
 	if h.Root() {
 		return "this cluster"

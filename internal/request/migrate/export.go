@@ -14,11 +14,10 @@ import (
 	"github.com/strongroom/strongroom/internal/core/token"
 )
 
-// Records calls visit for each record of an export, in key order. A Records function can be called more than once.
+// Records calls visit for each record of an export, in key order. It can be called more than once.
 type Records func(visit func(key string, value []byte) error) error
 
-// FromExport imports the records of an export file into a namespace of a running cluster. That namespace receives the content of
-// the export's root namespace.
+// FromExport imports an export file into a running cluster. The destination namespace receives the export's root namespace.
 func FromExport(ctx context.Context, c Config, from Records, o Options) (*takeover.Report, error) {
 	return runAtomically(ctx, c, o, func(r *importRun) error {
 		p := &exportImporter{importRun: r, mounts: map[string]*takeover.Mount{}, builtinUUIDs: map[string]string{}, parents: map[string]string{}}
@@ -37,7 +36,6 @@ func FromExport(ctx context.Context, c Config, from Records, o Options) (*takeov
 	})
 }
 
-// exportImporter imports the records of an export file into a namespace.
 type exportImporter struct {
 	*importRun
 	uuids         []string                   // UUIDs of the imported mounts
@@ -99,10 +97,8 @@ func (p *exportImporter) planExport(ctx context.Context, from Records) error {
 	return nil
 }
 
-// recordPrefix is the storage prefix of namespace records.
 const recordPrefix = "core/namespace/record/"
 
-// recordParent records the parent of a token.
 func (p *exportImporter) recordParent(nsID string, value []byte) error {
 	var t token.Token
 	if err := json.Unmarshal(value, &t); err != nil {
@@ -115,7 +111,6 @@ func (p *exportImporter) recordParent(nsID string, value []byte) error {
 	return nil
 }
 
-// planMountTable fills the mount table of ns with the entries of the old table.
 func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, old mount.Table) (err error) {
 	if ns.moved {
 		if err := p.openDestination(ctx, ns); err != nil {
@@ -144,8 +139,7 @@ func (p *exportImporter) planMountTable(ctx context.Context, ns *oldNamespace, o
 	return nil
 }
 
-// isTokenDropped reports whether the import skips a token. A token is skipped if it is missing from the export or belongs to the
-// old root namespace. The descendants of a skipped token are skipped too.
+// isTokenDropped reports whether the token or an ancestor is missing from the export or belongs to the old root namespace.
 func (p *exportImporter) isTokenDropped(id, nsID string) bool {
 	if nsID == namespace.RootID {
 		return true
@@ -158,7 +152,6 @@ func (p *exportImporter) isTokenDropped(id, nsID string) bool {
 	return p.isTokenDropped(parentID, parentNS)
 }
 
-// finishReport adds the imported mounts and the number of skipped tokens to the report.
 func (p *exportImporter) finishReport() {
 	for _, uuid := range p.uuids {
 		if m := p.mounts[uuid]; m.Records > 0 || m.Type != "cubbyhole" && m.Type != "identity" && m.Type != "system" && m.Type != "token" {

@@ -51,7 +51,6 @@ func (p *exportImporter) importRecord(ctx context.Context, w *batchWriter, key s
 	return nil // any other record is specific to the old cluster, or planExport has already read it
 }
 
-// put writes one record.
 func (w *batchWriter) put(ctx context.Context, key string, value []byte) error {
 	return w.do(ctx, func(tx *storage.Tx) error {
 		tx.Put(key, bytes.Clone(value))
@@ -68,8 +67,7 @@ func (p *exportImporter) mapNamespace(nsID string) (id, suffix string) {
 	return nsID, ""
 }
 
-// importNamespaceRecord stores a record that belongs to a namespace. The record's key, without the namespace prefix, is
-// passed as rest.
+// importNamespaceRecord stores one record. rest is its key without the namespace prefix.
 func (p *exportImporter) importNamespaceRecord(ctx context.Context, w *batchWriter, nsID, rest string, value []byte) error {
 	id, suffix := p.mapNamespace(nsID)
 	part, name, _ := strings.Cut(rest, "/")
@@ -130,7 +128,6 @@ func (p *exportImporter) keepsToken(nsID, name string, value []byte) bool {
 	return true
 }
 
-// importExportedPolicy stores one policy from the export.
 func (p *exportImporter) importExportedPolicy(ctx context.Context, w *batchWriter, id, name, text string) error {
 	if name == policy.ResponseWrapping {
 		return nil
@@ -164,8 +161,7 @@ func (p *exportImporter) importLease(ctx context.Context, w *batchWriter, nsID, 
 	return w.put(ctx, "ns/"+id+"/lease/id/"+leaseID+suffix, text)
 }
 
-// importDueKey stores an entry of lease/due/, the index of expiry times and scheduled work. The entry's key has the format
-// kind/time/item.
+// importDueKey stores an entry of lease/due/, the index of expiry times and scheduled work. key is kind/time/item.
 func (p *exportImporter) importDueKey(ctx context.Context, w *batchWriter, key string) error {
 	parts := strings.SplitN(key, "/", 3)
 	if len(parts) != 3 {

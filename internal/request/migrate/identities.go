@@ -15,20 +15,19 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// These are the type URLs of the messages in the old identity store's buckets.
+// Type URLs of the messages in the old identity store's buckets.
 const (
 	typeEntity       = "type.googleapis.com/identity.Entity"
 	typeGroup        = "type.googleapis.com/identity.Group"
 	typeLocalAliases = "type.googleapis.com/identity.LocalAliases"
 )
 
-// oldEntity is an entity together with the settings of its TOTP secrets. The secrets field is keyed by MFA method ID.
+// oldEntity is an entity with the settings of its TOTP secrets, by MFA method ID.
 type oldEntity struct {
 	*identity.Entity
 	secrets map[string]*mfa.TOTPConfig
 }
 
-// identityImporter imports the identity/ mount.
 type identityImporter struct{ *importRun }
 
 // importIdentities imports a namespace's entities, groups and login MFA. Groups are read first, because they list their member
@@ -136,7 +135,7 @@ func refuseImport(err error, label string) error {
 	return err
 }
 
-// importGroups imports the groups. It returns a map from each entity's ID to the IDs of that entity's groups.
+// importGroups returns the group IDs of each entity, by entity ID.
 func (r identityImporter) importGroups(ctx context.Context, ns *oldNamespace, w *batchWriter, buckets string) (map[string][]string, error) {
 	all, members := map[string]*identity.Group{}, map[string][]string{}
 	if err := r.eachPackedItem(typeGroup, buckets, func(_ string, message []byte) error {
@@ -176,8 +175,7 @@ func (r *source) countOrReport(label, apiPath string, err error) error {
 	return err
 }
 
-// eachPackedItem calls visit with the ID and message of each item in the buckets below prefix. All items must have the type
-// typeURL.
+// eachPackedItem visits each item in the buckets below prefix. All items must have the type typeURL.
 func (r *source) eachPackedItem(typeURL, prefix string, visit func(id string, message []byte) error) error {
 	return r.eachRecord(prefix, func(_ string, bucket []byte) error {
 		return takeover.EachField(bucket, func(f takeover.Field) error {

@@ -49,7 +49,7 @@ func (r tokenImporter) importLeases(ctx context.Context, ns *oldNamespace) error
 	return w.flush(ctx)
 }
 
-// convertLease converts a lease from the old server. It does not set the token that owns the lease.
+// convertLease leaves the lease's owner to bindToToken.
 func (r tokenImporter) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lease, error) {
 	e := ns.findMount(old.Path)
 	if e == nil {
@@ -72,8 +72,7 @@ func (r tokenImporter) convertLease(ns *oldNamespace, old *oldLease) (*lease.Lea
 	return l, nil
 }
 
-// bindToToken makes l expire no later than its token, because the old server would have revoked the lease along with the token.
-// The raw argument is that token's ID.
+// bindToToken makes l expire no later than the token raw, because the old server would have revoked both together.
 func (r tokenImporter) bindToToken(ctx context.Context, tx *storage.Tx, ns *oldNamespace, l *lease.Lease, raw string, keys token.OldKeys) (err error) {
 	if parent, expires, ok := keys.BatchParent(raw); ok {
 		raw = parent
@@ -103,7 +102,6 @@ func capExpiry(l *lease.Lease, limit int64) {
 	}
 }
 
-// findMount returns the mount that serves path, or nil.
 func (ns *oldNamespace) findMount(path string) *mount.Entry {
 	for end := len(path); end > 0; end = strings.LastIndexByte(path[:end], '/') {
 		if e, ok := ns.table.Find(path[:end] + "/"); ok {
@@ -113,7 +111,7 @@ func (ns *oldNamespace) findMount(path string) *mount.Entry {
 	return nil
 }
 
-// prepareEngine returns the engine of the mount e. The engine is cached until releasePrepared is called.
+// prepareEngine caches the engine until releasePrepared.
 func (r tokenImporter) prepareEngine(ns *oldNamespace, e *mount.Entry) (*mount.Mounted, error) {
 	if m := r.prepared[e.UUID]; m != nil {
 		return m, nil

@@ -20,8 +20,7 @@ type mfaImporter struct {
 	writer *batchWriter
 }
 
-// importConfig imports the methods and enforcements that are stored in ns. If a record's namespace ID names another namespace,
-// the record belongs to that namespace instead.
+// importConfig imports the methods and enforcements stored in ns. A record with another namespace's ID goes to that namespace.
 func (r mfaImporter) importConfig(ctx context.Context, ns *oldNamespace) error {
 	if err := r.eachRecord(ns.prefix+"sys/login-mfa/method/", func(_ string, value []byte) error { return r.importMethod(ctx, ns, value) }); err != nil {
 		return err
@@ -75,8 +74,7 @@ func (r mfaImporter) importMethod(ctx context.Context, ns *oldNamespace, value [
 	}))
 }
 
-// readTOTP parses TOTP settings, either of a method or of an entity's secret. The protobuf messages for both have the same first
-// six fields.
+// readTOTP parses the TOTP settings of a method or of an entity's secret. Both messages have the same first six fields.
 func readTOTP(b []byte, isMethod bool) (*mfa.TOTPConfig, error) {
 	m := &mfa.TOTPConfig{Algorithm: "SHA1"}
 	err := takeover.EachField(b, func(f takeover.Field) error {
@@ -181,7 +179,7 @@ func (r mfaImporter) importSecrets(ctx context.Context, ns *oldNamespace, e *old
 	return nil
 }
 
-// readSecret parses one entry in an entity's map of MFA secrets. It returns the MFA method's ID and the secret's settings.
+// readSecret parses one entry of an entity's map of MFA secrets.
 func readSecret(entry []byte) (method string, settings *mfa.TOTPConfig, err error) {
 	id, secret, err := readPair(entry)
 	if err != nil {

@@ -39,25 +39,23 @@ type Config struct {
 type Options struct {
 	DryRun     bool // write nothing
 	FailOnLoss bool // write nothing if anything would be lost
-	// Namespace is the path of an existing namespace. The import puts the old root namespace and its descendants there. If
-	// Namespace is empty, the import goes to the root namespace of a new cluster.
+	// Namespace is the path of an existing namespace that receives the old root namespace and its
+	// descendants. Empty means the root namespace of a new cluster.
 	Namespace string
-	// InPlace means that this cluster replaces the old one on the same machines, so the old cluster's audit devices are imported
-	// too.
+	// InPlace means that this cluster replaces the old one on the same machines, so audit devices are imported too.
 	InPlace bool
 }
 
-// importRun holds the state of one import.
 type importRun struct {
 	Config
 	*source
 	options  Options
-	store    storage.Store             // receives the import's writes: the staging field, or Config.Store if staging is nil
+	store    storage.Store             // receives the writes: staging, or Config.Store if staging is nil
 	staging  *stage.Store              // nil if Config.Scratch is nil
 	prepared map[string]*mount.Mounted // engines cached for importing leases and tokens, by mount UUID
 }
 
-// Run imports an unsealed snapshot. If the import fails, the cluster is unchanged.
+// Run imports an unsealed snapshot. If it fails and c.Scratch is set, nothing is imported.
 func Run(ctx context.Context, c Config, snapshot *foreign.Snapshot, o Options) (*takeover.Report, error) {
 	if c.Audit == nil {
 		return nil, errors.New("migrate: Config.Audit is missing: pass the session's audit journal")
@@ -69,13 +67,14 @@ func Run(ctx context.Context, c Config, snapshot *foreign.Snapshot, o Options) (
 		}
 		return r.importAll(ctx)
 	})
-	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // return only the RecordError, because it already identifies the record
+	if damage, ok := errors.AsType[foreign.RecordError](err); ok { // it already identifies the record, so drop the wrapping
 		return nil, damage
 	}
 	return report, err
 }
 
-// importAll imports everything that r.plan has found.
+// importAll runs the steps in dependency order. Tokens and leases need the final mount tables, identities need the
+// policies, and leases need their tokens. Settings follow, because that step reports every record that is still unread.
 func (r *importRun) importAll(ctx context.Context) error {
 	for _, ns := range r.namespaces {
 		for _, m := range ns.mounts {

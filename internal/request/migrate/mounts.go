@@ -62,8 +62,7 @@ func unknownTuningReason(m *oldMount) string {
 	return fmt.Sprintf("it has tuning settings that this server does not support: %s. These settings may restrict access. Reset them on the old server, and import again", strings.Join(m.Config.unknown, ", "))
 }
 
-// tuneBuiltin applies the settings of m to one of the server's built-in mounts. A mount whose data goes through a
-// takeover.Importer gets its UUID from the old server. A built-in mount uses no Importer, so it keeps its current UUID.
+// tuneBuiltin applies the settings of m to a built-in mount. Unlike a mount with a takeover.Importer, it keeps its current UUID.
 func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) error {
 	if len(m.Config.unknown) > 0 { // a built-in mount cannot be left out of the import
 		return engine.Invalidf("nothing was imported: the built-in mount %s%s can be neither skipped nor imported, because %s", ns.path, e.Path, unknownTuningReason(m))
@@ -84,7 +83,6 @@ func (r *importRun) tuneBuiltin(ns *oldNamespace, m *oldMount, e mount.Entry) er
 	return nil
 }
 
-// sameJSON reports whether two values have the same JSON encoding.
 func sameJSON(a, b any) bool {
 	first, _ := json.Marshal(a) // settings always encode
 	second, _ := json.Marshal(b)
@@ -102,7 +100,7 @@ func (r *importRun) isUnusedBuiltin(ns *oldNamespace, m *oldMount) (bool, error)
 	return true, nil
 }
 
-// importMount passes the data of the mount m to its engine, which imports that data.
+// importMount has the mount's engine import the data of m.
 func (r *importRun) importMount(ctx context.Context, ns *oldNamespace, m *oldMount) error {
 	apiPath, prefix := ns.path+m.apiPath(), m.storagePrefix(ns)
 	if m.lossReason != "" {

@@ -43,8 +43,7 @@ type oldSigningKey struct {
 	} `json:"key_ring"`
 }
 
-// importOIDC imports a namespace's settings for identity tokens and OIDC providers. It reads the settings from below
-// identityPrefix in the snapshot.
+// importOIDC imports the identity token and OIDC provider settings below identityPrefix.
 func (r identityImporter) importOIDC(ctx context.Context, ns *oldNamespace, w *batchWriter, identityPrefix string) error {
 	e, ok := ns.table.Find("identity/")
 	if !ok {
@@ -129,9 +128,8 @@ func (r identityImporter) readOIDCObject(ns *oldNamespace, kind, name, key strin
 	return old, nil
 }
 
-// readSigningKey reads and converts a named key. If the key was never used, readSigningKey generates its first key pairs. It
-// returns nil if the key is named "default", was never used and allows all clients. This server's built-in default key is then
-// used.
+// readSigningKey converts a named key, and generates its first key pairs if it was never used. It returns nil
+// for an unused "default" key that allows all clients, so that the built-in default key applies.
 func (r identityImporter) readSigningKey(key, identityPrefix string) (*oidc.Key, error) {
 	var old oldSigningKey
 	if _, err := r.readJSON(key, &old); err != nil {
@@ -178,7 +176,7 @@ func convertOrGenerateKeyPair(k *jose.JSONWebKey, algorithm string) (oidc.Pair, 
 	return convertKeyPair(k, algorithm)
 }
 
-// convertKeyPair converts a JWK to a key pair. If k is a public key, the pair has no private key.
+// convertKeyPair accepts a public JWK too. The pair then has no private key.
 func convertKeyPair(k *jose.JSONWebKey, algorithm string) (p oidc.Pair, err error) {
 	if k.Algorithm != "" {
 		algorithm = k.Algorithm

@@ -65,7 +65,6 @@ type oldLease struct {
 	Renewed time.Time `json:"last_renewal_time"`
 }
 
-// storedToken is a token together with its storage name and lease.
 type storedToken struct {
 	oldToken
 	name    string   // the last segment of the token's storage key; it is a salted hash of the token
@@ -74,7 +73,6 @@ type storedToken struct {
 	leased  bool
 }
 
-// eachToken calls visit for every token in ns.
 func (r *source) eachToken(ns *oldNamespace, visit func(*storedToken) error) error {
 	for key, err := range r.snapshot.ListKeys(ns.prefix + "sys/token/id/") {
 		if err != nil {
@@ -97,9 +95,8 @@ func (r *source) readToken(ns *oldNamespace, key string) (*storedToken, error) {
 		return nil, err
 	}
 	t := &storedToken{name: path.Base(key)}
-	// Four fields are safe to ignore. The type is redundant, because only service tokens are stored. The namespace_id is redundant,
-	// because the storage key identifies the namespace. The external_id is the same token in its longer format. The internal_meta
-	// is only informational.
+	// Four fields are safe to ignore: type (only service tokens are stored), namespace_id (the storage key
+	// identifies the namespace), external_id (the same token in a longer format) and internal_meta (informational).
 	if t.unknown, err = takeover.Decode(value, &t.oldToken, "type", "namespace_id", "external_id", "internal_meta"); err != nil || t.ID == "" {
 		return nil, takeover.Malformed("the record at %s", key)
 	}
@@ -135,7 +132,6 @@ func (t *storedToken) revoked(now time.Time) bool {
 
 func (t *storedToken) wraps() bool { return slices.Equal(t.Policies, []string{token.WrappingPolicy}) }
 
-// unixOrZero returns t in Unix seconds, or 0 for the zero time.
 func unixOrZero(t time.Time) int64 {
 	if t.IsZero() {
 		return 0

@@ -12,8 +12,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// plan reads the old namespaces and mounts, and checks that they do not conflict with this cluster. It builds the mount tables in
-// memory.
+// plan reads the old namespaces and mounts, checks them for conflicts with this cluster, and builds the mount tables in memory.
 func (r *importRun) plan(ctx context.Context) error {
 	if err := r.readNamespaces(); err != nil {
 		return err

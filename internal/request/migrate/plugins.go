@@ -10,8 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/core/mount"
 )
 
-// registeredPlugin returns the plugin that is registered under m's mount type, or nil if there is none. apiPath identifies the mount in
-// the import report.
+// registeredPlugin returns the plugin registered under m's mount type, or nil. apiPath names the mount in the report.
 func registeredPlugin(ctx context.Context, r *importRun, m *oldMount, apiPath string) (*mount.Plugin, error) {
 	id := catalog.ID{Type: catalog.MountType(m.Table == "auth"), Name: m.mountType()}
 	e, err := r.Plugins.Get(ctx, r.Store, id)

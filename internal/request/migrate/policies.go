@@ -16,7 +16,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// policyUse records how the policies of a namespace are used.
 type policyUse struct {
 	stored         map[string]bool // the names of the old server's policies
 	assigned       []string        // policy names that entities and groups refer to, but that the old server does not store
@@ -24,7 +23,6 @@ type policyUse struct {
 	usesGroupNames bool // true if a policy template may depend on a group's name
 }
 
-// recordAssigned records that an entity or group has these policies.
 func (u *policyUse) recordAssigned(names []string) {
 	for _, name := range names {
 		if !u.stored[name] && !slices.Contains(u.assigned, name) {
@@ -41,7 +39,7 @@ type oldPolicy struct {
 	CASRequired bool      // OpenBao only
 }
 
-// importPolicies imports a namespace's ACL policies and password policies.
+// importPolicies imports ACL and password policies.
 func (r *importRun) importPolicies(ctx context.Context, ns *oldNamespace) error {
 	for _, err := range r.snapshot.ListKeys(ns.prefix + "sys/policy-") {
 		return cmp.Or(err, errSentinel)
@@ -131,7 +129,6 @@ func (r *source) storePolicy(ctx context.Context, tx *storage.Tx, acls *acl.Stor
 	return nil
 }
 
-// denyPaths returns the text of a policy that denies all paths in p.
 func denyPaths(p *policy.Policy) string {
 	paths := map[string]any{}
 	for _, rule := range p.Rules {

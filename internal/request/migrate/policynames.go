@@ -63,8 +63,7 @@ func grantedPolicies(record []byte) (names []string) {
 	return names
 }
 
-// matchesPolicy reports whether pattern can match name. In pattern, everything from the first "*" to the last "*" counts as one
-// wildcard.
+// matchesPolicy treats everything from the first "*" to the last "*" in pattern as one wildcard.
 func matchesPolicy(pattern, name string) bool {
 	parts := strings.Split(strings.ToLower(strings.TrimSpace(pattern)), "*")
 	if len(parts) == 1 {

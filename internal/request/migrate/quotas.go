@@ -26,7 +26,6 @@ type oldQuota struct {
 	SecondaryRate        float64 `json:"secondary_rate"`
 }
 
-// rule converts the quota to this server's format.
 func (q *oldQuota) rule() quota.Rule {
 	path := q.Mount + q.Suffix
 	if q.Namespace != namespace.RootID { // q.Namespace is then a namespace path that ends in a slash

@@ -8,8 +8,7 @@ import (
 	"strings"
 )
 
-// internalPrefixes are the storage prefixes of records that describe the old servers and their keys. The list also covers
-// records that duplicate data stored elsewhere in the snapshot. All of these are safe to skip.
+// internalPrefixes are safe to skip. Their records describe the old servers and their keys, or duplicate other records.
 var internalPrefixes = []string{
 	"core/activation-flags", "core/autoloaded-license", "core/autopilot/", "core/canary-keyring", "core/cluster/", "core/hsm/", "core/index-header-hmac-key",
 	"core/initialize-lock", "core/keyring", "core/leader", "core/license", "core/lock", "core/master", "core/plugin-catalog-initialized", "core/poison-pill", "core/raft/",
@@ -44,8 +43,7 @@ func (r *importRun) importSettings(ctx context.Context) error {
 	return r.checkExistingPolicies(ctx, r.namespaces[0])
 }
 
-// reportEmpty reports each empty file in Vault's file storage backend. After a crash or a full disk, record files and
-// temporary files can be empty.
+// reportEmpty reports empty files in Vault's file storage backend, which a crash or a full disk can leave behind.
 func (r *source) reportEmpty() {
 	for _, key := range r.snapshot.EmptyKeys() {
 		report := r.report.AddLoss
@@ -56,8 +54,7 @@ func (r *source) reportEmpty() {
 	}
 }
 
-// reportUnsupported reports each known setting that the import does not support. It also marks the records under
-// internalPrefixes as read.
+// reportUnsupported reports known settings that cannot be imported, and marks the records under internalPrefixes as read.
 func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace, _ *batchWriter) error {
 	for _, known := range []struct {
 		prefix, path, text string
@@ -87,8 +84,7 @@ func (r settingsImporter) reportUnsupported(_ context.Context, ns *oldNamespace,
 	return nil
 }
 
-// reportUnread reports the unread records below prefix, and marks them as read. It adds one report entry under apiPath for
-// each feature that has such records.
+// reportUnread reports the unread records below prefix, one entry per feature, and marks them as read.
 func (r *source) reportUnread(prefix, apiPath string, report func(path, reason string)) error {
 	counts := map[string]int{}
 	for key, err := range r.snapshot.Unread(prefix) {
@@ -103,8 +99,7 @@ func (r *source) reportUnread(prefix, apiPath string, report func(path, reason s
 	return r.snapshot.Skip(prefix)
 }
 
-// featureName returns the segment of a storage key that names the feature. It skips leading UUIDs and generic segments such as
-// "core" and "sys".
+// featureName returns the first segment of a storage key that is not a UUID or a generic name such as "core".
 func featureName(key string) string {
 	const uuidLength = 36
 	segments := strings.Split(key, "/")

@@ -20,7 +20,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/foreign"
 )
 
-// source reads the old cluster's data from a snapshot.
 type source struct {
 	snapshot   *foreign.Snapshot
 	dest       *destination
@@ -32,7 +31,6 @@ type source struct {
 	mfaMethods map[string]mfa.Method // the imported MFA methods, by ID
 }
 
-// oldNamespace is a namespace to import from the old cluster.
 type oldNamespace struct {
 	id, path string // "root" and "", or "a1b2C3" and "team/"
 	prefix   string // storage prefix: "", or "namespaces/<uuid>/"
@@ -118,7 +116,6 @@ func unknownFields[T any](r takeover.Record) (names []string) {
 	return names
 }
 
-// apiPath returns the mount's path in the API.
 func (m *oldMount) apiPath() string {
 	if m.Table == "auth" {
 		return "auth/" + m.Path
@@ -140,8 +137,7 @@ func (m *oldMount) mountType() string {
 	return kind
 }
 
-// resolve returns the type and options that the mount will have on this server. The type that the old server stored may be an alias,
-// such as kv-v2.
+// resolve returns the mount's type and options on this server. The stored type may be an alias, such as kv-v2.
 func (m *oldMount) resolve() (kind string, options map[string]string) {
 	if kind = strings.TrimPrefix(m.Type, "ns_"); kind == "plugin" && m.Config.PluginName != "" {
 		kind = m.Config.PluginName
@@ -157,11 +153,9 @@ func (m *oldMount) resolve() (kind string, options map[string]string) {
 	return kind, m.Options
 }
 
-// tunableTokenTypes lists the token types that a mount can be tuned to. The index is the number that the old server stores for
-// the type.
+// tunableTokenTypes is indexed by the number that the old server stores for a mount's token type.
 var tunableTokenTypes = []string{"", "service", "batch", "default-service", "default-batch"}
 
-// entry converts m to an entry of this server's mount table.
 func (m *oldMount) entry() mount.Entry {
 	c := m.Config
 	kind, options := m.resolve()
@@ -271,7 +265,7 @@ func (r *source) requireTable(key, prefix string) error {
 	return nil
 }
 
-// eachRecord calls visit with the name and value of every record below prefix. The name is the record's key without the prefix.
+// eachRecord visits every record below prefix. name is the key without the prefix.
 func (r *source) eachRecord(prefix string, visit func(name string, value []byte) error) error {
 	for key, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
@@ -307,7 +301,6 @@ func readTableEntries[T any](r *source, key string) ([]*T, error) {
 	return slices.DeleteFunc(table.Entries, func(e *T) bool { return e == nil }), nil
 }
 
-// readTable reads a mount table.
 func (r *source) readTable(ns *oldNamespace, key string) error {
 	entries, err := readTableEntries[oldMount](r, key)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 // maxListedLosses limits how many unimportable items an error lists. A dry run lists them all.
 const maxListedLosses = 100
 
-// runAtomically calls convert, which writes the imported data to the staging store. runAtomically then commits that data atomically.
+// runAtomically calls convert, which writes to the staging store, and then commits that store atomically.
 func runAtomically(ctx context.Context, c Config, o Options, convert func(r *importRun) error) (*takeover.Report, error) {
 	if o.DryRun && c.Scratch == nil {
 		return nil, errors.New("migrate: a dry run needs a scratch store")
@@ -89,7 +89,6 @@ func (r *importRun) requireEmpty(ctx context.Context, prefix string) (bool, erro
 	return true, nil
 }
 
-// eraseMounts deletes what this import has written for the mounts with these UUIDs.
 func (r *importRun) eraseMounts(ctx context.Context, mounts []string) error {
 	for _, uuid := range mounts {
 		if err := mount.Erase(ctx, r.store, uuid); err != nil {

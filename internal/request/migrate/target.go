@@ -43,8 +43,7 @@ type batchWriter struct {
 	tx    *storage.Tx
 }
 
-// commitBytes is the size at which a batch is committed. The last write can take the batch past this size. An import's memory use
-// is bounded by a small multiple of commitBytes.
+// commitBytes is the size at which a batch commits; its last write can exceed it. An import's memory use is a small multiple of this.
 const commitBytes = 2 << 20
 
 func (w *batchWriter) do(ctx context.Context, do func(tx *storage.Tx) error) error {

@@ -12,7 +12,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// importTokenRoles imports the roles of auth/token/.
 func (r tokenImporter) importTokenRoles(ctx context.Context, ns *oldNamespace, w *batchWriter, prefix string) error {
 	for key, err := range r.snapshot.ListKeys(prefix) {
 		if err != nil {
@@ -49,7 +48,6 @@ func (r tokenImporter) importTokenRoles(ctx context.Context, ns *oldNamespace, w
 	return nil
 }
 
-// decodeTokenRole reads a role from the body of a request.
 func decodeTokenRole(fields []engine.Field, body []byte) (*token.Role, error) {
 	data, _, err := engine.Decode(fields, body, nil, nil)
 	if err != nil {

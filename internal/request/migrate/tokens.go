@@ -13,10 +13,9 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// tokenImporter imports tokens and their leases.
 type tokenImporter struct{ *importRun }
 
-// importTokensAndRoles imports a namespace's token roles and valid tokens, including the tokens' cubbyholes.
+// importTokensAndRoles imports token roles, and valid tokens with their cubbyholes.
 func (r tokenImporter) importTokensAndRoles(ctx context.Context, ns *oldNamespace) error {
 	if err := r.readTokenTree(); err != nil {
 		return err

@@ -9,13 +9,13 @@ type tokenState uint8
 const (
 	tokenImported tokenState = iota
 	tokenWithheld            // valid on the old server, but not imported
-	tokenRevoked             // the token has expired, or was being revoked
+	tokenRevoked             // expired, or it or its auth method was being removed
 )
 
-// tokenKey identifies a token from the old server. A tokenKey uses less memory than the token's ID.
+// tokenKey identifies an old token in less memory than its ID.
 type tokenKey [16]byte
 
-// tokenNode describes one token. It holds only what is needed to import that token's children and leases.
+// tokenNode holds only what is needed to import a token's children and leases.
 type tokenNode struct {
 	ns          *oldNamespace
 	parent      tokenKey // zero for an orphan
@@ -26,8 +26,7 @@ type tokenNode struct {
 	resolved    bool
 }
 
-// tokenTree holds the tokens of all namespaces at once. They are all needed, because a token's parent may come later in the
-// snapshot, or belong to another namespace.
+// tokenTree holds the tokens of all namespaces, because a parent may come later in the snapshot or be in another namespace.
 type tokenTree map[tokenKey]*tokenNode
 
 func (r *source) tokenKey(raw string) (key tokenKey) {
@@ -37,7 +36,6 @@ func (r *source) tokenKey(raw string) (key tokenKey) {
 	return key
 }
 
-// readTokenTree fills r.tokenTree, unless it is filled already.
 func (r *source) readTokenTree() error {
 	if r.tokenTree != nil {
 		return nil

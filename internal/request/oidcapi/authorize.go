@@ -67,8 +67,8 @@ type authCode struct {
 	Redirect        string `json:"redirect_uri"`
 	Nonce           string `json:"nonce,omitempty"`
 	Challenge       string `json:"challenge,omitempty"` // PKCE challenge, always in S256 form
-	AuthTime        int64  `json:"signed_in"`           // Unix
-	Expires         int64  `json:"expires"`             // Unix
+	AuthTime        int64  `json:"signed_in"`           // Unix seconds
+	Expires         int64  `json:"expires"`             // Unix seconds
 	AccessTokenHash string `json:"access,omitempty"`    // set once the code has been exchanged
 	Used            bool   `json:"used,omitempty"`
 }
@@ -79,7 +79,7 @@ const (
 	maxParamSize = 4096 // maximum size in bytes of a state, nonce, scope or redirect_uri parameter
 )
 
-// hashSecret returns the base64url-encoded SHA-256 hash of secret, which is a random value. Only this hash is stored.
+// hashSecret returns the base64url SHA-256 of a random secret. Only this hash is stored.
 func hashSecret(secret string) string {
 	sum := sha256.Sum256([]byte(secret))
 	return base64.RawURLEncoding.EncodeToString(sum[:])
@@ -171,7 +171,6 @@ func isPKCEValue(value string) bool {
 	return len(value) >= 43 && len(value) <= 128 && pkceCharset.MatchString(value)
 }
 
-// validate checks a request from the client app. It returns the OAuth error, or nil if the request is valid.
 func (in *authRequest) validate(app *client) *oauthError {
 	age, err := strconv.ParseInt(in.MaxAge, 10, 64)
 	switch {
@@ -242,8 +241,8 @@ func checkAccess(ctx context.Context, c *call.Call, req *engine.Request, app *cl
 	return user, nil, err
 }
 
-// loginTime returns the Unix time of the caller's login, or 0 if the request has no token. For a child token, loginTime looks
-// at the ancestors that have the same entity, and returns the creation time of the oldest.
+// loginTime returns the Unix time of the caller's login, or 0 without a token. For a child token, that is the
+// creation time of its oldest ancestor with the same entity.
 func loginTime(ctx context.Context, c *call.Call) (int64, error) {
 	if c.Token == nil {
 		return 0, nil

@@ -162,8 +162,7 @@ func (c *client) allowsRedirect(uri string) bool {
 	return isLoopback && slices.ContainsFunc(c.Redirects, func(known string) bool { known, ok := stripLoopbackPort(known); return ok && known == requested })
 }
 
-// stripLoopbackPort returns a loopback uri without its port. The bool is true only if uri is an http URL whose host is localhost or
-// a loopback address.
+// stripLoopbackPort reports false unless uri is an http URL on localhost or a loopback address.
 func stripLoopbackPort(uri string) (string, bool) {
 	u, err := url.Parse(uri)
 	if err != nil || u.Scheme != "http" || u.User != nil {
@@ -214,7 +213,7 @@ func listClients(ctx context.Context, req *engine.Request) (*engine.Response, er
 // nonNil returns a copy of list that never encodes as null in JSON.
 func nonNil(list []string) []string { return append([]string{}, list...) }
 
-// clientByID returns the client with the given ID, or nil if it does not exist.
+// clientByID returns nil if the client does not exist.
 func clientByID(ctx context.Context, v storage.View, id string) (*client, error) {
 	if !call.ValidName(id) {
 		return nil, nil
@@ -226,7 +225,6 @@ func clientByID(ctx context.Context, v storage.View, id string) (*client, error)
 	return clients.load(ctx, v, string(name.Value))
 }
 
-// isAssigned reports whether one of c's assignments includes the caller.
 func (c *client) isAssigned(ctx context.Context, v storage.View, caller *identity.Caller) (bool, error) {
 	for _, name := range c.Assignments {
 		if name == allowAll {
@@ -301,5 +299,4 @@ func deleteAssignment(ctx context.Context, req *engine.Request) (*engine.Respons
 	return nil, nil
 }
 
-// canUseKey reports whether the key k exists and may sign tokens for c.
 func (c *client) canUseKey(k *oidc.Key) bool { return k != nil && k.Allows(c.ID) }

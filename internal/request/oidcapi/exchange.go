@@ -41,7 +41,7 @@ type tokens struct {
 // accessToken is the stored record of an access token. It is keyed by the token's hash, and deleted when it expires.
 type accessToken struct {
 	grant
-	Expires int64 `json:"expires"` // Unix
+	Expires int64 `json:"expires"` // Unix seconds
 }
 
 const accessTokenPrefix = "oidc/access/"
@@ -148,7 +148,6 @@ func authenticateClient(ctx context.Context, req *engine.Request, in *tokenReque
 	return app, basic, nil
 }
 
-// issueTokens issues the ID token and the access token for a code.
 func (a *API) issueTokens(ctx context.Context, c *call.Call, req *engine.Request, allowed *validGrant, stored *authCode, code string) (*tokens, error) {
 	app, user := allowed.client, allowed.user
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, app.Key)

@@ -9,8 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// ImportedRecord is a record imported from another server. The struct combines the fields of all record types. Its JSON
-// keys are the API's parameter names. Durations are in seconds.
+// ImportedRecord combines the fields of all record types from another server. JSON keys are API parameter names; durations are seconds.
 type ImportedRecord struct {
 	Issuer string `json:"issuer"` // for identity/oidc/config and for providers
 

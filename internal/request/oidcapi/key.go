@@ -11,7 +11,6 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// keyring handles the requests that manage and use signing keys.
 type keyring struct{ keys *oidc.KeyCache }
 
 // keyInfo is the type that describes a key in the OpenAPI document.
@@ -32,7 +31,6 @@ func (a keyring) keyRoutes() []engine.Route {
 	}
 }
 
-// requireKey returns the named key, or an error if it does not exist.
 func (a keyring) requireKey(ctx context.Context, req *engine.Request, name string) (*oidc.Key, error) {
 	k, err := a.keys.Load(ctx, req.Storage, req.Namespace, name)
 	if err == nil && k == nil {
@@ -79,8 +77,7 @@ func (a keyring) writeKey(ctx context.Context, req *engine.Request) (*engine.Res
 	return nil, a.saveKey(req, name, old, k)
 }
 
-// saveKey stores k and schedules its rotation. If k has no key pairs for k.Algorithm, saveKey generates them. old is nil
-// for a new key.
+// saveKey stores k and schedules its rotation. It generates key pairs if k has none for k.Algorithm. old is nil for a new key.
 func (a keyring) saveKey(req *engine.Request, name string, old, k *oidc.Key) error {
 	if !k.HasPairs() || k.Next.Algorithm != k.Algorithm {
 		pairs, err := generateTwoPairs(req, k.Algorithm)
@@ -108,7 +105,7 @@ func (a keyring) saveKey(req *engine.Request, name string, old, k *oidc.Key) err
 	return k.Put(req.Storage, name)
 }
 
-// generateTwoPairs generates two key pairs. If the server retries the request, the same pairs are returned.
+// generateTwoPairs returns the same pairs if the server retries the request.
 func generateTwoPairs(req *engine.Request, algorithm string) (pairs [2]oidc.Pair, err error) {
 	return engine.Once(req, "key pairs", func() ([2]oidc.Pair, error) {
 		var generated [2]oidc.Pair
@@ -227,7 +224,6 @@ func checkTokenTTL(field string, ttl int64, k *oidc.Key) error {
 	return nil
 }
 
-// keyUsers returns the roles and clients that use the named key.
 func keyUsers(ctx context.Context, v storage.View, key string) ([]string, error) {
 	var users []string
 	err := roles.forEach(ctx, v, func(name string, r *role) error {
@@ -248,8 +244,7 @@ func keyUsers(ctx context.Context, v storage.View, key string) ([]string, error)
 	return users, err
 }
 
-// checkVerificationTTL checks the roles and clients that use the named key. It returns an error if the token TTL of
-// any such role or client exceeds k's verification TTL.
+// checkVerificationTTL fails if a role or client that uses the key has a token TTL above k's verification TTL.
 func checkVerificationTTL(ctx context.Context, v storage.View, key string, k *oidc.Key) error {
 	err := roles.forEach(ctx, v, func(name string, r *role) error {
 		if r.Key != key {

@@ -43,7 +43,7 @@ type collection[T any] struct {
 	kind   string // name of the record type, for error messages
 }
 
-// load returns the named record, or nil if it does not exist.
+// load returns nil if the record does not exist.
 func (d collection[T]) load(ctx context.Context, v storage.View, name string) (*T, error) {
 	t := new(T)
 	if found, err := storage.GetJSON(ctx, v, d.prefix+name, t); err != nil || !found {
@@ -52,7 +52,6 @@ func (d collection[T]) load(ctx context.Context, v storage.View, name string) (*
 	return t, nil
 }
 
-// require is like load, but returns an error if the record does not exist.
 func (d collection[T]) require(ctx context.Context, v storage.View, name string) (*T, error) {
 	t, err := d.load(ctx, v, name)
 	if err == nil && t == nil {
@@ -65,7 +64,6 @@ func (d collection[T]) put(v storage.View, name string, t *T) error {
 	return storage.PutJSON(v, d.prefix+name, t)
 }
 
-// forEach calls f for every record, and stops at the first error.
 func (d collection[T]) forEach(ctx context.Context, v storage.View, f func(name string, t *T) error) error {
 	names, err := v.List(ctx, d.prefix, "", 0)
 	if err != nil {
@@ -128,7 +126,6 @@ func withNameField(help string, more ...engine.Field) []engine.Field {
 	return append([]engine.Field{{Name: "name", Help: help}}, more...)
 }
 
-// config is the issuer configuration for identity tokens.
 type config struct {
 	Issuer string `json:"issuer" help:"URL at which verifiers reach this server, such as https://vault.example.com:8200. Defaults to the active node's api_addr."`
 }
@@ -175,8 +172,7 @@ func cleanIssuer(issuer string) (string, error) {
 	return strings.TrimSuffix(issuer, "/"), nil
 }
 
-// baseURL returns the URL of identity/oidc in c's namespace. The URL starts with the configured issuer, or with this node's
-// address if no issuer is configured.
+// baseURL returns the URL of identity/oidc in c's namespace, based on the configured issuer or else this node's address.
 func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) {
 	if configured == "" {
 		configured = a.addr
@@ -187,7 +183,6 @@ func (a serverAddress) baseURL(c *call.Call, configured string) (string, error) 
 	return configured + "/v1/" + c.Here.Path + "identity/oidc", nil
 }
 
-// issuer returns the issuer of identity tokens.
 func (a serverAddress) issuer(ctx context.Context, c *call.Call, req *engine.Request) (string, error) {
 	conf := new(config)
 	if _, err := storage.GetJSON(ctx, req.Storage, configKey, conf); err != nil {

@@ -62,7 +62,7 @@ func (a *API) providerRoutes() []engine.Route {
 	}
 }
 
-// loadProvider returns the named provider, or nil if it does not exist.
+// loadProvider returns nil if the provider does not exist.
 func loadProvider(ctx context.Context, v storage.View, name string) (*provider, error) {
 	p, err := providers.load(ctx, v, name)
 	if err == nil && p == nil && name == defaultProvider {
@@ -71,7 +71,6 @@ func loadProvider(ctx context.Context, v storage.View, name string) (*provider, 
 	return p, err
 }
 
-// requireProvider returns the provider in the request's path, or an error if it does not exist.
 func requireProvider(ctx context.Context, req *engine.Request) (*provider, error) {
 	p, err := loadProvider(ctx, req.Storage, req.Data.String("name"))
 	if err == nil && p == nil {

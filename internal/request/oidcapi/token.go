@@ -75,8 +75,7 @@ func (a *API) Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{"oidc/role": {}, "oidc/role/{name}": {Recover: a.recoverRole}}
 }
 
-// recoverRole copies a role from a snapshot. As when a role is written, the role's key must exist, and the key's
-// verification TTL must be at least the role's TTL.
+// recoverRole copies a role from a snapshot. As on a write, its key must exist, with a verification TTL of at least the role's TTL.
 func (a keyring) recoverRole(ctx context.Context, req *engine.Request, from engine.Source) (engine.Recovered, error) {
 	name := req.Data.String("name")
 	result, err := from.CopyEntry(ctx, roles.prefix+name, req, roles.prefix+name)
@@ -122,7 +121,6 @@ type discovery struct {
 	Algorithms   []string `json:"id_token_signing_alg_values_supported"`
 }
 
-// keySet describes a JSON Web Key Set.
 type keySet struct {
 	Keys []map[string]any `json:"keys"`
 }
@@ -177,8 +175,7 @@ func (a *API) issue(ctx context.Context, c *call.Call, req *engine.Request) (*en
 	return &engine.Response{Data: issued{r.ClientID, token, r.TTL}}, nil
 }
 
-// setStandardClaims sets the claims that every token has. Call it after the template claims are added, so that a template cannot
-// override the standard claims.
+// setStandardClaims must run after the template claims are added, so that a template cannot override these.
 func setStandardClaims(claims map[string]any, issuer, subject, audience, ns string, now time.Time, ttl int64) {
 	claims["iss"], claims["sub"], claims["aud"], claims["namespace"] = issuer, subject, audience, ns
 	claims["iat"], claims["exp"] = now.Unix(), now.Unix()+ttl
@@ -218,8 +215,7 @@ func (a *API) introspect(ctx context.Context, c *call.Call, req *engine.Request)
 	return okResponse(activity{reason == "", reason})
 }
 
-// verify checks the token's signature against the namespace's keys. It returns the claims, or the reason why the token is
-// invalid.
+// verify checks the signature against the namespace's keys. It returns the claims, or why the token is invalid.
 func (a keyring) verify(ctx context.Context, req *engine.Request, rawToken string) (claims jwt.Claims, reason string, err error) {
 	var algorithms []jose.SignatureAlgorithm
 	for _, name := range oidc.Algorithms() {
@@ -257,7 +253,6 @@ func (a *API) publicKeys(ctx context.Context, _ *call.Call, req *engine.Request)
 	return okResponse(keys)
 }
 
-// publishedKeys returns the public keys of each signing key whose name passes the include filter.
 func (a keyring) publishedKeys(ctx context.Context, req *engine.Request, include func(name string) bool) (*jose.JSONWebKeySet, error) {
 	set := &jose.JSONWebKeySet{Keys: []jose.JSONWebKey{}}
 	names, err := oidc.ListKeys(ctx, req.Storage)

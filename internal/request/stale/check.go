@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	firstCheckDelay = time.Minute // standbys report first, and a failover is not slowed down
+	firstCheckDelay = time.Minute // lets standbys report first, and keeps a failover fast
 	checkInterval   = time.Hour
 	batchPause      = 50 * time.Millisecond // so that a burst of events does not disconnect subscribers
 	maxSeries       = 500
@@ -98,7 +98,6 @@ func (m *Monitor) listMounts(ctx context.Context) (mounts []mountRef, err error)
 	return mounts, nil
 }
 
-// kvMounts returns the KV mounts, sorted by path.
 func kvMounts(routing *mount.Routing) (mounts []*mount.Mounted) {
 	all := routing.All()
 	for _, path := range slices.Sorted(maps.Keys(all)) {
@@ -145,7 +144,7 @@ type batch struct {
 	monitor *Monitor
 	mount   mountRef
 	writes  []func(*engine.Request) error
-	bytes   int // of the secrets' names
+	bytes   int // total length of the secrets' names
 }
 
 func (b *batch) add(ctx context.Context, name string, write func(*engine.Request) error) error {

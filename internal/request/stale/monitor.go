@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// Monitor stores reads and finds stale secrets, on the active node. Safe for concurrent use.
+// Monitor runs on the active node, where it stores reads and finds stale secrets. It is safe for concurrent use.
 type Monitor struct {
 	Store    storage.Store
 	Mounts   *mount.Manager
@@ -48,7 +48,7 @@ func (m *Monitor) StoreReport(ctx context.Context, report Report) error {
 	})
 }
 
-// findMount returns nil unless the KV mount exists. That becomes a condition of tx, so nothing is written to a disabled mount.
+// findMount returns nil if the KV mount is gone. The lookup joins tx's read set, so nothing is written to a disabled mount.
 func (m *Monitor) findMount(ctx context.Context, tx *storage.Tx, namespaceID, uuid string) (*mount.Mounted, error) {
 	routing, err := m.Mounts.Routing(ctx, tx, namespaceID)
 	if errors.Is(err, mount.ErrNoNamespace) {

@@ -1,4 +1,4 @@
-// Package stale owns the tracking of KV reads, and the search for secrets that are unread or due (ADR 40).
+// Package stale tracks KV reads, and finds secrets that are unread, expiring or due for rotation (ADR 40).
 // Each node collects its reads in a Recorder. The active node's Monitor stores them, and checks all secrets.
 package stale
 
@@ -30,7 +30,7 @@ type SecretID struct {
 	Name      string `json:"name"`
 }
 
-// Read says on which day a secret was read.
+// Read records the day on which a secret was read.
 type Read struct {
 	SecretID
 	Day engine.Day `json:"day"`
@@ -42,17 +42,17 @@ type Report struct {
 	Gap   bool   `json:"gap,omitempty"` // reads were lost, so tracking must restart
 }
 
-// Recorder holds a node's reads until they are stored. It outlives Sessions, so a change of leader loses nothing.
-// Safe for concurrent use.
+// Recorder buffers a node's reads until they are stored. It outlives Sessions, so a leader change loses
+// nothing. It is safe for concurrent use.
 type Recorder struct {
 	store    func(context.Context, Report) error
 	seed     maphash.Seed
 	wake     chan struct{}
-	flushing chan struct{} // a lock that a context can stop waiting for
+	flushing chan struct{} // a mutex whose wait can be cancelled
 
 	mu           sync.RWMutex
 	day          engine.Day
-	seen         map[uint64]struct{} // hashes of the reads on day; forgetting them only repeats a report
+	seen         map[uint64]struct{} // hashes of that day's reads; dropping them only repeats a report
 	pending      map[SecretID]engine.Day
 	pendingBytes int
 	gap          bool // see Report.Gap
@@ -65,7 +65,7 @@ func NewRecorder(store func(context.Context, Report) error) *Recorder {
 
 // Record adds the secret that req has read. A repeat on the same day costs one map lookup.
 func (r *Recorder) Record(req *engine.Request, now time.Time) {
-	// With the version, a secret that was deleted and created again is not mistaken for a repeat.
+	// The hash covers the version, so a secret that was deleted and recreated is not mistaken for a repeat.
 	hash := maphash.Comparable(r.seed, struct {
 		mount string
 		read  engine.SecretRead
@@ -176,7 +176,7 @@ func (r *Recorder) takePending() (reads []Read, gap bool) {
 
 func (r *Recorder) requeue(reads []Read, gap bool) {
 	for _, read := range reads {
-		r.mu.Lock() // for each, so that requests do not wait for all
+		r.mu.Lock() // per read, so that requests do not wait for the whole loop
 		r.enqueue(read)
 		r.mu.Unlock()
 	}

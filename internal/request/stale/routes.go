@@ -81,7 +81,7 @@ func (m *Monitor) list(ctx context.Context, c *call.Call, req *engine.Request) (
 	for _, mounted := range mounts {
 		mountPath := mounted.Entry.Path
 		q.TrackedSince = tracked.start(mounted.Entry.UUID, today)
-		q.MayRead = func(path string) bool { return c.ACL.Follows(c.Prefix + mountPath + path) } // may read it without wrapping
+		q.MayRead = func(path string) bool { return c.ACL.Follows(c.Prefix + mountPath + path) } // readable without response wrapping
 		q.MayList = func(path string) bool { return c.SeesInList(ctx, mountPath+path) }
 		out.TrackedSince[mountPath] = q.TrackedSince.String()
 		if unreadDays > 0 && int64(today-q.TrackedSince) <= unreadDays {

@@ -9,7 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/storage"
 )
 
-// trackingKey is not part of an export, so the tracking of an imported mount starts with the import.
+// trackingKey is not exported, so tracking of an imported mount starts at the import.
 const trackingKey = "core/kv-tracking"
 
 // tracking is the period for which the stored reads are complete.
@@ -23,8 +23,8 @@ func loadTracking(ctx context.Context, tx *storage.Tx) (t tracking, err error) {
 	return t, err
 }
 
-// start returns the day since which a mount's reads are complete.
-// If a day is missing, the data may be an old copy, or the clock was wrong. Then nothing is known.
+// start returns the day since which a mount's reads are complete. If tracking skipped a day, the data may be
+// an old copy or the clock was wrong, so tracking restarts today.
 func (t tracking) start(uuid string, today engine.Day) engine.Day {
 	since, ok := t.Since[uuid]
 	if !ok || today > t.Through+1 || today < t.Through-1 {
@@ -53,7 +53,7 @@ func (m *Monitor) extendTracking(ctx context.Context, mounts []mountRef) (next t
 	return next, err
 }
 
-// RestartTracking records that reads were lost. No secret counts as unread for the days up to today.
+// RestartTracking records that reads were lost, so no day up to today counts as unread.
 func RestartTracking(ctx context.Context, store storage.Store) error {
 	return commit(ctx, store, func(tx *storage.Tx) error {
 		version, err := tx.Version(ctx, trackingKey)

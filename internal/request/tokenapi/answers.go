@@ -1,8 +1,7 @@
 package tokenapi
 
-// These types describe the answers of auth/token/ for the OpenAPI document. Tests check the answers against them.
+// These types describe the responses of auth/token/ in the OpenAPI document. Tests check the responses against them.
 
-// tokenInfo is a token as look-ups answer it.
 type tokenInfo struct {
 	ID               string            `json:"id" help:"The token itself. Empty if the request did not include this token, as in a lookup by accessor."`
 	Accessor         string            `json:"accessor"`
@@ -30,7 +29,6 @@ type tokenInfo struct {
 	Role             string            `json:"role,omitempty"`
 }
 
-// tokenRole is what tokens made by a role may be.
 type tokenRole struct {
 	Name                   string   `json:"name"`
 	Orphan                 bool     `json:"orphan"`

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// creation has the parameters of auth/token/create, create-orphan and create/ROLE.
+// creation holds the parameters of auth/token/create, create-orphan and create/ROLE.
 type creation struct {
 	ID              string            `param:"id" help:"Value of the new token. Only a caller with a root token can set this parameter."`
 	Policies        []string          `param:"policies" help:"Policies of the token. The default is the caller's policies. If the token role sets allowed_policies or allowed_policies_glob, the default is allowed_policies instead."`
@@ -90,8 +90,7 @@ func lesser[T time.Duration | int](a, b T) T {
 
 var notInDisplayName = regexp.MustCompile(`[^a-zA-Z0-9-]`)
 
-// spec returns the token that in describes. The token is bound to the addresses of its maker, so that a bound token
-// cannot make an unbound one.
+// spec describes the new token. It inherits its creator's bound CIDRs, so that a bound token cannot create an unbound one.
 func (in *creation) spec(c *call.Call, m engine.Mount) token.Spec {
 	spec := token.Spec{Parent: c.Token, Parents: c.Home.Tokens, Path: "auth/token/create", Mount: m, Custom: in.ID}
 	spec.Grant = engine.Grant{Policies: in.Policies, NoDefaultPolicy: in.NoDefaultPolicy, Metadata: in.Meta, TTL: cmp.Or(in.TTL, in.Lease),
@@ -105,7 +104,7 @@ func (in *creation) spec(c *call.Call, m engine.Mount) token.Spec {
 	return spec
 }
 
-// checkBatch refuses parameters that need a stored token: batch tokens are not stored.
+// checkBatch rejects parameters that need a stored token.
 func (in *creation) checkBatch() error {
 	for _, p := range []struct {
 		name  string
@@ -118,7 +117,7 @@ func (in *creation) checkBatch() error {
 	return nil
 }
 
-// makeToken issues the token spec if its maker may create it. role is nil if the request names none.
+// makeToken issues spec if the caller may create it. role may be nil.
 func makeToken(ctx context.Context, c *call.Call, req *engine.Request, in *creation, spec token.Spec, role *token.Role) (*engine.Response, error) {
 	kind := (&token.Role{}).Kind
 	if role != nil {
@@ -149,8 +148,8 @@ func makeToken(ctx context.Context, c *call.Call, req *engine.Request, in *creat
 	return &engine.Response{Warnings: warnings}, nil
 }
 
-// sudoPaths are the paths on which the maker needs sudo to grant more than it has. create-orphan needs it on create too:
-// older releases demanded sudo on create-orphan for every request, and that never granted other policies.
+// sudoPaths returns the paths on which the caller needs sudo to grant more than it has. create-orphan also needs sudo on
+// create: older releases required sudo on create-orphan for every request, and that never allowed granting other policies.
 func sudoPaths(req *engine.Request, role *token.Role) []string {
 	own := "auth/token/" + req.Path
 	if role != nil {
@@ -159,7 +158,7 @@ func sudoPaths(req *engine.Request, role *token.Role) []string {
 	return slices.Compact([]string{"auth/token/create", strings.TrimSuffix(own, "/")})
 }
 
-// mayCreate refuses a token that would have more rights than its maker or the role allows. It completes spec.
+// mayCreate rejects a token with more rights than its creator or the role allows. It also completes spec.
 func mayCreate(c *call.Call, req *engine.Request, in *creation, spec *token.Spec, role *token.Role) error {
 	paths := sudoPaths(req, role)
 	sudo := !slices.ContainsFunc(paths, func(path string) bool { return !c.ACL.Decide(engine.Update, c.Prefix+path, nil).Sudo })
@@ -173,7 +172,7 @@ func mayCreate(c *call.Call, req *engine.Request, in *creation, spec *token.Spec
 		return engine.Invalidf("only a root token may choose the id of a new token: leave id out")
 	case strings.ContainsAny(spec.Custom, "\r\n\t ."):
 		return engine.Invalidf("a token id must not contain whitespace or '.'")
-	case in.NoParent && !sudo && role == nil: // a role decides whose child the token is
+	case in.NoParent && !sudo && role == nil: // with a role, the role decides the parent
 		return engine.Invalidf("no_parent needs sudo on %s: instead of no_parent, use auth/token/create-orphan or a token role with orphan=true", path)
 	case in.Period > 0 && !sudo:
 		return engine.Invalidf("period needs sudo on %s: instead of period, use a token role that sets token_period", path)
@@ -190,16 +189,16 @@ func mayCreate(c *call.Call, req *engine.Request, in *creation, spec *token.Spec
 	if err := mayHave(c.Token, c.Home.Here == c.Here, spec, role, sudo); err != nil {
 		return err
 	}
-	// The request's flag removes "default" wherever it came from. A role's flag yields to a list that names it.
+	// The request's no_default_policy always removes "default". The role's does not override a list that names it.
 	if in.NoDefaultPolicy || inherits && spec.NoDefaultPolicy {
 		spec.Policies = slices.DeleteFunc(token.Policies(spec.Policies, true), func(name string) bool { return name == "default" })
 	}
 	return nil
 }
 
-// mayHave checks the policies. A role that allows or disallows policies decides by these; otherwise the maker must have every policy itself,
-// unless it has sudo. If the maker is of a namespace above (here is false), its policies are others even where the names
-// match: without sudo it can grant "default" only.
+// mayHave checks the policies. A role's allowed or disallowed policies take precedence. Otherwise the creator
+// must have every policy itself, or have sudo. A creator from an ancestor namespace (here is false) has
+// different policies even if the names match, so without sudo it can grant only "default".
 func mayHave(maker *token.Token, here bool, spec *token.Spec, role *token.Role, sudo bool) error {
 	decides := role != nil && role.Decides()
 	own := maker.Policies
@@ -214,7 +213,7 @@ func mayHave(maker *token.Token, here bool, spec *token.Spec, role *token.Role, 
 		spec.Policies = own
 	}
 	if !decides && !sudo && !slices.Contains(own, "default") {
-		spec.NoDefaultPolicy = true // a child has nothing that its maker lacks
+		spec.NoDefaultPolicy = true // a child gets no policy that its creator lacks
 	}
 	want := token.Policies(spec.Policies, spec.NoDefaultPolicy)
 	if role != nil {
@@ -240,7 +239,7 @@ func mayHave(maker *token.Token, here bool, spec *token.Spec, role *token.Role, 
 	return nil
 }
 
-// entityOf returns the ID of the entity with that alias, if the role allows the alias; "" without an alias.
+// entityOf returns the ID of the alias's entity, or "" if alias is empty. The role must allow the alias.
 func entityOf(ctx context.Context, c *call.Call, m engine.Mount, alias string, role *token.Role) (string, error) {
 	if alias == "" {
 		return "", nil

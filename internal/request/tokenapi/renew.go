@@ -11,8 +11,8 @@ import (
 	"github.com/strongroom/strongroom/internal/request/call"
 )
 
-// askMethod asks the auth method that issued t whether it would issue it today. It returns t with the limits of today,
-// and the life to use if the caller asks for none; 0 means the token's first life.
+// askMethod asks the auth method that issued t whether it would still issue it. It returns t with the current
+// limits, and the default renewal TTL; 0 means the token's initial TTL.
 func askMethod(ctx context.Context, c *call.Call, req *engine.Request, p *call.Place, t *token.Token) (*token.Token, time.Duration, error) {
 	m := p.Routing.ByUUID(t.Mount)
 	if m == nil {
@@ -48,7 +48,7 @@ func askMethod(ctx context.Context, c *call.Call, req *engine.Request, p *call.P
 	return &next, now.TTL, nil
 }
 
-// currentLimits returns t, whose method has no checks of its own, with the limits that apply to it today.
+// currentLimits applies the current role and mount limits to a token whose auth method has no renewal check.
 func currentLimits(ctx context.Context, c *call.Call, p *call.Place, m *mount.Mounted, t *token.Token) (*token.Token, error) {
 	next := *t
 	if t.FollowsRole {
@@ -67,9 +67,9 @@ func currentLimits(ctx context.Context, c *call.Call, p *call.Place, m *mount.Mo
 	return &next, nil
 }
 
-// refreshGroups updates the caller's external groups from what the method says now, as a login does
-// (https://developer.hashicorp.com/vault/docs/concepts/identity#external-vs-internal-groups). It makes no entity: an alias
-// that was deleted stays deleted until the next login.
+// refreshGroups updates the entity's external groups from the auth method, as a login does
+// (https://developer.hashicorp.com/vault/docs/concepts/identity#external-vs-internal-groups). It never
+// creates an entity: a deleted alias stays deleted until the next login.
 func refreshGroups(ctx context.Context, c *call.Call, p *call.Place, m *mount.Mounted, t *token.Token, now *engine.Grant) error {
 	if now.Alias == "" || t.EntityID == "" {
 		return nil
@@ -80,7 +80,7 @@ func refreshGroups(ctx context.Context, c *call.Call, p *call.Place, m *mount.Mo
 		return err
 	}
 	metadata := now.MetadataOfAlias()
-	if m.Entry.Plugin != nil { // only its logins set the metadata
+	if m.Entry.Plugin != nil { // a plugin sets alias metadata only at login
 		alias, _ := known.In(m.Entry.Accessor)
 		metadata = alias.Metadata
 	} else if metadata == nil {

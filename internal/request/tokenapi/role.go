@@ -15,8 +15,7 @@ import (
 
 var roleName = engine.Field{Name: "role_name", Help: "Name of the role."}
 
-// tokenRoleRoutes serve auth/token/roles
-// (https://developer.hashicorp.com/vault/api-docs/auth/token#create-update-token-role).
+// https://developer.hashicorp.com/vault/api-docs/auth/token#create-update-token-role
 func tokenRoleRoutes() []engine.Route {
 	return []engine.Route{
 		{Path: "roles", Help: "List the roles.", Fields: auth.ListFields(), Answers: engine.Answers{engine.List: engine.Keys{}}, AnyNode: true, List: call.Handle(listTokenRoles)},
@@ -68,7 +67,7 @@ func readTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*eng
 	return &engine.Response{Data: data}, nil
 }
 
-// showCIDRs returns networks as Vault shows those of tokens: a single address has no prefix length.
+// showCIDRs omits the prefix length of a single address, as Vault does for tokens.
 func showCIDRs(networks []string) []string {
 	shown := make([]string, len(networks))
 	for i, network := range networks {
@@ -104,7 +103,7 @@ func deleteTokenRole(ctx context.Context, c *call.Call, req *engine.Request) (*e
 	return nil, nil
 }
 
-// Recoveries lists what can be read in a loaded snapshot: roles, and no tokens.
+// Recoveries lists what can be read from a loaded snapshot: roles, but not tokens.
 func Recoveries() map[string]engine.Recovery {
 	return map[string]engine.Recovery{"roles": {}, "roles/{role_name}": {Recover: recoverTokenRole}}
 }

@@ -1,5 +1,4 @@
-// Package tokenapi owns the API of tokens, which every namespace has at auth/token/, and finds the token that a
-// request of the server's own mounts names.
+// Package tokenapi serves auth/token/ in every namespace. Other built-in mounts use it to find the token that a request names.
 package tokenapi
 
 import (
@@ -50,27 +49,26 @@ func Routes() []engine.Route {
 	return append(routes, tokenRoleRoutes()...)
 }
 
-// Clients match these texts.
+// Clients match on these messages.
 var (
 	errBadToken      error = &engine.Error{Kind: engine.Denied, Text: "bad token"}
 	errTokenNotFound error = &engine.Error{Kind: engine.Invalid, Text: "invalid token (token not found): it has expired, was revoked, or belongs to another namespace"}
 	errBadAccessor   error = &engine.Error{Kind: engine.Invalid, Text: "invalid accessor"} // on 403, clients would discard their own token
 )
 
-// Finder finds the token that a request names, and the token's namespace. It finds tokens in the namespace of the
-// request and below it, never elsewhere.
+// Finder returns the token that a request names, and its namespace. It searches only the request's namespace and its descendants.
 type Finder = func(context.Context, *call.Call, *engine.Request) (*call.Place, *token.Token, error)
 
 func callingToken(ctx context.Context, c *call.Call, _ *engine.Request) (*call.Place, *token.Token, error) {
 	return c.Home, c.Token, nil
 }
 
-// Named returns the token in the parameter "token". A token from a file often ends in a newline, and a
-// revocation that missed the token because of it would still report success.
+// Named returns the "token" parameter, trimmed. A token from a file often ends in a newline, and a revocation
+// that missed the token because of it would still report success.
 func Named(req *engine.Request) string { return strings.TrimSpace(req.Data.String("token")) }
 
 // inBodyOrCaller falls back to the caller only if the parameter is absent. A service that validates its
-// clients' tokens must not get its own token back for an empty one, or for null.
+// clients' tokens must not get its own token back when a client sends "" or null.
 func inBodyOrCaller(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
 	var body map[string]json.RawMessage
 	_ = json.Unmarshal(req.Body, &body) // it is an object, or empty
@@ -80,7 +78,7 @@ func inBodyOrCaller(ctx context.Context, c *call.Call, req *engine.Request) (*ca
 	return inBody(ctx, c, req)
 }
 
-// MustExist finds the token in the parameter "token", and reports an unknown one with 400.
+// MustExist finds the token in the "token" parameter. An unknown token is a 400.
 func MustExist(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
 	p, t, err := inBody(ctx, c, req)
 	if err == errBadToken {
@@ -89,7 +87,6 @@ func MustExist(ctx context.Context, c *call.Call, req *engine.Request) (*call.Pl
 	return p, t, err
 }
 
-// inBody finds the token in the parameter "token".
 func inBody(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place, *token.Token, error) {
 	raw := Named(req)
 	if raw == "" {
@@ -109,7 +106,7 @@ func inBody(ctx context.Context, c *call.Call, req *engine.Request) (*call.Place
 // PlaceOf finds the namespace of the token raw. It returns nil for a namespace that the request cannot reach.
 func PlaceOf(ctx context.Context, c *call.Call, raw string) (*call.Place, error) {
 	id := token.Namespace(raw)
-	if c.Tree.ByID(id) == nil { // the token of a development server may be any text
+	if c.Tree.ByID(id) == nil { // a dev server's token can be any string
 		id = namespace.RootID
 	}
 	return c.Reach(ctx, id)
@@ -148,7 +145,6 @@ func lookup(find Finder) call.Handler {
 	}
 }
 
-// show returns the fields of a token that lookups answer.
 func show(t *token.Token, raw string) map[string]any {
 	var expire any
 	if t.Expires != 0 {
@@ -188,7 +184,7 @@ func renew(find Finder) call.Handler {
 		if t.Type == token.Batch {
 			return nil, engine.Invalidf("batch tokens cannot be renewed")
 		}
-		if t, err = p.Tokens.ByID(ctx, c.Tx, t.ID, p.Issuers); err != nil { // its last use may just have been spent
+		if t, err = p.Tokens.ByID(ctx, c.Tx, t.ID, p.Issuers); err != nil { // this request may have spent its last use
 			return nil, err
 		}
 		t, life, err := askMethod(ctx, c, req, p, t)
@@ -234,8 +230,8 @@ func revoke(find Finder) call.Handler {
 	}
 }
 
-// isRoutineLogout reports whether t's revocation of itself is not worth a backup. That is so if t expires within a day,
-// or comes from a recent login: many clients log in for each job, and get the default TTL of 32 days.
+// isRoutineLogout reports whether t can revoke itself without triggering a backup. It can if it expires within
+// a day or comes from a recent login: many clients log in for each job, and get the default TTL of 32 days.
 func isRoutineLogout(t *token.Token, now time.Time) bool {
 	if t.Root() || t.Expires == 0 {
 		return false
@@ -244,8 +240,8 @@ func isRoutineLogout(t *token.Token, now time.Time) bool {
 	return recentLogin || t.Left(now) <= 24*time.Hour
 }
 
-// RefuseLocked returns an error if the namespace id is below the request's, and locked. Requests do not find its tokens
-// and leases, but these work again after the unlock, so their revocation must not report success.
+// RefuseLocked fails if the namespace id is a locked descendant of the request's. Its tokens and leases
+// cannot be found now, but work again after the unlock, so revoking them must not report success.
 func RefuseLocked(c *call.Call, id string) error {
 	if n := c.Tree.ByID(id); n != nil && c.Here.Holds(n) {
 		if err := c.Tree.Refusal(n, false); engine.KindOf(err) == engine.Unavailable {
@@ -278,13 +274,13 @@ func accessors(ctx context.Context, c *call.Call, req *engine.Request) (*engine.
 	return &engine.Response{Data: map[string]any{"keys": names}}, nil
 }
 
-// Tidy starts the search for leftovers of ended tokens. It serves sys/leases/tidy too, as both have the same leftovers.
+// Tidy starts the cleanup of expired and revoked tokens. It also serves sys/leases/tidy, which has the same leftovers.
 func Tidy(ctx context.Context, c *call.Call, _ *engine.Request) (*engine.Response, error) {
 	c.Tokens.AskTidy(c.Tx)
 	return &engine.Response{Accepted: true, Warnings: []string{"the cleanup runs in the background: the server logs any failure"}}, nil
 }
 
-// addEntity adds the entity of t, and the policies that the entity grants, to the answer of a lookup.
+// addEntity adds t's entity and its policies to a lookup response.
 func addEntity(ctx context.Context, c *call.Call, out map[string]any, p *call.Place, t *token.Token) error {
 	out["entity_id"] = t.EntityID
 	caller, err := p.Identities.Caller(ctx, c.Tx, t.EntityID)

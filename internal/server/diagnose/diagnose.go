@@ -1,6 +1,6 @@
-// Package diagnose owns "vault operator diagnose": the checks of a server's configuration, machine and peers, and their report.
+// Package diagnose implements "vault operator diagnose", which checks a server's configuration, machine and peers.
 //
-// It must be safe beside a running server. So it writes no file, takes no lock, binds none of the server's ports, and never opens the database.
+// To be safe next to a running server, it writes no file, takes no lock, binds no server port, and never opens the database.
 package diagnose
 
 import (
@@ -136,7 +136,7 @@ func Main(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	return map[status]int{statusFail: exitFailure, statusWarn: exitWarning}[report.Status]
 }
 
-// checkConfig reports what the server would say about its files, and who else may change them.
+// checkConfig reports load errors, warnings and world-writable configuration files.
 func checkConfig(paths, warnings []string, loadErr error) (out []result) {
 	if loadErr != nil {
 		for line := range strings.Lines(loadErr.Error()) {
@@ -149,7 +149,7 @@ func checkConfig(paths, warnings []string, loadErr error) (out []result) {
 		out = append(out, warning("Settings", "%s", w))
 	}
 	for _, path := range paths {
-		files, _ := settings.Files(path) // an error is in loadErr too
+		files, _ := settings.Files(path) // loadErr already covers this error
 		for _, file := range files {
 			out = append(out, checkMode(file, 0o002, "change", "o-w")...)
 		}

@@ -16,7 +16,7 @@ import (
 	"github.com/strongroom/strongroom/internal/server"
 )
 
-// checkMode warns if the file has one of the forbidden permissions. They let every user do what verb says, and the chmod argument fix removes them.
+// checkMode warns if the file has a forbidden permission. verb is what that lets any user do, and fix is the chmod argument to remove it.
 func checkMode(path string, forbidden fs.FileMode, verb, fix string) []result {
 	info, err := os.Stat(path)
 	if err != nil || info.Mode()&forbidden == 0 {
@@ -27,7 +27,6 @@ func checkMode(path string, forbidden fs.FileMode, verb, fix string) []result {
 
 func checkPrivate(path string) []result { return checkMode(path, 0o004, "read", "o-rwx") }
 
-// nearestExisting returns path, or else its closest parent that exists.
 func nearestExisting(path string) string {
 	for path = filepath.Clean(path); path != filepath.Dir(path); path = filepath.Dir(path) {
 		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
@@ -65,7 +64,7 @@ func isDirectory(path string) bool {
 
 // checkLogs checks the files that the server writes outside its storage directory.
 func checkLogs(_ context.Context, c *server.Config) (out []result) {
-	if path := c.Log.File; strings.HasSuffix(path, "/") || isDirectory(path) { // the server creates a missing one
+	if path := c.Log.File; strings.HasSuffix(path, "/") || isDirectory(path) { // the server creates a missing directory
 		out = append(out, checkDirectory("log_file", nearestExisting(path)))
 	} else if path != "" {
 		out = append(out, checkWritable("log_file", path))

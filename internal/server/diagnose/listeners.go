@@ -42,7 +42,7 @@ func checkSocket(path string) result {
 	return checkDirectory("Socket", filepath.Dir(path))
 }
 
-// localAddress is where this machine reaches a listener that binds address.
+// localAddress returns the address at which this machine reaches a listener bound to address.
 func localAddress(address string) string {
 	host, port, _ := net.SplitHostPort(address)
 	if ip, err := netip.ParseAddr(host); host == "" || err == nil && ip.IsUnspecified() {
@@ -51,7 +51,7 @@ func localAddress(address string) string {
 	return address
 }
 
-// checkLocal checks that address belongs to this machine. It binds a random port there, because a server that is starting needs the real one.
+// checkLocal checks that address belongs to this machine. It binds a random port, because a starting server needs the real one.
 func checkLocal(ctx context.Context, address string) error {
 	host, _, _ := net.SplitHostPort(localAddress(address))
 	ln, err := new(net.ListenConfig).Listen(ctx, "tcp", net.JoinHostPort(host, "0"))
@@ -74,7 +74,7 @@ func checkPort(ctx context.Context, l server.Listener) result {
 	if l.TLS.Disable {
 		scheme = "http://"
 	}
-	// This only asks who has the port: it sends no secret, and checkTLS verifies the certificate.
+	// This only identifies the process on the port. It sends no secret, and checkTLS verifies the certificate.
 	state, err := readState(ctx, scheme+address, &tls.Config{InsecureSkipVerify: true})
 	if err != nil {
 		return warning(name, "the port is in use, and the process on it did not return a seal status: %v", err).advise("If that process is not this server, stop the process or choose another address.")

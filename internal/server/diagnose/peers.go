@@ -14,10 +14,10 @@ import (
 	"github.com/strongroom/strongroom/internal/storage/seal"
 )
 
-// maxSkew is the difference between two nodes' clocks that gets a warning.
+// maxSkew is the clock skew between nodes that triggers a warning.
 const maxSkew = 2 * time.Second
 
-// checkPeers asks the nodes of retry_join. The list of members is in the database, which only the server may open.
+// checkPeers probes the retry_join nodes. The member list is in the database, which only the server may open.
 func checkPeers(ctx context.Context, c *server.Config) []result {
 	if c.Storage.Type != "raft" {
 		return []result{skipped("Cluster", "storage %q supports only a single node", c.Storage.Type)}
@@ -50,10 +50,10 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 	if slices.ContainsFunc(c.Listeners, func(o server.Listener) bool { return o.Socket == nil && localAddress(o.Address) == local }) {
 		return []result{failure("cluster_address", "%s is also the address of a listener", l.ClusterAddress).advise("Use a separate port as the cluster port.")}
 	}
-	if dial(ctx, local) == nil && dial(ctx, localAddress(l.Address)) != nil { // the server itself would have both ports
+	if dial(ctx, local) == nil && dial(ctx, localAddress(l.Address)) != nil { // the server itself would listen on both ports
 		return []result{failure("cluster_address", "another process listens on %s", l.ClusterAddress).advise("Stop that process, or change the port in both the listener's cluster_address and the top-level cluster_addr.")}
 	}
-	u, _ := url.Parse(c.ClusterAddr) // LoadConfig has checked it, and those of retry_join
+	u, _ := url.Parse(c.ClusterAddr) // LoadConfig has checked this URL and those of retry_join
 	boundHost, boundPort, _ := net.SplitHostPort(l.ClusterAddress)
 	remote := slices.ContainsFunc(c.Storage.RetryJoin, func(j server.RetryJoin) bool {
 		peer, _ := url.Parse(j.LeaderAPIAddr)
@@ -72,7 +72,7 @@ func checkClusterAddress(ctx context.Context, c *server.Config) []result {
 	return []result{success(name, "other nodes connect to %s", u.Host)}
 }
 
-// checkPeer also returns the ID of the peer's cluster, if it tells.
+// checkPeer also returns the peer's cluster ID, if it reports one.
 func checkPeer(ctx context.Context, c *server.Config, j server.RetryJoin) (result, string) {
 	name := j.LeaderAPIAddr
 	config, err := server.JoinTLS(j)

@@ -23,7 +23,7 @@ func dial(ctx context.Context, address string) error {
 	return conn.Close()
 }
 
-// nodeState is what a server tells anyone about itself.
+// nodeState is what a server reports without a token.
 type nodeState struct {
 	Initialized   bool   `json:"initialized"`
 	Sealed        bool   `json:"sealed"`
@@ -32,7 +32,7 @@ type nodeState struct {
 	ClusterID     string `json:"cluster_id"`
 	LeaderCluster string `json:"leader_cluster_address"`
 
-	skew time.Duration // how far its clock is ahead, at least
+	skew time.Duration // lower bound of its clock's offset; positive if it is ahead
 }
 
 func (s nodeState) String() string {
@@ -45,7 +45,6 @@ func (s nodeState) String() string {
 	return "unsealed"
 }
 
-// readState asks the server at the URL base, without a token.
 func readState(ctx context.Context, base string, config *tls.Config) (nodeState, error) {
 	var s nodeState
 	transport := &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}
@@ -57,7 +56,7 @@ func readState(ctx context.Context, base string, config *tls.Config) (nodeState,
 	if s.SealType == "" {
 		return s, errors.New("the response is not a seal status")
 	}
-	if date, err := http.ParseTime(header.Get("Date")); err == nil { // rounded down to seconds, at some time during the request
+	if date, err := http.ParseTime(header.Get("Date")); err == nil { // taken during the request, and truncated to seconds
 		s.skew = max(time.Until(date), 0) + min(date.Add(time.Second).Sub(sent), 0)
 	}
 	if s.Initialized && !s.Sealed {

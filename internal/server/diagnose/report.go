@@ -18,7 +18,7 @@ const (
 	statusFail    status = "fail"
 )
 
-// result is the outcome of one check, or of a section of checks. The JSON keys are Vault's, including the capital of Advice.
+// result is the outcome of a check or a section. The JSON keys match Vault's, including the capitalized Advice.
 type result struct {
 	Name     string   `json:"name"`
 	Status   status   `json:"status"`
@@ -43,7 +43,6 @@ func skipped(name, format string, args ...any) result {
 	return result{Name: name, Status: statusSkipped, Message: fmt.Sprintf(format, args...)}
 }
 
-// advise adds the next step.
 func (r result) advise(format string, args ...any) result {
 	r.Advice = fmt.Sprintf(format, args...)
 	return r
@@ -79,7 +78,7 @@ func (r result) printTree(w io.Writer, indent string) {
 	}
 }
 
-// printable keeps text from peers and certificates from controlling the terminal.
+// printable blanks control characters, so that text from peers and certificates cannot control the terminal.
 func printable(s string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsControl(r) {

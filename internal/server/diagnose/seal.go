@@ -34,7 +34,7 @@ func checkSeals(ctx context.Context, c *server.Config) (out []result) {
 	return out
 }
 
-// checkSeal encrypts and decrypts a random key. It cannot tell whether the seal opens the stored data, which only the server may read.
+// checkSeal encrypts and decrypts a random key. It cannot check the seal against the stored data, which only the server may read.
 func checkSeal(ctx context.Context, s server.SealStanza) result {
 	name := s.String()
 	if s.Multi && s.Name != s.Type {

@@ -40,7 +40,7 @@ func checkStorage(ctx context.Context, c *server.Config) []result {
 	return append(out, checkMember(s, member.Files{Dir: dir})...)
 }
 
-// checkOwners finds data that the server's user cannot open, which is what one start as root leaves behind.
+// checkOwners finds data that the server's user cannot open, typically after one start as root.
 func checkOwners(dir string) (out []result) {
 	owner := -1
 	filepath.WalkDir(dir+"/", func(path string, entry fs.DirEntry, err error) error {
@@ -72,7 +72,7 @@ func checkOwners(dir string) (out []result) {
 	return out
 }
 
-// Free space below which the disk is a warning, and a failure.
+// Free space thresholds for a warning and a failure.
 const (
 	lowDisk  = 1 << 30
 	fullDisk = 64 << 20
@@ -98,7 +98,7 @@ func checkDisk(u *disk.UsageStat) []result {
 	return []result{space}
 }
 
-// checkMember reads the node's identity, which says whose data the directory has.
+// checkMember checks which node the data directory belongs to.
 func checkMember(s server.Storage, files member.Files) (out []result) {
 	const name = "Data"
 	switch id, err := cluster.LoadIdentity(files.Identity()); {

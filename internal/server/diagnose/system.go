@@ -35,7 +35,7 @@ func checkOpenFiles(limit uint64) result {
 	return success("Open files", "the limit is %d", limit)
 }
 
-// checkSwap reads the table of /proc/swaps.
+// checkSwap parses the content of /proc/swaps.
 func checkSwap(table string) result {
 	var devices []string
 	for line := range strings.Lines(table) {
@@ -51,7 +51,7 @@ func checkSwap(table string) result {
 
 const clockAdvice = "Run an NTP client, such as chrony or systemd-timesyncd, on every node. The expiry of tokens, leases and certificates depends on the clock."
 
-// checkClock needs no time server. The checks of the peers compare their clocks with this one.
+// checkClock needs no time server. checkPeer compares the nodes' clocks.
 func checkClock(context.Context, *server.Config) []result {
 	const name = "Synchronization"
 	if built, err := time.Parse(time.RFC3339, server.BuildDate); err == nil && time.Until(built) > 24*time.Hour {

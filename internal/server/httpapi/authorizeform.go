@@ -5,13 +5,13 @@ import (
 	"regexp"
 )
 
-// authorizePage is the page of the web UI to which applications send people to sign in.
+// authorizePage matches the web UI's OIDC sign-in page.
 var authorizePage = regexp.MustCompile(`^/ui/vault/identity/oidc/provider/[^/]+/authorize$`)
 
 const maxAuthorizeForm = 64 << 10 // bytes
 
-// formed answers a form that an application has the browser send to that page, which OpenID Connect allows (Core 1.0, 3.1.2.1): it leads to the
-// page with the form's fields in the address. It says whether it has answered.
+// formed redirects a form POST to authorizePage (OpenID Connect Core 1.0, 3.1.2.1) to a GET with the fields
+// in the query. It reports whether it responded.
 func formed(w http.ResponseWriter, r *http.Request) bool {
 	if r.Method != http.MethodPost || !authorizePage.MatchString(r.URL.Path) {
 		return false

@@ -14,18 +14,18 @@ import (
 )
 
 const (
-	// DefaultMemory is what a node may take, in bytes, while clients send it all that they can.
+	// DefaultMemory is a node's memory budget under full load, in bytes.
 	DefaultMemory = 512 << 20
-	// smallBody is read without a place: small requests are served however many large ones wait.
+	// A body below smallBody needs no reservation, so small requests never queue behind large ones.
 	smallBody = 16 << 10
 	// maxAnonymous bounds the body of a request without a valid token, in bytes.
 	maxAnonymous = 1 << 20
-	// bodyCost is how many times its size a body takes while it is parsed, encrypted, logged and stored.
+	// bodyCost is the memory needed to parse, encrypt, log and store a body, as a multiple of its size.
 	bodyCost = 8
 )
 
-// Bodies bounds the memory that the bodies of all requests take together: a large body waits for a place before it is
-// read. Requests without a valid token have places of their own, so that they hold nobody else up. Safe for concurrent use.
+// Bodies bounds the total memory of request bodies: a large body must reserve its size before it is read. Requests
+// without a valid token have a separate budget, so they cannot block the others. It is safe for concurrent use.
 type Bodies struct {
 	known, anonymous places
 }
@@ -37,7 +37,7 @@ type places struct {
 
 func newPlaces(size int64) places { return places{semaphore.NewWeighted(size), size} }
 
-// NewBodies bounds bodies so that a node takes about memory bytes in all; 0: DefaultMemory.
+// NewBodies sizes the budgets so that a node uses about memory bytes in total. 0 means DefaultMemory.
 func NewBodies(memory int64) *Bodies {
 	if memory == 0 {
 		memory = DefaultMemory
@@ -46,9 +46,8 @@ func NewBodies(memory int64) *Bodies {
 	return &Bodies{known: newPlaces(room * 3 / 4), anonymous: newPlaces(room / 8)}
 }
 
-// read reads a body of at most limit bytes. known says whether the request has a valid token; it is asked only if the body
-// is large. A client has patience to send a large one, from when it has a place; 0: as long as it takes. release gives the
-// place back, once the request is served.
+// read reads a body of at most limit bytes. It calls known, which checks the token, only for a large body. patience is the
+// read timeout of a large body, starting when its memory is reserved; 0 sets none. Call release after the request is served.
 func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Request, limit int64, patience time.Duration, known func() bool) (body []byte, release func(), err error) {
 	release = func() {}
 	if r.Body == http.NoBody {
@@ -78,7 +77,7 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 		return nil, release, over
 	}
 	size := r.ContentLength
-	if size < 0 { // it will say at its end
+	if size < 0 { // unknown length
 		size = limit
 	}
 	size = min(size, places.size)
@@ -87,7 +86,7 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 	}
 	release = func() { places.Release(size) }
 	if patience > 0 {
-		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(patience)) // else the server's own limit holds
+		_ = http.NewResponseController(w).SetReadDeadline(time.Now().Add(patience)) // on failure, the server's timeout applies
 	}
 	if r.ContentLength > 0 {
 		begin.Grow(int(size) - begin.Len() + bytes.MinRead)
@@ -96,7 +95,7 @@ func (b *Bodies) read(ctx context.Context, w http.ResponseWriter, r *http.Reques
 	return begin.Bytes(), release, unread(err, over)
 }
 
-// unread says why a body could not be read; over is what to say of one that is too large.
+// unread converts a read error for the client. over is the error for an oversized body.
 func unread(err, over error) error {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		return over

@@ -10,7 +10,7 @@ import (
 	"github.com/strongroom/strongroom/internal/cluster/membership"
 )
 
-// bootstrap serves a node that wants to join; the proof it gives stands for a token.
+// bootstrap serves a joining node, whose challenge response replaces a token.
 func bootstrap(a *membership.Admission) func(x *exchange) error {
 	return func(x *exchange) error {
 		if !isWrite(x.r.Method) {
@@ -18,7 +18,7 @@ func bootstrap(a *membership.Admission) func(x *exchange) error {
 		}
 		switch strings.TrimPrefix(x.path, "sys/storage/raft/bootstrap/") {
 		case "challenge":
-			// The node's id is for Vault's sake: nobody has proven anything yet.
+			// server_id is accepted for Vault compatibility, but ignored: the caller is not yet authenticated.
 			if _, err := decodeRequest[struct {
 				ServerID string `json:"server_id"`
 			}](x); err != nil {

@@ -2,13 +2,12 @@ package httpapi
 
 import "sync"
 
-// largestBuffer is the size of the largest buffer that is used again, in bytes. It holds a LIST of some 50,000 names.
+// largestBuffer is the largest buffer to reuse, in bytes. It fits a LIST of about 50,000 names.
 const largestBuffer = 1 << 20
 
-// buffers holds the memory of answers for reuse (BenchmarkList).
+// buffers pools response buffers (BenchmarkList).
 type buffers struct{ pool sync.Pool }
 
-// get returns an empty buffer.
 func (b *buffers) get() *[]byte {
 	if buf, ok := b.pool.Get().(*[]byte); ok {
 		return buf
@@ -16,7 +15,7 @@ func (b *buffers) get() *[]byte {
 	return new([]byte)
 }
 
-// put wipes buf, which may hold a secret, and takes it back.
+// put wipes buf, which may hold a secret, and returns it to the pool.
 func (b *buffers) put(buf *[]byte) {
 	clear(*buf)
 	if *buf = (*buf)[:0]; cap(*buf) <= largestBuffer {

@@ -7,20 +7,20 @@ import (
 	"time"
 )
 
-// deadline is a context like that of context.WithDeadline. It starts its timer only when somebody waits for it,
-// which most reads never do (BenchmarkKVRead).
+// deadline is a lazy context.WithDeadline. It starts its timer only when something waits on it, which most
+// reads never do (BenchmarkKVRead).
 type deadline struct {
 	parent context.Context
 	at     time.Time
 
 	mu     sync.Mutex  // guards start and end
 	ended  atomic.Bool // end was called
-	timed  atomic.Bool // the next two are set
+	timed  atomic.Bool // inner and cancel are set
 	inner  context.Context
 	cancel context.CancelFunc
 }
 
-// start returns the real context, which it makes at the first call.
+// start returns the real context, and creates it on the first call.
 func (d *deadline) start() context.Context {
 	if d.timed.Load() {
 		return d.inner
@@ -66,7 +66,7 @@ func (d *deadline) Err() error {
 	return d.start().Err()
 }
 
-// Value implements context.Context. Derived contexts find the real one through it, and so need no goroutine.
+// Value implements context.Context. Derived contexts find the real context through it, so they need no goroutine.
 func (d *deadline) Value(key any) any {
 	if d.timed.Load() {
 		return d.inner.Value(key)

@@ -22,10 +22,10 @@ func writeErrors(w http.ResponseWriter, code int, texts ...string) {
 	writeJSON(w, code, map[string]any{"errors": texts})
 }
 
-// noRetryHeader tells our own clients that the request may have taken effect, so that they do not repeat it.
+// noRetryHeader tells our own clients not to retry, because the request may have taken effect.
 const noRetryHeader = "X-Strongroom-No-Retry"
 
-// markNoRetry marks the statuses after which a request may have taken effect, so that a client can tell them from a proxy's.
+// markNoRetry marks our own 500 and 502 responses, so that a client can tell them from a proxy's.
 func markNoRetry(w http.ResponseWriter, status int) {
 	if status == http.StatusInternalServerError || status == http.StatusBadGateway {
 		w.Header().Set(noRetryHeader, "1")
@@ -34,7 +34,7 @@ func markNoRetry(w http.ResponseWriter, status int) {
 
 func writeJSON(w http.ResponseWriter, code int, v any) {
 	b, err := json.Marshal(v)
-	if err != nil { // only our own types come here
+	if err != nil { // v is always one of our own types
 		http.Error(w, `{"errors":["internal error"]}`, http.StatusInternalServerError)
 		return
 	}
@@ -45,10 +45,10 @@ func writeBody(w http.ResponseWriter, code int, b []byte) {
 	hd, values := w.Header(), []string{"application/json", strconv.Itoa(len(b))}
 	hd["Content-Type"], hd["Content-Length"] = values[:1:1], values[1:]
 	w.WriteHeader(code)
-	w.Write(b) // a client that has gone is no error of ours
+	w.Write(b) // an error means that the client disconnected
 }
 
-// envelope appends the answer to b. It copies the data's bytes, so a secret is not decoded and encoded again.
+// envelope appends the response to b. It copies raw data, so a secret is not decoded and re-encoded.
 func envelope(b []byte, id string, resp *gateway.Response) ([]byte, error) {
 	data, err := raw(resp.Data)
 	if err != nil {
@@ -68,7 +68,7 @@ func envelope(b []byte, id string, resp *gateway.Response) ([]byte, error) {
 	}
 	lent := resp.LeaseID
 	if resp.WrapInfo != nil {
-		lent = "" // it is for who unwraps
+		lent = "" // only the client that unwraps gets the lease ID
 	}
 	leaseID := json.RawMessage(`""`)
 	if lent != "" {
@@ -107,7 +107,7 @@ func envelope(b []byte, id string, resp *gateway.Response) ([]byte, error) {
 	return append(b, '}', '\n'), nil
 }
 
-// appendTopLevel repeats the data's fields beside "data".
+// appendTopLevel repeats the data's fields next to "data".
 func appendTopLevel(b []byte, data any) ([]byte, error) {
 	fields, ok := data.(map[string]any)
 	if !ok {
@@ -128,7 +128,6 @@ func appendTopLevel(b []byte, data any) ([]byte, error) {
 	return append(b, top[1:len(top)-1]...), nil
 }
 
-// appendRaw appends what raw has returned.
 func appendRaw(b []byte, v json.RawMessage) []byte {
 	if v == nil {
 		return append(b, "null"...)
@@ -136,7 +135,7 @@ func appendRaw(b []byte, v json.RawMessage) []byte {
 	return append(b, v...)
 }
 
-// raw is v as JSON; nil stays nil.
+// raw encodes v as JSON; nil stays nil.
 func raw(v any) (json.RawMessage, error) {
 	switch v := v.(type) {
 	case nil:
@@ -154,7 +153,7 @@ func nilIfEmpty(s []string) any {
 	return s
 }
 
-// authObject is a as answers show it, or what a login needs before there is one; nil for neither.
+// authObject returns a response's "auth" field: the MFA requirement of a pending login, the token, or nil.
 func authObject(a *call.Auth, needs *openapi.MFARequirement) any {
 	switch {
 	case needs != nil:

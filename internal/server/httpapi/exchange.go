@@ -22,9 +22,9 @@ import (
 type exchange struct {
 	w         http.ResponseWriter
 	r         *http.Request
-	ctx       context.Context // with the time that the request may take
+	ctx       context.Context // carries the request's deadline
 	id        string
-	namespace string // of the header, in its canonical form
+	namespace string // from the header, canonicalized
 	path      string // below /v1/
 	body      []byte
 	forwarded bool
@@ -35,7 +35,7 @@ type exchange struct {
 	recorder  statusRecorder // w points here if the request is counted in the history
 }
 
-// requestID is a random UUID. It is no secret, so the runtime's generator is enough, which needs no system call.
+// requestID returns a random UUID. It is not a secret, so it uses the runtime's generator and avoids a system call.
 func requestID() string {
 	var id uuid.UUID
 	binary.BigEndian.PutUint64(id[:], rand.Uint64())
@@ -44,7 +44,7 @@ func requestID() string {
 	return id.String()
 }
 
-// header is r.Header.Get for a name in canonical form, which it does not check again.
+// header is a faster r.Header.Get for a name that is already canonical.
 func header(r *http.Request, name string) string {
 	if values := r.Header[name]; len(values) > 0 {
 		return values[0]
@@ -52,13 +52,13 @@ func header(r *http.Request, name string) string {
 	return ""
 }
 
-// elsewhere says whether x asks in a namespace for what none but the root has. Whether
-// the server is sealed, and which node leads, is told whoever asks: clients look first.
+// elsewhere reports whether x sends a root-only path to another namespace. Seal status and the leader are
+// available in every namespace, because clients check them first.
 func (x *exchange) elsewhere() bool {
 	return x.namespace != "" && x.path != "sys/seal-status" && x.path != "sys/seal-backend-status" && x.path != "sys/leader"
 }
 
-// operations by method; see reading.
+// operations maps HTTP methods to operations. reading refines GET.
 var operations = map[string]engine.Operation{
 	http.MethodGet: engine.Read, http.MethodHead: engine.Read, "LIST": engine.List, "SCAN": engine.Scan, http.MethodPost: engine.Update,
 	http.MethodPut: engine.Update, http.MethodDelete: engine.Delete, http.MethodPatch: engine.Patch,
@@ -93,7 +93,7 @@ func (x *exchange) request() (*gateway.Request, error) {
 	return &gateway.Request{ID: x.id, Operation: op, Namespace: x.namespace, Path: x.path, Token: clientToken(x.r), Body: x.body, Query: query, Header: x.r.Header, Remote: x.remote(), Peer: x.peer(), WrapTTL: wrapTTL, Snapshot: x.snapshot, Head: x.r.Method == http.MethodHead}, nil
 }
 
-// reading is what a GET with this query asks for: list=true lists, and scan=true scans.
+// reading returns the operation of a GET: a read, unless the query has list=true or scan=true.
 func reading(query url.Values) (engine.Operation, error) {
 	for _, op := range []engine.Operation{engine.List, engine.Scan} {
 		text := query.Get(string(op))
@@ -111,7 +111,6 @@ func reading(query url.Values) (engine.Operation, error) {
 	return engine.Read, nil
 }
 
-// clientToken is the token of X-Vault-Token or of Authorization: Bearer.
 func clientToken(r *http.Request) string {
 	if t := header(r, "X-Vault-Token"); t != "" {
 		return t
@@ -123,7 +122,7 @@ func clientToken(r *http.Request) string {
 	return ""
 }
 
-// remote is the client's address; between nodes the forwarding one says it.
+// remote returns the client's address. For a forwarded request, it comes from remoteHeader.
 func (x *exchange) remote() netip.AddrPort {
 	addr := x.r.RemoteAddr
 	if x.forwarded {
@@ -133,7 +132,7 @@ func (x *exchange) remote() netip.AddrPort {
 	return ap
 }
 
-// check refuses what this server does not do before anything else happens.
+// check validates the namespace header and the path, and sets x.namespace.
 func (x *exchange) check() error {
 	var err error
 	if x.namespace, err = namespace.CheckBase(header(x.r, "X-Vault-Namespace")); err != nil {

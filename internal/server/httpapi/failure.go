@@ -14,7 +14,7 @@ import (
 // servedError is an error of gateway.Serve.
 type servedError struct {
 	error
-	noEffect bool // the request is known to have changed nothing. No other error may say so
+	noEffect bool // the request is known to have changed nothing; no other error may claim that
 }
 
 // Unwrap returns the cause.
@@ -23,7 +23,7 @@ func (e servedError) Unwrap() error { return e.error }
 // timedOut reports whether max_request_duration stopped the request.
 func (e servedError) timedOut() bool { return errors.Is(e.error, context.DeadlineExceeded) }
 
-// served adds what is known about the effects of x to an error of gateway.Serve.
+// served wraps an error of gateway.Serve with what is known about the effects of x.
 func (x *exchange) served(err error) error {
 	_, partial := errors.AsType[*gateway.PartialError](err)
 	return servedError{err, !partial && !x.repeated}
@@ -44,7 +44,7 @@ func (r *responder) respondError(w http.ResponseWriter, id string, err error) {
 	writeErrors(w, code, text)
 }
 
-// describeError returns the status and the text for the cause of err. It logs the details that are not for the client.
+// describeError returns the status and message for err. It logs details that the client must not see.
 func (r *responder) describeError(id string, err error) (code int, text string) {
 	outcome, retry := "", ""
 	served, _ := errors.AsType[servedError](err)

@@ -23,38 +23,34 @@ import (
 const (
 	// remoteHeader carries the client's address between nodes.
 	remoteHeader = "X-Strongroom-Remote"
-	// repeatedHeader carries exchange.repeated, in a request and in a refusal.
+	// repeatedHeader carries exchange.repeated, in requests and in rejections.
 	repeatedHeader = "X-Strongroom-Repeated"
-	// timeoutHeader carries what is left of max_request_duration. The standby waits for responseGrace longer,
-	// so that the client gets the leader's error, which says how much was done.
+	// timeoutHeader carries the rest of max_request_duration. The standby waits responseGrace longer, so that
+	// the client gets the leader's error, which says how much was done.
 	timeoutHeader = "X-Strongroom-Timeout"
 	responseGrace = 5 * time.Second
-	// patience is how long a standby waits for a leader before it gives up:
-	// longer than a failover takes.
+	// patience is how long a standby waits for a leader. It is longer than a failover.
 	patience = 10 * time.Second
-	// impatience is the same when there has been none for as long: the quorum is
-	// lost, most likely, and clients try again themselves.
+	// impatience replaces patience once there has been no leader for that long. Quorum is probably lost, and clients retry anyway.
 	impatience = 2 * time.Second
 	retryWait  = 50 * time.Millisecond
-	// replacedFor is how long a leader may go on without an answer once another one is known, and up to twice that.
+	// replacedFor is how long to wait for a replaced leader's response. The actual wait can be twice as long.
 	replacedFor = 500 * time.Millisecond
 )
 
-// withBody gives the request its body again, for the handlers that read it.
+// withBody returns the request with its body restored, for handlers that read it.
 func (x *exchange) withBody() *http.Request {
 	r := x.r.WithContext(x.ctx)
 	r.Body = io.NopCloser(bytes.NewReader(x.body))
 	return r
 }
 
-// forwarder has the leader serve what this node cannot.
+// forwarder sends the leader the requests that this node cannot serve.
 type forwarder struct{ *responder }
 
-// forward has the leader serve x. For as long as a failover may take, it repeats requests
-// that are safe to repeat: those that were never sent, those that a node refused before
-// their first commit, and reads and revocations that count no use of their token. (A read may
-// issue a second lease: the undelivered one expires.) It returns false, and has not responded,
-// if this node leads by now.
+// forward sends x to the leader. For the length of a failover, it retries requests that are safe to repeat: those that were never
+// sent, those rejected before their first commit, and reads and revocations whose token has no use limit. A repeated read may
+// issue a second lease; the undelivered one expires. forward returns false without responding if this node has become the leader.
 func (f *forwarder) forward(x *exchange) (answered bool) {
 	grace := patience // extends the deadline, because a leader may hold the request while it drains its plugins
 	for deadline := f.deadline(); ; {
@@ -96,9 +92,9 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 			}
 		}
 		switch {
-		case f.node.Session() != nil && f.node.Member().Leads(x.ctx) == nil: // by now
+		case f.node.Session() != nil && f.node.Member().Leads(x.ctx) == nil: // this node became the leader
 			return false
-		case f.node.Membership.Departure.Removed() && f.refuse(x): // by now, and for good
+		case f.node.Membership.Departure.Removed() && f.refuse(x): // this node was removed permanently
 			return true
 		}
 		if !x.wait(deadline) {
@@ -107,8 +103,8 @@ func (f *forwarder) forward(x *exchange) (answered bool) {
 	}
 }
 
-// atLeader serves x with serve if this node leads, and else has pass send it to
-// the leader; pass is false if nothing has happened and another node may be asked.
+// atLeader calls serve if this node leads, and otherwise calls pass to send x to the leader. pass returns
+// false if nothing happened and a retry is safe.
 func (f *forwarder) atLeader(x *exchange, serve func(*exchange, node.Session) error, pass func(*exchange, member.Leader) bool) {
 	for deadline := f.deadline(); ; {
 		if s := f.node.Session(); s != nil {
@@ -126,8 +122,7 @@ func (f *forwarder) atLeader(x *exchange, serve func(*exchange, node.Session) er
 			}
 		}
 		leader, ok := f.node.Member().Leader()
-		// Who has sent it here may not be able to send it again: it waits for a leader that
-		// is about to be active, as after a restore.
+		// The forwarding node may be unable to resend x, so wait if this node is about to become active, as after a restore.
 		if soon := ok && leader.Self && !f.node.State().Sealed; !soon && f.refuse(x) {
 			return
 		}
@@ -140,7 +135,7 @@ func (f *forwarder) atLeader(x *exchange, serve func(*exchange, node.Session) er
 	}
 }
 
-// deadline is until when a request that comes now may wait for a leader.
+// deadline returns when a new request stops waiting for a leader.
 func (f *forwarder) deadline() time.Time {
 	if f.node.Member().Leaderless() > patience {
 		return time.Now().Add(impatience)
@@ -148,7 +143,7 @@ func (f *forwarder) deadline() time.Time {
 	return time.Now().Add(patience)
 }
 
-// redirect sends a client that wants it so to the leader itself.
+// redirect redirects the client to the leader if it opted out of forwarding.
 func (x *exchange) redirect(leader member.Leader) bool {
 	if x.r.Header.Get("X-Vault-No-Request-Forwarding") == "" || leader.APIAddr == "" {
 		return false
@@ -157,7 +152,7 @@ func (x *exchange) redirect(leader member.Leader) bool {
 	return true
 }
 
-// wait waits a little for a leader; false, with an answer, once patience has ended.
+// wait pauses before a retry. After the deadline, it responds with 503 and returns false.
 func (x *exchange) wait(deadline time.Time) bool {
 	select {
 	case <-x.ctx.Done():
@@ -175,13 +170,13 @@ func (x *exchange) wait(deadline time.Time) bool {
 	return false
 }
 
-// outgoing is x's request to another node, with what that one has to know.
+// outgoing builds the request that forwards x to the leader.
 func (x *exchange) outgoing(ctx context.Context, leader member.Leader, body io.Reader) (*http.Request, error) {
 	out, err := http.NewRequestWithContext(ctx, x.r.Method, "https://"+leader.ClusterAddr+x.r.URL.RequestURI(), body)
 	if err != nil {
 		return nil, err
 	}
-	for name, v := range x.r.Header { // whatever the leader is to record
+	for name, v := range x.r.Header { // the leader may audit any of them
 		if !stays(name) {
 			out.Header[name] = v
 		}
@@ -194,8 +189,8 @@ func (x *exchange) outgoing(ctx context.Context, leader member.Leader, body io.R
 	return out, nil
 }
 
-// repeatable says whether x may be served twice: a read without a token, or with
-// one whose uses are not counted, as far as this node knows, which may be sealed by now.
+// repeatable reports whether x is a read with no token, or with a token that has no use limit. This node may
+// be sealed by now, and then cannot check a token.
 func (f *forwarder) repeatable(x *exchange) bool {
 	token, s := clientToken(x.r), cmp.Or(f.node.Session(), f.node.Reader())
 	return isRead(x.r.Method) && (token == "" || s != nil && !s.Spends(x.ctx, token))
@@ -210,10 +205,8 @@ func (f *forwarder) mayReachPlugin(x *exchange) bool {
 	return s == nil || s.MayReachPlugin(x.ctx, x.namespace, x.path)
 }
 
-// stays says whether a client's header ends at this node: it is about the
-// connection (RFC 9110, 7.6.1), or only another node's word counts. What else a
-// client lists in Connection goes on all the same: nobody hides a header from the
-// audit log so.
+// stays reports whether a client's header must not be forwarded: it is hop-by-hop (RFC 9110, 7.6.1), or trusted only from
+// another node. Other headers listed in Connection are still forwarded, so that a client cannot hide them from the audit log.
 func stays(name string) bool {
 	switch name {
 	case "Connection", "Keep-Alive", "Proxy-Connection", "Proxy-Authenticate", "Proxy-Authorization", "Te", "Trailer", "Transfer-Encoding", "Upgrade",
@@ -227,11 +220,11 @@ func isRead(method string) bool {
 	return operations[method].Reads()
 }
 
-// send puts the request to the leader once; sent says whether it may have arrived.
+// send makes one attempt. sent reports whether the request may have arrived.
 func (f *forwarder) send(x *exchange, leader member.Leader) (resp *http.Response, sent bool, err error) {
-	var wrote atomic.Bool // the transport writes in a goroutine of its own
+	var wrote atomic.Bool // the transport writes in its own goroutine
 	deadline, _ := x.ctx.Deadline()
-	ctx, abandon := context.WithDeadline(x.r.Context(), deadline.Add(responseGrace)) // the response's body needs it for as long as x lasts
+	ctx, abandon := context.WithDeadline(x.r.Context(), deadline.Add(responseGrace)) // must outlive send, for reading the body
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{WroteHeaders: func() { wrote.Store(true) }})
 	out, err := x.outgoing(ctx, leader, bytes.NewReader(x.body))
 	if err != nil {
@@ -246,13 +239,12 @@ func (f *forwarder) send(x *exchange, leader member.Leader) (resp *http.Response
 		resp.Body.Close()
 		err = ctx.Err()
 	}
-	// A request that was given up may be written after all; one that failed
-	// otherwise has lost its connection, and will not be.
+	// An abandoned request may still be written. After any other failure, the connection is gone and it cannot be.
 	return resp, wrote.Load() || ctx.Err() != nil, err
 }
 
-// untilReplaced calls abandon when a leader that has not answered was replaced a moment ago, and never once stop has
-// returned. A leader that steps down in order answers in that time.
+// untilReplaced calls abandon shortly after leader is replaced, but never after stop returns. The delay lets
+// a leader that steps down gracefully respond.
 func (f *forwarder) untilReplaced(leader member.Leader, abandon func()) (stop func()) {
 	var mu sync.Mutex
 	stopped, replaced := false, false

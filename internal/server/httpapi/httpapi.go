@@ -1,6 +1,5 @@
-// Package httpapi owns the HTTP form of the API: it decodes a request, has it
-// served by this node's Session or by the leader, and encodes the answer. It is
-// the only place that knows HTTP status codes.
+// Package httpapi is the HTTP layer of the API. It decodes a request, passes it to this node's Session or
+// forwards it to the leader, and encodes the response. It also maps errors to HTTP status codes.
 package httpapi
 
 import (
@@ -25,18 +24,17 @@ import (
 // Config bounds what one request may cost.
 type Config struct {
 	MaxBody     int64         // bytes
-	Bodies      *Bodies       // of all handlers of the node; nil: this one's own, within DefaultMemory
-	BodyTime    time.Duration // that a client has to send a large body, once it may; 0: as long as it takes
-	MaxDuration time.Duration // of serving one request
-	EventWait   time.Duration // a subscriber may take over one event; 0: 10 seconds
+	Bodies      *Bodies       // shared by the node's handlers; nil creates one with DefaultMemory
+	BodyTime    time.Duration // read timeout of a large body, once its memory is reserved; 0 sets none
+	MaxDuration time.Duration // per request
+	EventWait   time.Duration // write timeout of one event to a subscriber; 0 means 10 seconds
 	JSON        JSONLimits
-	// RequireHeader refuses requests without X-Vault-Request: true, which a browser
-	// or a server that is made to fetch an address does not send.
+	// RequireHeader rejects requests without X-Vault-Request: true. That blocks requests forged through a browser or by SSRF.
 	RequireHeader bool
 	NoSetup       bool         // sys/init and sys/unseal are refused
-	UI            http.Handler // serves /ui/, to which / leads, in every state of the node; nil: nobody
+	UI            http.Handler // serves /ui/ in every node state, and / redirects there; may be nil
 
-	// What may be looked at; nil: nothing.
+	// Observability sources; each may be nil.
 	Metrics *metrics.Registry
 	History *history.Recorder
 	Flights *inspect.Flights
@@ -52,25 +50,25 @@ type Handler struct {
 	leaders       *forwarder
 	snapshots     *snapshots
 	subscriptions *subscriptions
-	guards        []guard                     // of every answer; its values are shared and not changed
-	local         map[string]http.HandlerFunc // paths answered in every state of the node
-	open          []openPath                  // paths the active node answers without a token
+	guards        []guard                     // headers of every response; the values are shared, so never modify them
+	local         map[string]http.HandlerFunc // paths served in every node state
+	open          []openPath                  // paths that the active node serves outside the gateway's routes
 }
 
-// openPath serves every path below prefix on the active node; what the caller
-// proves by the body stands for a token, or, unless public, comes on top of it.
+// openPath serves the paths below prefix on the active node. The body authenticates the caller. Unless the
+// path is public, the caller needs a token too.
 type openPath struct {
 	prefix string
 	serve  func(*exchange) error
 	public bool
 }
 
-// guarded says whether x needs a token. Whoever has none never gives up what others began.
+// guarded reports whether x needs a token. A DELETE always does, so an anonymous caller cannot cancel someone else's operation.
 func (o *openPath) guarded(x *exchange) bool {
 	return !o.public || x.r.Method == http.MethodDelete
 }
 
-// opened is the openPath that x asks for; nil: none.
+// opened returns the openPath that matches x, or nil.
 func (h *Handler) opened(x *exchange) *openPath {
 	for i := range h.open {
 		if strings.HasPrefix(x.path, h.open[i].prefix) {
@@ -80,7 +78,7 @@ func (h *Handler) opened(x *exchange) *openPath {
 	return nil
 }
 
-// New makes the handler of n.
+// New returns the handler for n.
 func New(n *node.Node, config Config, logger hclog.Logger) *Handler {
 	if config.Bodies == nil {
 		config.Bodies = NewBodies(0)
@@ -92,7 +90,6 @@ func New(n *node.Node, config Config, logger hclog.Logger) *Handler {
 		guards:        guards(), local: localPaths(config, answers), open: openPaths(config.Public, n)}
 }
 
-// localPaths are the paths that every node answers in every state.
 func localPaths(config Config, answers *responder) map[string]http.HandlerFunc {
 	status := nodeStatus{answers.node}
 	setup := setup{answers, status}
@@ -109,14 +106,13 @@ func localPaths(config Config, answers *responder) map[string]http.HandlerFunc {
 	return paths
 }
 
-// openPaths are the paths that the active node answers without a token.
 func openPaths(public Public, n *node.Node) []openPath {
 	c := ceremonies{n.Ceremonies}
 	paths := []openPath{
 		{"sys/storage/raft/bootstrap/", bootstrap(n.Membership.Admission), true},
 		{"sys/generate-root", c.generateRoot, public.GenerateRoot}, {"sys/generate-root/", c.generateRoot, public.GenerateRoot},
 		{"sys/decode-token", decodeToken, true},
-		exactPath("sys/rekey-recovery-key/first", c.firstRecoveryKeys, false), // no share is asked for
+		exactPath("sys/rekey-recovery-key/first", c.firstRecoveryKeys, false), // takes no key share, so it always needs a token
 	}
 	paths = append(paths, c.sealPaths(public)...)
 	for _, step := range []string{"init", "update", "verify"} {
@@ -132,7 +128,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	h.serve(w, r, false)
 }
 
-// Forwarded serves what other nodes forward: it never forwards again.
+// Forwarded returns the handler for requests from other nodes. It never forwards them again.
 func (h *Handler) Forwarded() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { h.serve(w, r, true) })
 }
@@ -187,16 +183,16 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 	defer h.config.Flights.End(x.id)
 	if serve := h.stream(x); serve != nil {
 		x.w, x.streamed = raw, true
-		x.ctx = r.Context() // a stream takes as long as it takes
+		x.ctx = r.Context() // streams have no deadline
 		serve(x)
 		return
 	}
 	if r.ContentLength > smallBody && h.local[path] == nil && h.node.Session() == nil && h.node.Reader() == nil && h.refuse(x) {
-		return // sealed: no use in reading it
+		return // sealed, so skip reading the body
 	}
 	patience := h.config.BodyTime
 	if forwarded {
-		patience = 0 // the other node has the whole body
+		patience = 0 // the forwarding node has already read the whole body
 	}
 	body, release, err := h.config.Bodies.read(x.ctx, raw, r, h.config.MaxBody, patience, func() bool { return h.knows(x) })
 	defer release()
@@ -227,8 +223,8 @@ func (h *Handler) serveAPI(x *exchange, raw http.ResponseWriter, start time.Time
 	}
 }
 
-// tidied sends a read of a path with empty segments, such as /v1//secret/data/app, to the path without them. A write goes on, and is refused:
-// what it means is not to be guessed.
+// tidied redirects a read of a path with empty segments, such as /v1//secret/data/app, to the clean path. A
+// write is rejected later instead, because guessing its target is unsafe.
 func tidied(w http.ResponseWriter, r *http.Request) bool {
 	if !strings.Contains(r.URL.Path, "//") {
 		return false
@@ -245,7 +241,7 @@ func tidied(w http.ResponseWriter, r *http.Request) bool {
 		clean += "?" + r.URL.RawQuery
 	}
 	w.Header().Set("Location", clean)
-	w.WriteHeader(http.StatusTemporaryRedirect) // with the same method: clients send LIST
+	w.WriteHeader(http.StatusTemporaryRedirect) // 307 keeps the method, which may be LIST
 	return true
 }
 
@@ -265,22 +261,21 @@ func (h *Handler) knows(x *exchange) bool {
 	return s.Knows(x.ctx, token) || h.node.Member().CatchUp(x.ctx) == nil && s.Knows(x.ctx, token)
 }
 
-// errRootOnly: the path is about the whole server, and the request in a namespace below the root.
+// errRootOnly rejects a server-wide path in a non-root namespace.
 var errRootOnly = engine.Errorf(engine.NotFound, "unsupported path: it is available only in the root namespace; leave X-Vault-Namespace (VAULT_NAMESPACE) empty")
 
-// guard is a header of every answer.
+// guard is a security header on every response.
 type guard struct {
 	name   string
 	values []string
 }
 
-// guards tell a browser to cache nothing, to guess no content type and to run nothing.
+// guards disables caching, content sniffing, scripts and framing in browsers.
 func guards() []guard {
 	return []guard{{"Cache-Control", []string{"no-store"}}, {"X-Content-Type-Options", []string{"nosniff"}}, {"Content-Security-Policy", []string{"default-src 'none'; frame-ancestors 'none'"}}}
 }
 
-// dispatch serves x here if this node leads or x is a read, and otherwise asks
-// the leader.
+// dispatch serves x locally if this node leads or can serve the read. Otherwise it forwards x.
 func (h *Handler) dispatch(x *exchange) {
 	if s := h.node.Session(); s != nil {
 		err := h.node.Member().Leads(x.ctx)
@@ -312,8 +307,7 @@ func (h *Handler) dispatch(x *exchange) {
 	}
 }
 
-// read answers x from this standby's own state, which it makes current first;
-// false if the leader must answer.
+// read catches this standby up, and serves x from its state. It returns false if the leader must serve x.
 func (h *Handler) read(x *exchange, s node.Session) bool {
 	err := h.node.Member().CatchUp(x.ctx)
 	if err == nil {
@@ -335,7 +329,7 @@ func (h *Handler) read(x *exchange, s node.Session) bool {
 	return false
 }
 
-// perform serves x with session s; it writes an answer unless it returns an error.
+// perform serves x with s. It writes a response unless it returns an error.
 func (h *Handler) perform(x *exchange, s node.Session) error {
 	if o := h.opened(x); o != nil {
 		if x.namespace != "" {
@@ -357,8 +351,7 @@ func (h *Handler) perform(x *exchange, s node.Session) error {
 	return nil
 }
 
-// stream returns what serves x as a stream, before anything of its body is read;
-// nil if it is not one.
+// stream returns the streaming handler for x, or nil. It runs before the body is read.
 func (h *Handler) stream(x *exchange) func(*exchange) {
 	switch {
 	case x.path == monitorPath && x.r.Method == http.MethodGet && x.r.URL.Query().Get("help") == "" && !x.forwarded:
@@ -381,7 +374,6 @@ func (h *Handler) stream(x *exchange) func(*exchange) {
 	return nil
 }
 
-// authorize has s decide whether x's caller may ask for its path.
 func authorize(x *exchange, s node.Session) error {
 	req, err := x.request()
 	if err != nil {

@@ -27,7 +27,7 @@ const (
 	maxImportField = 4 << 10 // bytes
 )
 
-// importResponse is the response to an import request. It includes the fields that are common to Vault API responses.
+// importResponse puts the report in Vault's response envelope.
 type importResponse struct {
 	RequestID     string           `json:"request_id"`
 	LeaseID       string           `json:"lease_id"`
@@ -70,7 +70,7 @@ func (s *snapshots) importSnapshot(x *exchange, session node.Session) error {
 	return err
 }
 
-// readFields reads the form fields that precede the snapshot, and returns a reader for the snapshot.
+// readFields reads the fields before the snapshot, and returns a reader for the snapshot.
 func (f *importForm) readFields(r *http.Request) (io.Reader, error) {
 	parts, err := r.MultipartReader()
 	if err != nil {
@@ -90,7 +90,6 @@ func (f *importForm) readFields(r *http.Request) (io.Reader, error) {
 	}
 }
 
-// readField parses one form field into f.
 func (f *importForm) readField(part *multipart.Part) error {
 	value, err := io.ReadAll(io.LimitReader(part, maxImportField+1))
 	defer clear(value)

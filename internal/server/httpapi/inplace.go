@@ -16,7 +16,6 @@ const (
 	maxInPlaceBody = 64 << 10 // enough for 255 key shares
 )
 
-// inPlaceRequest is the body of an in-place import request.
 type inPlaceRequest struct {
 	Keys       []string `json:"keys"`
 	LostNodes  []string `json:"lost_nodes"`

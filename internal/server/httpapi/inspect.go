@@ -10,19 +10,17 @@ import (
 	"github.com/strongroom/strongroom/internal/request/sys"
 )
 
-// Public is what a listener gives without a token, in every state of the node.
+// Public lists what a listener serves without a token. Metrics, Pprof and InFlight work in every node state.
 //
-// Rekey and GenerateRoot open the collecting of key shares on the active node, but
-// not its cancelling, as servers of old did.
+// Rekey and GenerateRoot allow collecting key shares on the active node, as older servers did. Cancelling still needs a token.
 type Public struct{ Metrics, Pprof, InFlight, Rekey, GenerateRoot bool }
 
-// inspection serves what config shows to everybody who reaches the listener.
+// inspection serves the metrics, profiles and in-flight requests that config makes public.
 type inspection struct {
 	*responder
 	config Config
 }
 
-// add adds its paths to local.
 func (i inspection) add(local map[string]http.HandlerFunc) {
 	if i.config.Public.Metrics {
 		local["sys/metrics"] = i.publicly(func(r *http.Request) (*engine.Response, error) {
@@ -46,7 +44,7 @@ func (i inspection) add(local map[string]http.HandlerFunc) {
 	}
 }
 
-// publicly answers a GET with what read returns.
+// publicly adapts read to a handler for GET and HEAD.
 func (i inspection) publicly(read func(*http.Request) (*engine.Response, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
@@ -64,7 +62,7 @@ func (i inspection) publicly(read func(*http.Request) (*engine.Response, error))
 	}
 }
 
-// Gauges are what a handler tells of itself.
+// Gauges reports the number of in-flight requests.
 func Gauges(f *inspect.Flights) func(metrics.Emit) {
 	return func(emit metrics.Emit) { emit("core.in_flight_requests", float64(f.Len())) }
 }

@@ -9,20 +9,17 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// JSONLimits bound what the parsing of a body may cost, which is many times its
-// size. 0 is the documented default
+// JSONLimits bounds the cost of parsing a body, which is many times its size. 0 selects the default shown
 // (https://developer.hashicorp.com/vault/docs/configuration/listener/tcp).
 type JSONLimits struct {
-	Depth    int // of nesting; 300
+	Depth    int // nesting levels; 300
 	String   int // bytes of one string, after its escapes are decoded; 1 MiB
 	Entries  int // members of one object; 10,000
 	Elements int // of one array; 10,000
-	Values   int // in the whole body; 500,000. Each costs a hash of 78 bytes in an audit record
+	Values   int // in the whole body; 500,000. Each adds a 78-byte hash to an audit record
 }
 
-// check refuses a body over the limits, in one pass that keeps nothing but a
-// count a level. A body that is no JSON is judged by its brackets alone: its parser
-// refuses it.
+// check enforces the limits in one pass, with one counter per nesting level. It leaves invalid JSON for the parser to reject.
 func (l JSONLimits) check(body []byte) error {
 	depth, text, entries, elements := cmp.Or(l.Depth, 300), cmp.Or(l.String, 1<<20), cmp.Or(l.Entries, 10_000), cmp.Or(l.Elements, 10_000)
 	if values := cmp.Or(l.Values, 500_000); len(body) > values && engine.CountValues(body) > values {
@@ -67,7 +64,7 @@ type level struct {
 	commas int
 }
 
-// closing is where the string that began before i ends: at its quote, or the body's end.
+// closing returns the index of the closing quote of the string that starts at i, or the end of body.
 func closing(body []byte, i int) int {
 	for ; i < len(body) && body[i] != '"'; i++ {
 		if body[i] == '\\' {
@@ -77,11 +74,11 @@ func closing(body []byte, i int) int {
 	return i
 }
 
-// ciphertextOverhead is more than transit adds to the base64 of a plaintext: prefix, nonce, padding and tag.
+// ciphertextOverhead exceeds what transit adds to a base64 plaintext: prefix, nonce, padding and tag.
 const ciphertextOverhead = 256
 
-// countedLength is the length of a JSON string, given without its quotes, that the limit applies to. An escape counts as
-// the bytes that it stands for. A transit ciphertext counts without its overhead, so that whatever was encrypted can be decrypted.
+// countedLength returns the decoded length of a JSON string, given without its quotes. It discounts the
+// overhead of a transit ciphertext, so that whatever was encrypted can also be decrypted.
 func countedLength(s []byte) int {
 	n := 0
 	if bytes.HasPrefix(s, []byte("vault:v")) {
@@ -97,7 +94,7 @@ func countedLength(s []byte) int {
 	}
 }
 
-// escapeLength returns the length of the escape at the start of s, as it is written and decoded.
+// escapeLength measures the escape at the start of s.
 func escapeLength(s []byte) (written, decoded int) {
 	if len(s) < 6 || s[1] != 'u' {
 		return min(2, len(s)), 1
@@ -105,5 +102,5 @@ func escapeLength(s []byte) (written, decoded int) {
 	if r := escapedRune(s); !utf16.IsSurrogate(r) {
 		return 6, utf8.RuneLen(r)
 	}
-	return 6, 2 // half of a character of four bytes
+	return 6, 2 // half of a surrogate pair
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/strongroom/strongroom/usertext"
 )
 
-// oidcForms are the paths to which OpenID Connect sends forms: a login at another provider, and this server's own provider.
+// oidcForms matches the paths that receive OpenID Connect forms: the login callback, and this server's provider endpoints.
 var oidcForms = regexp.MustCompile(`/oidc/callback$|(^|/)identity/oidc/provider/[^/]+/(authorize|token|userinfo)$`)
 
 // bodyAsJSON converts an OCSP request or a form to JSON, so that policies, audit devices and handlers all see the same parameters.
@@ -38,7 +38,7 @@ func (x *exchange) bodyAsJSON(body []byte) ([]byte, error) {
 	return json.Marshal(fields)
 }
 
-// checkUnicode refuses a body that the JSON decoder would change silently, which would store another secret than was sent.
+// checkUnicode rejects a body that the JSON decoder would silently alter, which would corrupt a secret.
 func checkUnicode(body []byte) error {
 	if err := usertext.CheckUnicode(body); err != nil {
 		return engine.Invalidf("the body cannot be read as JSON: %v", err)
@@ -46,8 +46,8 @@ func checkUnicode(body []byte) error {
 	return nil
 }
 
-// looksLikeForm reports whether body starts with name=value. "curl -d" labels every body as a form, JSON too. Broken JSON, a PEM
-// file or a mistyped file name must be refused. As a parameter's name it would overwrite a secret, and audit devices do not hash names.
+// looksLikeForm reports whether body starts with name=value. "curl -d" labels every body as a form, even JSON. Broken JSON, a PEM file
+// or a mistyped file name must be rejected: as a parameter name it would overwrite a secret, and audit devices do not hash names.
 func looksLikeForm(body []byte) bool {
 	i := bytes.IndexAny(body, `={["'`+" \t\r\n")
 	return i > 0 && body[i] == '='
@@ -56,7 +56,7 @@ func looksLikeForm(body []byte) bool {
 // parseForm decodes a form. The values of a repeated name are joined by commas, as in Vault, unless firstOnly is set.
 func parseForm(body string, firstOnly bool) (map[string]string, error) {
 	form, err := url.ParseQuery(body)
-	if err != nil { // its text quotes the body, which may be secret
+	if err != nil { // err quotes the body, which may be secret
 		return nil, engine.Invalidf(`the body is not a valid form: percent-encode "%%" and ";" (for example, with curl --data-urlencode), or send JSON`)
 	}
 	fields := make(map[string]string, len(form))
@@ -72,8 +72,8 @@ func parseForm(body string, firstOnly bool) (map[string]string, error) {
 	return fields, nil
 }
 
-// unslash writes an OCSP question in the path of a GET (RFC 6960, A.1) in the alphabet of URLs: as clients send it, slashes
-// may stand side by side, which are no empty segments.
+// unslash re-encodes the OCSP request in a GET path (RFC 6960, A.1) as base64url. Clients send standard
+// base64, whose slashes could look like empty path segments.
 func unslash(r *http.Request) {
 	before, question, ok := strings.Cut(r.URL.Path, "ocsp/")
 	if !ok || r.Method != http.MethodGet || !strings.Contains(question, "//") && !strings.HasSuffix(question, "/") {

@@ -14,11 +14,11 @@ import (
 
 const monitorPath = "sys/monitor"
 
-// monitorRecheck is how often it is looked whether a reader of the log may go on.
+// monitorRecheck is the interval between authorization checks of a log reader.
 const monitorRecheck = 2 * time.Second
 
-// monitor serves sys/monitor: it streams this node's log until the client goes, or may
-// read it no more. A standby checks the caller's policies against its own state.
+// monitor serves sys/monitor. It streams this node's log until the client disconnects or loses access. A
+// standby checks the caller's policies against its own state.
 func (h *Handler) monitor(x *exchange) {
 	s := h.node.Session()
 	if s == nil {
@@ -36,7 +36,7 @@ func (h *Handler) monitor(x *exchange) {
 		return
 	}
 	q := x.r.URL.Query()
-	// Repeated parameters are joined, as the policy saw them.
+	// Join repeated parameters, as the policy check did.
 	level, ok := inspect.ParseLevel(cmp.Or(strings.Join(q["log_level"], ","), "info"))
 	format := strings.ToLower(cmp.Or(strings.Join(q["log_format"], ","), "standard"))
 	if !ok || format != "standard" && format != "json" {
@@ -54,10 +54,10 @@ func (h *Handler) monitor(x *exchange) {
 	ctx, end := context.WithCancel(x.ctx)
 	defer end()
 	go h.watchReader(ctx, x, end)
-	h.config.Logs.Read(ctx.Done(), flushed{x.w, control}, level, format == "json") // an error is the client's going
+	h.config.Logs.Read(ctx.Done(), flushed{x.w, control}, level, format == "json") // an error means that the client disconnected
 }
 
-// watchReader calls end once x's caller may read the log no more, or this node is sealed. It returns when ctx ends.
+// watchReader calls end when the caller loses access or this node is sealed. It returns when ctx is done.
 func (h *Handler) watchReader(ctx context.Context, x *exchange, end func()) {
 	again := time.NewTicker(monitorRecheck)
 	defer again.Stop()
@@ -69,7 +69,7 @@ func (h *Handler) watchReader(ctx context.Context, x *exchange, end func()) {
 		}
 		s := cmp.Or(h.node.Session(), h.node.Reader())
 		if s == nil && !h.node.State().Sealed {
-			continue // another node takes the lead just now
+			continue // the leader is changing
 		}
 		if s == nil || h.refusesNow(x, s) {
 			end()
@@ -78,7 +78,7 @@ func (h *Handler) watchReader(ctx context.Context, x *exchange, end func()) {
 	}
 }
 
-// refusesNow says whether the caller's rights have ended. Any other error says nothing of them.
+// refusesNow reports whether the caller is now denied. Other errors do not count.
 func (h *Handler) refusesNow(x *exchange, s node.Session) bool {
 	if h.node.Session() == nil && h.node.Member().CatchUp(x.ctx) != nil {
 		return false
@@ -99,7 +99,7 @@ func authorizeMonitor(n *node.Node, x *exchange, s node.Session) error {
 	return authorize(x, s)
 }
 
-// flushed sends every line at once, and gives each as long as a stream may stall.
+// flushed flushes every write, and gives each one the stall timeout.
 type flushed struct {
 	http.ResponseWriter
 	control *http.ResponseController

@@ -13,9 +13,9 @@ import (
 // statusClientClosed is nginx's status for a request that the client cancelled. It is counted, but never sent.
 const statusClientClosed = 499
 
-// observes reports whether x belongs in the history. A forwarded request is counted by the node that the client reached.
-// Probes are left out, because sys/health reports a healthy standby as 429. So are the reads of the history itself,
-// and the requests of joining nodes, which get 503 until the cluster is initialized.
+// observes reports whether x belongs in the history. A forwarded request is counted by the node that the
+// client reached. Probes are excluded, because sys/health reports a healthy standby as 429. So are reads of
+// the history itself, and requests from joining nodes, which get 503 until the cluster is initialized.
 func (h *Handler) observes(x *exchange) bool {
 	return h.config.History != nil && !x.forwarded && h.local[x.path] == nil &&
 		x.path != "sys/"+sys.MetricsHistoryPath && !strings.HasPrefix(x.path, "sys/storage/raft/bootstrap/")
@@ -33,7 +33,6 @@ func (h *Handler) observe(x *exchange, start time.Time) {
 	h.config.History.Observe(status, time.Since(start))
 }
 
-// statusRecorder remembers the status of a response.
 type statusRecorder struct {
 	http.ResponseWriter
 	status int

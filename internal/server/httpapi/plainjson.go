@@ -9,12 +9,12 @@ import (
 
 const (
 	byteOrderMark = "\uFEFF"
-	// maxSecret is the most JSON that KV and the cubbyhole store, in bytes.
+	// maxSecret is the largest JSON value that KV and the cubbyhole store, in bytes.
 	maxSecret = 1 << 20
 )
 
-// plainJSON returns body without a byte-order mark. In a body that is too large for a secret, it also replaces \u escapes of
-// non-ASCII characters by UTF-8: Python writes these escapes, which triple the size. The JSON keeps its meaning, and body is overwritten.
+// plainJSON strips a byte-order mark. If body is too large for a secret, it also rewrites non-ASCII \u escapes
+// as UTF-8, in place. Python writes these escapes, and they triple the size. The JSON keeps its meaning.
 func plainJSON(body []byte) []byte {
 	body = bytes.TrimPrefix(body, []byte(byteOrderMark))
 	if len(body) <= maxSecret {
@@ -35,7 +35,7 @@ func unescapeUnicode(body []byte) []byte {
 		if utf16.IsSurrogate(r) {
 			r, n = utf16.DecodeRune(r, escapedRune(body[n:])), 12
 		}
-		if r < utf8.RuneSelf || r == utf8.RuneError { // another escape, or half a character
+		if r < utf8.RuneSelf || r == utf8.RuneError { // another escape, or a lone surrogate
 			n = min(2, len(body))
 			out = append(out, body[:n]...)
 		} else {

@@ -9,8 +9,7 @@ import (
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
 
-// setRate shows what a rate limit said of req
-// (https://developer.hashicorp.com/vault/api-docs/system/quotas-config).
+// setRate sets the rate limit headers (https://developer.hashicorp.com/vault/api-docs/system/quotas-config).
 func setRate(w http.ResponseWriter, req *gateway.Request) {
 	v := req.Rate
 	if v == nil {

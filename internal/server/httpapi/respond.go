@@ -15,7 +15,6 @@ import (
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
 
-// statusCodes is the only map from what went wrong to HTTP.
 var statusCodes = map[engine.Kind]int{
 	engine.Internal: http.StatusInternalServerError, engine.Invalid: http.StatusBadRequest, engine.Denied: http.StatusForbidden,
 	engine.NotFound: http.StatusNotFound, engine.Unsupported: http.StatusMethodNotAllowed, engine.Unavailable: http.StatusServiceUnavailable,
@@ -28,7 +27,7 @@ const (
 	removedText = "Vault is sealed: this node was removed from its cluster; to let it join again, " + member.RejoinSteps
 )
 
-// responder answers clients and logs what they are not told.
+// responder writes responses, and logs the details that clients must not see.
 type responder struct {
 	node    *node.Node
 	logger  hclog.Logger
@@ -50,7 +49,7 @@ func (r *responder) respond(w http.ResponseWriter, id string, resp *gateway.Resp
 	case resp.Raw != nil:
 		maps.Copy(w.Header(), resp.Raw.Header)
 		w.Header().Set("Content-Type", resp.Raw.ContentType)
-		w.Header().Set("X-Content-Type-Options", "nosniff") // a browser may be looking: a page of text is no other thing
+		w.Header().Set("X-Content-Type-Options", "nosniff") // a browser must not treat text as HTML
 		markNoRetry(w, resp.Raw.Status)
 		w.WriteHeader(resp.Raw.Status)
 		w.Write(resp.Raw.Body)
@@ -76,7 +75,6 @@ func (r *responder) respond(w http.ResponseWriter, id string, resp *gateway.Resp
 	writeBody(w, code, *buf)
 }
 
-// whySealed is what a client is told that asks a sealed node.
 func (r *responder) whySealed() string {
 	if r.node.Membership.Departure.Removed() {
 		return removedText
@@ -84,17 +82,17 @@ func (r *responder) whySealed() string {
 	return sealedText
 }
 
-// refuse answers x if this node may neither serve nor forward it, and says whether it has.
+// refuse responds with an error if this node can neither serve nor forward x, and reports whether it did.
 func (r *responder) refuse(x *exchange) bool {
 	st := r.node.State()
-	if x.forwarded { // whatever the reason: another node may serve it in a moment
+	if x.forwarded { // for any reason: another node may be able to serve it soon
 		x.w.Header().Set(cluster.NotActive, "1")
 		if x.repeated {
 			x.w.Header().Set(repeatedHeader, "1")
 		}
 	}
 	switch {
-	case st.Notice != nil && x.path == "sys/storage/raft/bootstrap/challenge": // an empty node that asks must not found a cluster of its own
+	case st.Notice != nil && x.path == "sys/storage/raft/bootstrap/challenge": // an empty node must not start its own cluster
 		writeErrors(x.w, http.StatusConflict, st.Notice.Text)
 	case !st.Initialized:
 		writeErrors(x.w, http.StatusServiceUnavailable, "Vault is not initialized: "+r.node.Joiner.NextStep())

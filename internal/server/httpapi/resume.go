@@ -18,8 +18,8 @@ const (
 	lostRevocationText = "the active node did not respond, so some leases may already be revoked or removed"
 )
 
-// handOver reports whether this node should forward x, because err is a revocation's that a step-down interrupted.
-// If x came from a standby, it leaves the repetition to that node.
+// handOver reports whether this node should forward x, because a step-down interrupted the revocation. If x
+// came from a standby, that node retries instead.
 func (f *forwarder) handOver(x *exchange, err error) bool {
 	partial, ok := errors.AsType[*gateway.PartialError](err)
 	switch {
@@ -50,7 +50,7 @@ func readFailover(resp *http.Response) (failover gateway.Failover, report string
 	return failover, body.Errors[0]
 }
 
-// repeatableRevocation returns nil unless x revokes leases, and may be repeated if its response is lost.
+// repeatableRevocation returns nil unless x is a lease revocation that is safe to retry after a lost response.
 func (f *forwarder) repeatableRevocation(x *exchange) *gateway.Failover {
 	rest, ok := strings.CutPrefix(x.path, "sys/")
 	if !ok || !isWrite(x.r.Method) {
@@ -66,7 +66,7 @@ func (f *forwarder) repeatableRevocation(x *exchange) *gateway.Failover {
 	return &gateway.Failover{Forced: action == "revoke-force"}
 }
 
-// resume records an interrupted attempt at x, which the caller then repeats.
+// resume records an interrupted attempt at x, before the caller retries.
 func (x *exchange) resume(failover gateway.Failover, report string) {
 	if x.resumed == nil {
 		x.resumed = &resumedRevocation{ResponseWriter: x.w, report: report, status: http.StatusOK}
@@ -93,7 +93,7 @@ func (r *resumedRevocation) WriteHeader(status int) { r.status = status }
 // Write implements http.ResponseWriter.
 func (r *resumedRevocation) Write(b []byte) (int, error) { return r.body.Write(b) }
 
-// respond sends the buffered response. An error gains the first attempt's report, and a forced revocation a warning.
+// respond sends the buffered response. It adds the first attempt's report to an error, and a warning to a forced revocation.
 func (r *resumedRevocation) respond(id string) {
 	w := r.ResponseWriter
 	var last struct {
@@ -118,7 +118,7 @@ func (r *resumedRevocation) respond(id string) {
 	}
 }
 
-// warnings reports the leases that earlier attempts removed by force. Their count is a lower bound, because a commit or a response may be lost.
+// warnings reports the leases that earlier attempts force-removed. The count is a lower bound: a commit or response may be lost.
 func (r *resumedRevocation) warnings() []string {
 	if !r.earlier.Forced {
 		return nil

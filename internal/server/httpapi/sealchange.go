@@ -6,8 +6,8 @@ import (
 	"github.com/strongroom/strongroom/engine"
 )
 
-// sealPaths show and change the cluster's seals. A listener that allows a rekey without a token allows a change too.
-// The status always needs a token, because it has the seals' error messages.
+// sealPaths returns the paths that show and change the cluster's seals. A listener that allows a rekey without a
+// token also allows a seal change. The status always needs a token, because it includes the seals' error messages.
 func (c ceremonies) sealPaths(public Public) []openPath {
 	return []openPath{
 		exactPath("sys/seals/status", c.sealsStatus, false),
@@ -16,7 +16,7 @@ func (c ceremonies) sealPaths(public Public) []openPath {
 	}
 }
 
-// exactPath is an openPath that has nothing below it.
+// exactPath returns an openPath without subpaths.
 func exactPath(path string, serve func(*exchange) error, public bool) openPath {
 	return openPath{path, func(x *exchange) error {
 		if x.path != path {

@@ -5,15 +5,14 @@ import (
 	"strings"
 )
 
-// closeIfSealed ends the client's connection after this response if the node is sealed or not initialized. On HTTP/2,
-// net/http sends GOAWAY instead of the header. A Kubernetes Service picks a pod for each connection and lists sealed
-// pods too, so a client that kept this connection would never reach an unsealed node.
+// closeIfSealed closes the connection after this response if the node is sealed or uninitialized. On HTTP/2, net/http sends GOAWAY
+// instead of the header. A Kubernetes Service picks a pod per connection and includes sealed pods, so a client that kept this
+// connection would never reach an unsealed node.
 //
-// Requests that set up this node keep the connection: the next key share must reach the same node.
-// So does the web UI's poll between two shares.
+// Setup requests keep the connection, because the next key share must reach the same node. So does the web UI's poll between shares.
 //
-// So does the upload of a snapshot. With the header, net/http resets the connection of a refused upload at once,
-// and the client loses the response. Without it, net/http waits a moment before it closes the connection.
+// Snapshot uploads keep it too. With the header, net/http resets a rejected upload's connection at once, and the client loses the
+// response. Without it, net/http waits briefly before closing.
 func (h *Handler) closeIfSealed(w http.ResponseWriter, r *http.Request) {
 	if h.node.Session() != nil || h.node.Reader() != nil {
 		return

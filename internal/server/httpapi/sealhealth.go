@@ -40,10 +40,10 @@ func timestamp(t time.Time) string {
 	return t.UTC().Format(time.RFC3339)
 }
 
-// addSealHealth adds the seals to a response of sys/seal-status. One response is about one node, which two requests
-// through a load balancer are not. The advice goes into the warnings, which Vault's own CLI prints too.
+// addSealHealth adds the seals to sys/seal-status, because a second request through a load balancer could
+// reach another node. Advice goes into the warnings, which Vault's CLI prints too.
 func addSealHealth(out *sys.SealStatus, report unseal.Report) {
-	if out.VaultData != "" { // the numbers are of Vault's seal, and the notice says what to do
+	if out.VaultData != "" { // the numbers describe Vault's seal, and the notice says what to do
 		return
 	}
 	if out.RecoverySeal {

@@ -13,7 +13,7 @@ import (
 
 const snapshotLoadPath = "sys/storage/raft/snapshot-load"
 
-// load loads the snapshot in the body beside the live data.
+// load loads the uploaded snapshot next to the live data.
 func (s *snapshots) load(x *exchange, session node.Session) error {
 	if err := authorize(x, session); err != nil {
 		return err
@@ -26,7 +26,7 @@ func (s *snapshots) load(x *exchange, session node.Session) error {
 	return nil
 }
 
-// checkSnapshotRef sets x.snapshot. It refuses a snapshot on the paths that the gateway does not serve; the gateway checks its own.
+// checkSnapshotRef sets x.snapshot, and rejects it on paths that bypass the gateway. The gateway checks its own paths.
 func (h *Handler) checkSnapshotRef(x *exchange) (err error) {
 	if x.snapshot, err = snapshotRef(x.r); err != nil || x.snapshot.ID == "" {
 		return err
@@ -37,7 +37,7 @@ func (h *Handler) checkSnapshotRef(x *exchange) (err error) {
 	return nil
 }
 
-// snapshotRef returns the loaded snapshot that r names. Whatever is unclear is an error: r would be served from the live data.
+// snapshotRef returns the loaded snapshot that r names. Any ambiguity is an error, so that r cannot fall through to the live data.
 func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 	recovers, sources := r.Header["X-Vault-Recover-Snapshot-Id"], r.Header["X-Vault-Recover-Source-Path"]
 	var reads []string
@@ -51,7 +51,7 @@ func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 	if len(reads)+len(recovers)+len(sources) == 0 {
 		return ref, nil
 	}
-	// Generated clients send an empty recover_snapshot_id with every write. Without a body it is a recover whose ID is missing.
+	// Generated clients send an empty recover_snapshot_id with every write. Only a write with no body is a recover that lacks its ID.
 	missing := len(recovers) > 0 && isWrite(r.Method) && r.ContentLength == 0
 	reads, recovers, sources = distinct(reads), distinct(recovers), distinct(sources)
 	switch {
@@ -72,7 +72,7 @@ func snapshotRef(r *http.Request) (ref gateway.SnapshotRef, err error) {
 	return ref, err
 }
 
-// distinct returns the values that are not empty, each once.
+// distinct returns the unique non-empty values.
 func distinct(values []string) []string {
 	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(values))), func(s string) bool { return s == "" })
 }

@@ -8,15 +8,14 @@ import (
 	"github.com/strongroom/strongroom/internal/request/gateway"
 )
 
-// sealStandby seals this standby if the leader says that the caller may: Vault
-// seals only the active node by its API; here every node can be.
+// sealStandby seals this standby after the leader authorizes the caller. Vault's API can seal only the active node.
 func (h *Handler) sealStandby(x *exchange) {
 	ask := *x
 	ask.path = "sys/capabilities-self"
 	ask.body = []byte(`{"paths":["sys/seal"]}`)
 	ask.r = x.r.Clone(x.ctx)
 	ask.r.Header.Del(wrapHeader)
-	ask.r.Header.Del("X-Vault-No-Request-Forwarding") // or the client would be sent to ask, and take the answer for a seal
+	ask.r.Header.Del("X-Vault-No-Request-Forwarding") // the client would follow the redirect, and mistake its response for a seal
 	ask.r.Method, ask.r.URL.Path, ask.r.URL.RawQuery, ask.r.URL.RawPath = http.MethodPost, "/v1/"+ask.path, "", ""
 	answer := &recorder{header: http.Header{}}
 	ask.w = answer
